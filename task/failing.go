@@ -84,6 +84,9 @@ func rejectOldest(s *Subtask, i int) error {
 func passFailing(s *Subtask, c *chain, i int) error {
 	st := &s.steps[i]
 	if c.unsettled && st.failing.Len() > 0 {
+		if err := refuseToStoreMerged(s, i); err != nil {
+			return err
+		}
 		c.passing.hold(s.opts.Index, topology.Target{Kind: topology.ToStep, Index: i}, st.failing.Stored())
 		c.passing.asksToSettle = true
 		return nil

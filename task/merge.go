@@ -39,9 +39,24 @@ func (s *Subtask) releaseMerged(i int, n record.CheckpointID) (more bool, err er
 // last change, which may be harmless, so the error must not advise skipping that record.
 func markMerged(s *Subtask, i int, err error) error {
 	bad, ok := errors.AsType[*RecordError](err)
-	if ok && topology.FailsOnMerged(s.opts.Plan, i, s.opts.Alignment.never()) {
+	if ok && handlesMerged(s, i) {
 		bad.Merged = true
 		bad.Source, bad.Topic, bad.Partition, bad.Offset = "", "", 0, 0
 	}
 	return err
+}
+
+func handlesMerged(s *Subtask, i int) bool {
+	return topology.HandlesMerged(s.opts.Plan, i, s.opts.Alignment.never())
+}
+
+// refuseToStoreMerged ends the attempt if step i holds the error of a merged row that could stop
+// the job. Once a checkpoint had stored that error, an attempt without merging would restore it,
+// and blame the last change of the row. All sources of such a step have the same policy.
+func refuseToStoreMerged(s *Subtask, i int) error {
+	planned, oldest := &s.opts.Plan.Steps[i], s.steps[i].failing.Oldest()
+	if planned.Rejection(oldest.Record.Source).Policy != topology.Fail || !handlesMerged(s, i) {
+		return nil
+	}
+	return markMerged(s, i, recordError(s.opts.Plan, planned.Name, &oldest.Record, oldest.Cause))
 }

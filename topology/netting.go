@@ -26,10 +26,9 @@ func NewMerger(s *Step, ctx OperatorContext) Operator { return physical.NewMerge
 // one of each key. aligned is OperatorContext.Aligned.
 func Merges(p *Plan, i int, aligned bool) bool { return physical.Merges(p.inner(), i, aligned) }
 
-// FailsOnMerged reports whether an error of step i may concern a row that stands for several
-// changes.
-func FailsOnMerged(p *Plan, i int, aligned bool) bool {
-	return physical.FailsOnMerged(p.inner(), i, aligned)
+// HandlesMerged reports whether step i may get or make a row that stands for several changes.
+func HandlesMerged(p *Plan, i int, aligned bool) bool {
+	return physical.HandlesMerged(p.inner(), i, aligned)
 }
 
 // WithEveryUpdate returns a copy of g in which no result waits for a checkpoint, unless emit asks

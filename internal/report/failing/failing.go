@@ -176,7 +176,10 @@ func (f *Rows) Len() int { return f.order.Len() }
 // Bytes returns the memory of the failures.
 func (f *Rows) Bytes() int { return f.bytes }
 
+// Oldest returns the oldest failure. There must be one.
+func (f *Rows) Oldest() *Failure { return f.order.Front().Value.(*Failure) }
+
 // Take removes the oldest failure. There must be one.
 func (f *Rows) Take() *Failure {
-	return f.remove(f.order.Front().Value.(*Failure).id)
+	return f.remove(f.Oldest().id)
 }

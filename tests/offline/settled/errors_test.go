@@ -58,14 +58,16 @@ func TestOnlyARowThatStaysFails(t *testing.T) {
 	}
 }
 
+// Only an attempt that does not merge stores such an error. The later ones may merge.
 func TestAStoredErrorStopsTheJobUntilTheQueryIsFixed(t *testing.T) {
-	j := start(t, offline.Options{Graph: compile(t, spread+ratio), SettleTimeout: never})
+	j := start(t, offline.Options{Graph: compile(t, spread+ratio), SettleTimeout: never, Unmerged: true})
 	j.sendOrders(orders)
 	j.sendRate(2)
 	j.commit()
 	j.interrupt(0)
 
 	o := j.Options()
+	o.Unmerged = false
 	for range 2 {
 		must(t, j.Restart(o))
 		err := j.Commit(t.Context())
@@ -129,5 +131,26 @@ func TestAllRowsOfALargeFanOutMayFailForAMoment(t *testing.T) {
 	j.commit()
 	if j.lastTotal() != 3*rows {
 		t.Errorf("the totals are %v", j.totals())
+	}
+}
+
+// The quotient fails from the second of three orders on. The fan-out of a rate leaves the next
+// checkpoint unsettled.
+func TestAnUnsettledCheckpointKeepsTheCauseOfAMergedError(t *testing.T) {
+	graph := compile(t, byForeignKey+`INSERT INTO totals SELECT currency, 60 / MIN(amount) FROM (
+  SELECT currency, amount FROM priced WHERE note <> '' UNION ALL SELECT currency, amount FROM orders WHERE currency = 2
+) GROUP BY currency`)
+	j := start(t, offline.Options{Graph: graph, SettleTimeout: never})
+	j.sendOrders(manyOrders)
+	j.sendRate(2)
+	j.commit()
+	for i, amount := range []int{5, 0, 7} {
+		j.send("orders", manyOrders+i, fmt.Sprint(`"currency":2,"amount":`, amount))
+	}
+	j.sendRate(3)
+
+	err := j.Commit(t.Context())
+	if cause, ok := errors.AsType[*task.RecordError](err); !ok || cause.Offset != manyOrders+1 {
+		t.Errorf("got %v, want an error that names the second order", err)
 	}
 }

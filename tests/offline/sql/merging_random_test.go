@@ -140,7 +140,13 @@ func TestMergingChangesNoRow(t *testing.T) {
 func TestMergingChangesNoError(t *testing.T) {
 	var merged []bool
 	eachSeed(t, 100, func(t *testing.T, random *rand.Rand) {
-		o := load(t, "job.sql", fallibleScript(t, random))
+		script := fallibleScript(t, random)
+		if random.IntN(3) == 0 { // the other sources keep the policy fail
+			topic := oneAmong(random, "'topic' = 's'", "'topic' = 't'", "'topic' = 'u'")
+			script = strings.Replace(script, topic, topic+", 'weir.on_error' = 'drop'", 1)
+			t.Log("on_error is drop for", topic)
+		}
+		o := load(t, "job.sql", script)
 		o.Subtasks = 1 + random.IntN(4)
 		w := startMergingPair(t, random, o)
 		merged = append(merged, mergesNow(w.merged))

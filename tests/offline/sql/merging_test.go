@@ -241,22 +241,118 @@ func TestAGroupEmitsOneRowForEachCheckpoint(t *testing.T) {
 	}
 }
 
-// The stage Sequence has an entry for each row until the watermark has passed it.
-func TestAWindowGivesItsSiblingNoFurtherState(t *testing.T) {
-	sums := "(SELECT a, a AS b, SUM(c) AS c FROM s GROUP BY a)"
-	plain := fmt.Sprintf(truthScript, "0", "a", "("+fmt.Sprintf(groupStep.text, sums)+")")
-	job, err := offline.Start(load(t, "job.sql", besideWindows(plain)))
+// The total gets a record of 00:30, and after a checkpoint one of 00:25. The watermark may pass both
+// while the second result is held.
+func TestTheTimestampsOfAMergedKeyNeverDecrease(t *testing.T) {
+	const sums = "(SELECT a, a AS b, SUM(c) AS c FROM s GROUP BY a)"
+	script := besideWindows(fmt.Sprintf(truthScript, "0", "a", "("+fmt.Sprintf(groupStep.text, sums)+")"))
+	script = strings.ReplaceAll(script, "FOR ts AS ts", "FOR ts AS ts - INTERVAL '10' MINUTE")
+
+	for name, lastMinute := range map[string]time.Duration{"the watermark stays": 30, "the watermark passes": 55} {
+		t.Run(name, func(t *testing.T) {
+			o := load(t, "job.sql", script)
+			job, err := offline.Start(o)
+			must(t, err)
+			job.SetClock(o.Start.Add(time.Hour))
+			send := func(key int, minute time.Duration) {
+				_, err := job.Append("s", record.Record{
+					Value: []byte(triple{key, 0, 1}.object(allColumns)), Timestamp: o.Start.Add(minute * time.Minute).UnixMilli(),
+				})
+				must(t, err)
+				must(t, job.Settle(t.Context()))
+			}
+			send(1, 30)
+			must(t, job.Commit(t.Context()))
+			send(1, 25)
+			send(2, lastMinute)
+			must(t, job.Commit(t.Context()))
+
+			var times []int64
+			for _, r := range job.Output("o") {
+				if string(r.Key) == `{"a":1}` {
+					times = append(times, r.Timestamp)
+				}
+			}
+			if len(times) != 2 || !slices.IsSorted(times) || !mergesNow(job) {
+				t.Errorf("the key has the timestamps %v, want two that do not decrease, from a job that merges", times)
+			}
+		})
+	}
+}
+
+func TestTheStageSequenceForgetsAMergedKey(t *testing.T) {
+	const sums = "(SELECT a, a AS b, SUM(c) AS c FROM s GROUP BY a)"
+	script := besideWindows(fmt.Sprintf(truthScript, "0", "a", "("+fmt.Sprintf(groupStep.text, sums)+")"))
+	job, err := offline.Start(load(t, "job.sql", script))
 	must(t, err)
-	sendVersions(t, job, 50, func(i int) triple { return triple{i, 1, 1} })
-	must(t, job.Commit(t.Context()))
-	sendVersions(t, job, 50, func(i int) triple { return triple{i, 1, 1} })
+	for key := range 5 {
+		job.SetClock(job.Now().Add(time.Hour))
+		sendVersions(t, job, 1, func(int) triple { return triple{key, 1, 1} })
+		must(t, job.Commit(t.Context()))
+	}
 	must(t, job.Commit(t.Context()))
 
-	i := slices.IndexFunc(job.Plan().Steps, func(s topology.Step) bool { return s.Role == topology.RoleSequence })
-	for _, e := range job.State()[job.Plan().Steps[i].Name] {
-		if e.Table == "latest" {
-			t.Fatalf("the stage has an entry for the key %q", e.Key)
+	for name, entries := range job.State() {
+		keys := 0
+		for _, e := range entries {
+			if e.Table == "latest" {
+				keys++
+			}
 		}
+		if keys > 1 {
+			t.Errorf("%s has %d keys, but the watermark has passed all but one", name, keys)
+		}
+	}
+}
+
+// The last record makes the joined row fail. Merging would hold back the harmless change of t that
+// precedes it, and that change would then meet the bad row of u.
+func TestAnErrorTakesThePolicyOfItsCause(t *testing.T) {
+	const query = `(SELECT t.b AS a, COUNT(*) AS b, SUM(t.c / COALESCE(u.c, 1)) AS c
+		FROM t LEFT JOIN u ON t.b = u.a GROUP BY t.b)`
+	const drop, letters = "'weir.on_error' = 'drop', ", "'weir.on_error' = 'dead_letter', 'weir.dead_letter' = "
+	for name, policies := range map[string][2]string{
+		"drop and fail": {drop, ""}, "fail and drop": {"", drop}, "drop and a topic": {drop, letters + "'dead', "},
+		"two topics": {letters + "'other', ", letters + "'dead', "},
+	} {
+		script := strings.NewReplacer(
+			"'topic' = 't'", policies[0]+"'topic' = 't'", "'topic' = 'u'", policies[1]+"'topic' = 'u'",
+		).Replace(fmt.Sprintf(truthScript, "0", "a", query))
+
+		outcome := func(unmerged bool) string {
+			o := load(t, "job.sql", script)
+			o.Unmerged = unmerged
+			job, err := offline.Start(o)
+			must(t, err)
+			send := func(topic string, row triple) {
+				_, err := job.Append(topic, record.Record{Key: []byte(row.object("a")), Value: []byte(row.object(allColumns))})
+				must(t, err)
+				must(t, job.Settle(t.Context()))
+			}
+			send("t", triple{1, 7, 1})
+			must(t, job.Commit(t.Context()))
+			send("t", triple{1, 7, 2})
+			send("u", triple{7, 0, 0})
+			err = job.Commit(t.Context())
+			return fmt.Sprintf("%d dead letters and the error %v", len(job.Output("dead")), err)
+		}
+		if got, want := outcome(false), outcome(true); got != want {
+			t.Errorf("%s: got %s with merging, and %s without", name, got, want)
+		}
+	}
+}
+
+// The group fails from the second record on.
+func TestTheErrorOfAMergedRowAtAStopNamesItsFirstCause(t *testing.T) {
+	script := fmt.Sprintf(truthScript, "0", "a", "(SELECT b AS a, COUNT(*) AS b, 1 / MIN(c) AS c FROM t GROUP BY b)")
+	job, err := offline.Start(load(t, "job.sql", script))
+	must(t, err)
+	sendVersions(t, job, 3, func(i int) triple { return triple{i, 0, (i + 1) % 2} })
+	must(t, job.Settle(t.Context()))
+
+	err = job.Stop(t.Context())
+	if cause, ok := errors.AsType[*task.RecordError](err); !ok || cause.Source != "t" || cause.Offset != 1 {
+		t.Errorf("got %v, want an error that names the second record", err)
 	}
 }
 

@@ -86,7 +86,8 @@ type OperatorContext struct {
 	// DeadLetters reports whether a record of a source becomes a dead letter if a function fails on
 	// it.
 	DeadLetters func(source int32) bool
-	// Merges lets the verb leave out all but the last result of each key between two barriers.
+	// Merges lets the verb leave out all but the last result of each key between two barriers. For
+	// the stage Sequence, it tells that an earlier step does so.
 	Merges bool
 	// These go to the verb; verb.Context describes each. They let it repeat requests, wake the
 	// subtask, trace its calls and count what it drops.

@@ -30,11 +30,30 @@ func (p *planner) mergeVerb(o *dag.OperatorNode) {
 	physical.AllowMerging(st, nil)
 }
 
-// mergeSequence lets the stage Sequence that has just been added for o pass merged rows on as they
-// are. No reader sorts those.
-func (p *planner) mergeSequence(o *dag.OperatorNode) {
-	if p.mergesInVerb(o) {
-		physical.AllowMerging(&p.plan.Steps[len(p.plan.Steps)-1], nil)
+// keepCausesApart forbids merging before each step whose sources differ in on_error. A failing row
+// takes the policy of its last change, and merging can alter which change that is. Suppose that a
+// join gets a good order and then a bad rate. If the order is held until the barrier, it is the
+// order that fails, and a policy to drop bad orders would hide the bad rate.
+func (p *planner) keepCausesApart() {
+	mixed := map[int]bool{}
+	for _, r := range p.rejects {
+		for _, policy := range r.policies {
+			if policy != r.policies[physical.NoSource] {
+				mixed[r.step] = true
+			}
+		}
+	}
+	physical.ForbidMergingBefore(p.plan, mixed)
+}
+
+// prepareSequence tells the stage Sequence that has just been added whether its rows may have been
+// held until the barrier.
+func (p *planner) prepareSequence() {
+	plan, i := p.plan, len(p.plan.Steps)-1
+	build := plan.Steps[i].New
+	plan.Steps[i].New = func(ctx dag.OperatorContext) (dag.Operator, error) {
+		ctx.Merges = physical.HandlesMerged(plan, i, ctx.Aligned)
+		return build(ctx)
 	}
 }
 
@@ -63,8 +82,9 @@ func keepsOneRecord(o *dag.OperatorNode) bool {
 }
 
 // batch adds the step NAME.batch behind the aggregate o, if it has one. The step only passes on the
-// rows that the verb has merged. Releases with the current plan version merge in that step, and all
-// instances of an attempt must describe the same steps. The next plan version can drop it.
+// rows that the verb has merged. Earlier releases merged in that step, so it is part of their plans.
+// revision.Earlier computes the digests of those plans from today's steps, and would not recognize
+// an unchanged pipeline without it.
 func (p *planner) batch(o *dag.OperatorNode, s *stream) *stream {
 	if !p.batched[o.Name] {
 		return s

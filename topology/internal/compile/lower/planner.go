@@ -85,6 +85,7 @@ func (p *planner) layOut() {
 	p.watermarkEdge()
 	p.formerOutputs()
 	p.deadLetters()
+	p.keepCausesApart()
 	p.markNettedOutputs()
 	p.reportErrorsOfHistories()
 	if p.graph.LacksSecrets {

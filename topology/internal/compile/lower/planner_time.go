@@ -93,7 +93,7 @@ func (p *planner) results(o *dag.OperatorNode, s *stream) *stream {
 	}
 	if sequence := o.NeededSequence(); sequence != nil {
 		s = p.stage(o.Name, sequence, s, dag.ValidateNone, true)
-		p.mergeSequence(o)
+		p.prepareSequence()
 	}
 	if o.Rows != nil {
 		s = p.stage(o.Name, o.Rows, p.batch(o, s), dag.ValidateNone, o.Out.Timed && o.Demand.Stamps)

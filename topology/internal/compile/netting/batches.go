@@ -33,7 +33,8 @@ func (s Sinks) Mergeable(g *dag.Graph, taken dag.Shortcuts) map[string]bool {
 }
 
 // Batched returns the aggregates that have the step NAME.batch. They are the running totals among
-// Mergeable that have no event time, nor any reader with it. Instances compare their steps.
+// Mergeable that have no event time, nor any reader with it. The choice must stay that of the
+// releases; see lower/batch.go.
 func (s Sinks) Batched(g *dag.Graph, taken dag.Shortcuts) map[string]bool {
 	unneeded, batched := s.unneeded(g, taken, readsOnlyCurrentRows), map[string]bool{}
 	for i := range g.Operators {

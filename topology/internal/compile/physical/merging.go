@@ -16,6 +16,19 @@ func AllowMerging(s *Step, merger func(dag.OperatorContext) dag.Operator) {
 	s.merges, s.merger = true, merger
 }
 
+// ForbidMergingBefore undoes AllowMerging for the given steps, and for all that lead to them.
+func ForbidMergingBefore(p *Plan, steps map[int]bool) {
+	if len(steps) == 0 {
+		return
+	}
+
+	for i := range p.Steps {
+		if s := &p.Steps[i]; s.merges && (steps[i] || leadsTo(p, s.Out, steps)) {
+			s.merges, s.merger = false, nil
+		}
+	}
+}
+
 // Merges reports whether step i merges in this attempt. aligned is true if no barrier can become
 // unaligned. Such a barrier would overtake the results that it releases.
 //
@@ -34,9 +47,9 @@ func NewMerger(s *Step, ctx dag.OperatorContext) dag.Operator {
 	return s.merger(ctx)
 }
 
-// FailsOnMerged reports whether an error of step i may concern a row that stands for several
-// changes. That holds behind a step that merges, and in a verb that does.
-func FailsOnMerged(p *Plan, i int, aligned bool) bool {
+// HandlesMerged reports whether step i may get or make a row that stands for several changes. That
+// holds behind a step that merges, and in a verb that does.
+func HandlesMerged(p *Plan, i int, aligned bool) bool {
 	var targets []Target
 	for at := range p.Steps {
 		switch {
@@ -47,18 +60,24 @@ func FailsOnMerged(p *Plan, i int, aligned bool) bool {
 			targets = append(targets, p.Steps[at].Out...)
 		}
 	}
+	return leadsTo(p, targets, map[int]bool{i: true})
+}
 
+// leadsTo reports whether records that go to targets can reach one of the steps.
+func leadsTo(p *Plan, targets []Target, steps map[int]bool) bool {
 	visited := map[Target]bool{}
-	for ; len(targets) > 0; targets = slices.Delete(targets, 0, 1) {
-		t := targets[0]
+	for queue := slices.Clone(targets); len(queue) > 0; queue = queue[1:] {
+		t := queue[0]
 		switch {
 		case visited[t]:
+		case t.Kind == ToStep && steps[t.Index]:
+			return true
 		case t.Kind == ToStep:
-			targets = append(targets, p.Steps[t.Index].Out...)
+			queue = append(queue, p.Steps[t.Index].Out...)
 		case t.Kind == ToEdge:
-			targets = append(targets, p.Edges[t.Index].Out...)
+			queue = append(queue, p.Edges[t.Index].Out...)
 		}
 		visited[t] = true
 	}
-	return visited[Target{Kind: ToStep, Index: i}]
+	return false
 }

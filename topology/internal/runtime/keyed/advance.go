@@ -92,6 +92,8 @@ func (o *Operator) limit(w record.Watermark) int64 {
 		return w.Time
 	case o.opts.Holds != nil && w.Loading:
 		return record.NoTime
+	case o.opts.TimersLag:
+		w.Time = min(w.Time, o.atBarrier)
 	case !o.ctx.Timed: // the watermark is an estimate that follows the wall clock on a quiet topic
 		w.Time = min(w.Time, o.newest)
 	}

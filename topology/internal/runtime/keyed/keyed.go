@@ -36,6 +36,9 @@ type Options struct {
 	// Holds, in an operator that is not Ordered, selects records that wait while a table is loading.
 	// They keep their order. Timers wait too.
 	Holds func(r *record.Record) bool
+	// TimersLag makes timers go by the watermark of the last barrier, in an operator that is not
+	// Ordered. They must emit nothing, because they do not hold back the watermark of the results.
+	TimersLag bool
 	// Estimates stores Call.Estimate with each checkpoint.
 	Estimates bool
 	// Alarms enables Call.SetAlarm. The state then needs AlarmTable.
@@ -87,6 +90,8 @@ type Operator struct {
 	due           lookahead
 	// watermark is the last one that Advance has received.
 	watermark record.Watermark
+	// atBarrier is the time of that watermark at the last barrier.
+	atBarrier int64
 	// newest is the greatest timestamp so far on a stream without event time, or in its sources.
 	newest int64
 	call   Call
@@ -118,7 +123,7 @@ type Operator struct {
 func New(ctx *verb.Context, opts Options, h Handler) (*Operator, error) {
 	o := &Operator{
 		ctx: ctx, opts: opts, handler: h, validator: ctx.Validator(), watermark: record.NoWatermark(), newest: record.NoTime,
-		passed: record.NoTime,
+		passed: record.NoTime, atBarrier: record.NoTime,
 	}
 	o.due.handler, _ = h.(step.Ahead)
 	o.finisher, _ = h.(Finisher)
@@ -292,6 +297,7 @@ func (o *Operator) Barrier(_ record.CheckpointID, b *record.Batch) (more bool, e
 	if flushed, err := o.flush(b); flushed || err != nil {
 		return flushed, err
 	}
+	o.atBarrier = o.watermark.Time
 	if planted.Is(planted.LoseTimers) {
 		return false, nil
 	}

@@ -103,7 +103,7 @@ func (o *Operator) progress(w record.Watermark, more bool) record.Watermark {
 	switch {
 	case more, next == record.Beginning:
 		w = w.HeldAt(next)
-	case o.ctx.Timed:
+	case o.ctx.Timed && !o.opts.TimersLag:
 		w.Time = min(w.Time, next)
 	}
 

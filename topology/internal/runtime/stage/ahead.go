@@ -12,9 +12,4 @@ func (h *rows) Ahead(records []record.Record) int { return h.table.Warm(records,
 func (h *merge) Ahead(records []record.Record) int { return h.table.Warm(records, h.group) }
 
 // Ahead implements step.Ahead.
-func (h *sequence) Ahead(records []record.Record) int {
-	if h.passes {
-		return len(records)
-	}
-	return h.table.Warm(records, h.group)
-}
+func (h *sequence) Ahead(records []record.Record) int { return h.table.Warm(records, h.group) }

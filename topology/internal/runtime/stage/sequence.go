@@ -38,9 +38,6 @@ type sequence struct {
 	group    func(*record.Record) record.KeyGroup
 	stamps   record.Stamps
 	position []byte
-	// passes is true if no reader sorts the rows. Only the timers of an earlier attempt have work
-	// then.
-	passes bool
 }
 
 // NewSequence returns the operator of the stage Sequence.
@@ -48,12 +45,16 @@ type sequence struct {
 // With order: arrival, an aggregate may count a record of 10:00 after one of 10:05. An operator
 // downstream sorts by time, and would take the row of 10:05 for the newer one. The stage therefore
 // moves a row after the previous row of its key, which raises its event time if necessary.
+//
+// Nothing sorts merged rows, but their times become Kafka timestamps, which must not decrease
+// either. The watermark can overtake such a row while it is held. So with ctx.Merges, the stage
+// remembers a key until the watermark of a barrier has passed it.
 func NewSequence(ctx *verb.Context) (verb.Operator, error) {
 	table, err := ctx.Table(latestTable)
 	if err != nil {
 		return nil, err
 	}
-	return keyed.New(ctx, keyed.Options{}, &sequence{table: table, group: ctx.Group, passes: ctx.Merges})
+	return keyed.New(ctx, keyed.Options{TimersLag: ctx.Merges}, &sequence{table: table, group: ctx.Group})
 }
 
 // latest returns the position of the key's last row, or nil.
@@ -70,11 +71,6 @@ func (h *sequence) latest(c *keyed.Call) ([]byte, error) {
 
 // Record implements keyed.Handler.
 func (h *sequence) Record(c *keyed.Call, r *record.Record) error {
-	if h.passes {
-		c.Forward()
-		return nil
-	}
-
 	latest, err := h.latest(c)
 	if err != nil {
 		return err
