@@ -1,6 +1,7 @@
 package sql
 
 import (
+	"errors"
 	"fmt"
 	"maps"
 	"math/rand/v2"
@@ -136,15 +137,19 @@ func TestMergingChangesNoRow(t *testing.T) {
 	wantMostlyMerged(t, merged)
 }
 
-// Both jobs have the same schedule, and read each round before one checkpoint.
+// Both jobs have the same schedule, and read each round before one checkpoint. If one table drops its
+// errors, they read each record at once. No attempt is repeated then: either the policies differ
+// and nothing merges, or all errors are dropped.
 func TestMergingChangesNoError(t *testing.T) {
 	var merged []bool
 	eachSeed(t, 100, func(t *testing.T, random *rand.Rand) {
-		script := fallibleScript(t, random)
-		if random.IntN(3) == 0 { // the other sources keep the policy fail
-			topic := oneAmong(random, "'topic' = 's'", "'topic' = 't'", "'topic' = 'u'")
-			script = strings.Replace(script, topic, topic+", 'weir.on_error' = 'drop'", 1)
-			t.Log("on_error is drop for", topic)
+		script, table := fallibleScript(t, random), oneAmong(random, "t", "u")
+		inputs, _ := load(t, "job.sql", script).Graph.Topics()
+		drops := slices.Contains(inputs, table) && random.IntN(3) == 0
+		if drops { // the other sources keep the policy fail
+			option := "'topic' = '" + table + "'"
+			script = strings.Replace(script, option, option+", 'weir.on_error' = 'drop'", 1)
+			t.Log("on_error is drop for", table)
 		}
 		o := load(t, "job.sql", script)
 		o.Subtasks = 1 + random.IntN(4)
@@ -154,6 +159,9 @@ func TestMergingChangesNoError(t *testing.T) {
 		for range 2 * truthRounds {
 			for range 1 + random.IntN(12) {
 				w.send(20)
+				if drops { // the order of the sources decides which policy applies
+					must(t, errors.Join(w.merged.Settle(t.Context()), w.unmerged.Settle(t.Context())))
+				}
 			}
 			got, want := w.merged.Commit(t.Context()), w.unmerged.Commit(t.Context())
 			if fmt.Sprint(got) != fmt.Sprint(want) {
