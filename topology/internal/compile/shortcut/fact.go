@@ -82,14 +82,17 @@ func joinsByRowKey(o *dag.OperatorNode) bool {
 // repeatsSourceRows reports whether from is one stream of maps and filters over a source, in which
 // the old row of a change has the values that it had when it was new.
 func (g *graph) repeatsSourceRows(from []string) bool {
-	isMetadata := func(e *expr.Expr) bool { return e.Op == expr.Part && !expr.ReadsKey(e) }
-	mayVary := func(own dag.VerbExpression) bool {
-		e := own.Program.SQL()
-		return e == nil || !e.Repeatable() || e.Contains(isMetadata)
-	}
 	p := g.longestPathTo(from[0])
 	return len(from) == 1 && g.Source(p.start) != nil && slices.ContainsFunc(p.steps, isMap) &&
 		!slices.ContainsFunc(p.steps, func(o *dag.OperatorNode) bool { return slices.ContainsFunc(o.Expressions, mayVary) })
+}
+
+// mayVary reports whether an expression may have another value for a row when that is the old row of
+// a change.
+func mayVary(own dag.VerbExpression) bool {
+	isMetadata := func(e *expr.Expr) bool { return e.Op == expr.Part && !expr.ReadsKey(e) }
+	e := own.Program.SQL()
+	return e == nil || !e.Repeatable() || e.Contains(isMetadata)
 }
 
 // lastJoin returns the last join of the FROM clause that has the join o. It takes the same way as

@@ -40,7 +40,7 @@ import (
 //	report-join-c <- shops.rows
 //	report-join-c.rows <- report-join-b, report-join-c, shops.rows
 func starJoin(g *graph, o *dag.OperatorNode) []offer {
-	if g.Shortcuts.StarOf(o.Name) != nil || !g.fitsStar(o) {
+	if g.Shortcuts.StarOf(o.Name) != nil || !g.fitsStar(o) || !g.repeatsFacts(o.Sides[verb.Left].From[0]) {
 		return nil
 	}
 
@@ -77,6 +77,26 @@ func (g *graph) fitsStar(o *dag.OperatorNode) bool {
 	isUnfit := func(s dag.SideNode) bool { return s.Shape.Format != format.Row || len(s.From) != 1 }
 	waits := o.Out.Timed || o.Demand.Sorted || o.Pace.Copied || g.TTLOf(o) > 0
 	return !waits && !slices.ContainsFunc(o.Sides, isUnfit) && !g.hindersScan(inputs(o))
+}
+
+// repeatsFacts reports whether the old row of each change in a stream is sure to be the row that its
+// readers have. A star relies on that, because it asks no join about a key that has not changed.
+//
+// A table stores its old rows, but the maps and filters behind it compute theirs again. If one could
+// fail, a row might be dropped when it is new, and pass as an old row after an edit has added a guard.
+func (g *graph) repeatsFacts(stream string) bool {
+	isUnsafe := func(own dag.VerbExpression) bool { return mayVary(own) || own.Program.CanFail() }
+	hasUnsafe := func(o *dag.OperatorNode) bool { return slices.ContainsFunc(o.Expressions, isUnsafe) }
+	p := g.longestPathTo(stream)
+	if slices.ContainsFunc(p.steps, hasUnsafe) {
+		return false
+	}
+
+	// With own_key, such a top stores no rows.
+	if o := g.Operator(p.start); o != nil && o.Compiled.Traits.Ranked.OnlyRekeys && o.In.Table {
+		return len(o.From) == 1 && g.repeatsFacts(o.From[0])
+	}
+	return g.RowsOf(p.start) != nil
 }
 
 // inputColumns returns all columns of one input of a star.

@@ -22,8 +22,17 @@
 // the fact or a waiting answer has its key, and is otherwise meant for a key that the fact has left.
 // Hence no version is skipped, and neither a fact nor a dimension goes back to an earlier row.
 //
-// Whatever waits in home has its counterpart in a channel. The capacity of the channels therefore
-// bounds it, and nothing waits at an aligned barrier. Only an unaligned one makes home store it.
+// The old row of each change must be the row that home has, or a fact would lack its answers. So no
+// expression between the table of the fact and the star may fail or vary, and an edit of those steps
+// recomputes the joins. If home still lacks the fact of an update, it ends the attempt.
+//
+// # Memory
+//
+// The capacity of the channels bounds the open questions, but not what waits in home. While a join
+// is busy, as with a fan-out, the later versions of a fact that has asked it keep arriving. They
+// queue in memory, with their answers from the other joins. An aligned barrier follows all answers,
+// and no later version passes it. So home holds at most the changes between two aligned barriers,
+// and nothing at such a barrier. An unaligned one sets no bound, and makes home store what waits.
 //
 // # Edits
 //

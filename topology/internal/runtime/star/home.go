@@ -1,11 +1,13 @@
 package star
 
 import (
+	"errors"
 	"iter"
 
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
+	"github.com/weirstream/weir/topology/step"
 )
 
 // Home implements stage.Assembler. It belongs to one goroutine.
@@ -34,6 +36,11 @@ type Home struct {
 	claims         []claim
 	parts, scratch []byte
 }
+
+// errUnknownFact means that the steps before a star have passed an old row that they had not passed
+// when it was new. Home cannot ask for the dimensions, and any result would be wrong.
+var errUnknownFact = step.Fatal(errors.New("a star join got an update of a row that it has never had, " +
+	"so it lacks the rows to join it with; rebuild the job with weir rebuild"))
 
 // maxSpare limits Home.spare to about the facts of a few batches.
 const maxSpare = 4096
@@ -215,6 +222,10 @@ func (h *Home) apply(v *version) (row []byte, ok bool, err error) {
 		return nil, true, nil
 	}
 
+	if e.wide == nil && len(h.claims) < len(h.joins) {
+		return nil, false, errUnknownFact
+	}
+
 	h.inputs[Fact].row = v.row
 	replaced := uint64(1 << Fact)
 	for _, c := range h.claims {
@@ -256,8 +267,8 @@ func (h *Home) Parts() []byte {
 		if h.listed {
 			delete(h.waiting, string(h.key))
 		}
-		h.waits.reset()
-		if len(h.spare) < maxSpare {
+		if len(h.spare) < maxSpare && h.waits.isSmall() {
+			h.waits.reset()
 			h.spare = append(h.spare, h.waits)
 		}
 	case !h.listed:

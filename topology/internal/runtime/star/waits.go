@@ -23,6 +23,8 @@ type waits struct {
 	answers [][]answer
 	// chunk has room for further copies.
 	chunk []byte
+	// copied counts the bytes of all copies since reset.
+	copied int
 }
 
 // recordMark differs from the first byte of a version.
@@ -31,11 +33,15 @@ const recordMark = Fact + 1
 // chunkSize is enough for a typical version with its answers.
 const chunkSize = 512
 
+// maxSmall is the most bytes that waits may have copied to be worth reusing.
+const maxSmall = 4 * chunkSize
+
 // keep returns a copy of b that stays valid until reset.
 func (w *waits) keep(b []byte) []byte {
 	if len(b) > cap(w.chunk)-len(w.chunk) {
 		w.chunk = make([]byte, 0, max(len(b), chunkSize))
 	}
+	w.copied += len(b)
 	at := len(w.chunk)
 	w.chunk = append(w.chunk, b...)
 	return w.chunk[at:len(w.chunk):len(w.chunk)]
@@ -45,8 +51,12 @@ func (w *waits) isEmpty() bool {
 	return len(w.versions) == 0 && !slices.ContainsFunc(w.answers, func(list []answer) bool { return len(list) > 0 })
 }
 
+// isSmall reports whether the chunk and the lists of w hold little memory, however few elements are
+// left in them.
+func (w *waits) isSmall() bool { return w.copied <= maxSmall }
+
 // reset makes an empty w reuse its memory.
-func (w *waits) reset() { w.chunk = w.chunk[:0] }
+func (w *waits) reset() { w.chunk, w.copied = w.chunk[:0], 0 }
 
 // addAnswer takes the bytes of an answer to a question.
 func (w *waits) addAnswer(b []byte) error {
@@ -63,6 +73,7 @@ func (w *waits) follow(update *answer) {
 	for i := range w.answers[update.join] {
 		if a := &w.answers[update.join][i]; a.follows(&update.link) {
 			a.matched, a.row = update.matched, bytes.Clone(update.row)
+			w.copied += len(update.row)
 		}
 	}
 }
@@ -80,10 +91,11 @@ func (w *waits) find(join int, question []byte) int {
 
 // without removes an element near the front of a list. A list that becomes empty keeps its memory.
 func without[E any](list []E, at int) []E {
+	copy(list[1:at+1], list[:at])
+	clear(list[:1]) // it would keep a chunk alive
 	if len(list) == 1 {
 		return list[:0]
 	}
-	copy(list[1:at+1], list[:at])
 	return list[1:]
 }
 
