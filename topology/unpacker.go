@@ -1,6 +1,7 @@
 package topology
 
 import (
+	"github.com/weirstream/weir/topology/internal/compile/blueprint"
 	"github.com/weirstream/weir/topology/internal/compile/released"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -24,4 +25,18 @@ func UnpackerOf(stored *Blueprint, step string, groups int) (_ Unpacker, operato
 		return nil, "", err
 	}
 	return unpacker, operator, nil
+}
+
+// Unfolder visits the entries of a step, which it makes from those of another step with the same keys.
+type Unfolder func(stored verb.Scan, visit func(verb.Entry) error) error
+
+// UnfolderOf returns the Unfolder of a stage that a star join has not stored, and the step whose entries
+// it needs. It returns nil for any other step. It is for Weir's own packages.
+func UnfolderOf(stored *Blueprint, step string) (_ Unfolder, home string) {
+	l := blueprint.StarOf(stored, step)
+	if !l.Omits(step) {
+		return nil, ""
+	}
+	unfold := func(facts verb.Scan, visit func(verb.Entry) error) error { return l.OmittedEntries(step, facts)(visit) }
+	return unfold, l.Home()
 }

@@ -90,7 +90,7 @@ func (v *View) keyReader(ctx context.Context, operator string) (*keyReader, erro
 	if err != nil {
 		return nil, err
 	}
-	entries, done, err := unpackedState{v.state, v}.keys(ctx, v.storedAs(r.row.Operator), r.tables)
+	entries, done, err := v.shownState().keys(ctx, v.storedAs(r.row.Operator), r.tables)
 	if err != nil {
 		return nil, r.readError(err)
 	}

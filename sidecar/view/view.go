@@ -218,6 +218,5 @@ func (v *View) Dump(ctx context.Context, operator, dir string, visit func(*Row) 
 	if err != nil {
 		return err
 	}
-	shown := unpackedState{v.state, v}
-	return shown.scans(ctx, v.storedAs(r.row.Operator), dir, func(s scan) error { return r.dump(ctx, s, visit) })
+	return v.shownState().scans(ctx, v.storedAs(r.row.Operator), dir, func(s scan) error { return r.dump(ctx, s, visit) })
 }

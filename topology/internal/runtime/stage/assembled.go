@@ -99,6 +99,9 @@ func (h *rows) storeParts() error {
 	return nil
 }
 
+// RowsTable is the table of the stage Rows that has the rows and their parts.
+const RowsTable = rowsTable
+
 // ReadParts returns the row and the parts in an entry of the stage Rows. Both are nil for an entry
 // of another of its tables.
 func ReadParts(e verb.Entry) (row, parts []byte, err error) {

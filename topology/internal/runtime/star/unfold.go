@@ -64,6 +64,19 @@ func (c *Checkpoint) Unfold(step string) keyed.Entries {
 	return func(visit func(verb.Entry) error) error { return c.unfoldJoin(i, visit) }
 }
 
+// Omits reports whether a step is a stage that only the chain has. l may be nil.
+func (l *Layout) Omits(step string) bool {
+	owner := stepname.Owner(step)
+	return l.Index(step) >= 0 && step != l.Home() && (step == owner+stepname.Rows || step == owner+stepname.Merge)
+}
+
+// OmittedEntries returns the entries that such a stage would have for the facts that home visits.
+func (l *Layout) OmittedEntries(step string, home verb.Scan) keyed.Entries {
+	facts := func(visit func(verb.Entry) error) error { return home(stage.RowsTable, visit) }
+	c := Checkpoint{Layout: l, Stored: func(string) keyed.Entries { return facts }}
+	return c.Unfold(step)
+}
+
 // fact is an entry of home with some of its columns.
 type fact struct {
 	group record.KeyGroup
