@@ -95,7 +95,9 @@ func (c *checkpoint) restore(plan *topology.Plan, now time.Time, o *Options) (*c
 		return nil, err
 	}
 	before.NoteClocks(c.positions)
-	before.InFlight = len(c.inFlight) > 0
+	for _, f := range c.inFlight {
+		before.NoteInFlight(f.Handle)
+	}
 	before.Unconverted = o.Unconverted
 	next := *c
 	next.states = map[string][]verb.Entry{}

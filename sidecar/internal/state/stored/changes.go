@@ -49,7 +49,7 @@ func transitions(s *settings.Settings, from State, rebuilding bool) ([]topology.
 		before.NoteOffsets(subscription.SourceOf(p.Source))
 	}
 	before.NoteClocks(from.Offsets())
-	before.InFlight = hasInFlight(from)
+	before.NoteInFlight(inFlightOf(from)...)
 	before.Saved, before.Recreated = rebuilding, s.Restore.Recreated
 	list := compare(s, from, before)
 	for declineConversions(flagsFor(s, list), before, list) {

@@ -30,9 +30,11 @@ type InFlight struct {
 	Transitions []topology.Transition
 }
 
-func hasInFlight(from State) bool {
-	s, ok := from.(interface{ inFlight() []record.InFlight })
-	return ok && len(s.inFlight()) > 0
+func inFlightOf(from State) []record.InFlight {
+	if s, ok := from.(interface{ inFlight() []record.InFlight }); ok {
+		return s.inFlight()
+	}
+	return nil
 }
 
 func (c Checkpoint) inFlight() []record.InFlight { return c.InFlight }

@@ -70,8 +70,10 @@ type Blueprint struct {
 	// Recreated names the output topics that were deleted and created again since the blueprint was
 	// stored, and so have none of its results.
 	Recreated []string `json:"-"`
-	// InFlight tells a stored blueprint that its checkpoint has in-flight records.
-	InFlight bool `json:"-"`
+	// InFlight tells a stored blueprint that its checkpoint has in-flight records. InFlightTo has
+	// the names of their destinations.
+	InFlight   bool     `json:"-"`
+	InFlightTo []string `json:"-"`
 	// Saved is true if a repair replays from the state that is stored with this blueprint. A
 	// corrected SUM(a - b) may then continue the saved SUM(a); see migrate/match/unnamed.go.
 	Saved bool `json:"-"`
@@ -459,6 +461,16 @@ func (b *Blueprint) NoteClocks(positions []record.Position) {
 		// the job's first start.
 		if c := p.Clock; c.Timed && c.Greatest != record.NoTime && p.Offset < c.InitialEnd {
 			b.loading = dag.AppendNew(b.loading, source)
+		}
+	}
+}
+
+// NoteInFlight tells a stored blueprint about files with in-flight records of its checkpoint.
+func (b *Blueprint) NoteInFlight(files ...record.InFlight) {
+	for _, file := range files {
+		b.InFlight = true
+		for _, channel := range file.Channels {
+			b.InFlightTo = dag.Union(b.InFlightTo, channel.Into)
 		}
 	}
 }

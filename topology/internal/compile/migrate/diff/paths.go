@@ -112,6 +112,16 @@ func (p *Paths) BothSidesChanged(a, b *blueprint.OperatorBlueprint) bool {
 	return aRight != nil && bRight != nil && !p.SameInputs(aLeft, bLeft) && !p.SameInputs(aRight, bRight)
 }
 
+// ChangedAround reports whether both the steps that made the input of was and the steps that would
+// now read it have changed.
+func ChangedAround(before, now *blueprint.Blueprint, was, is *blueprint.OperatorBlueprint) bool {
+	// inputs compares the steps upstream, and readers compares this step and those downstream. Both
+	// stop at an aggregate, whose results are no longer the same records.
+	inputs := &Paths{From: before, To: now, StopAtAggregates: true}
+	readers := &Paths{From: now, To: before, StopAtAggregates: true}
+	return !inputs.SameInputs(was.From, is.From) && !readers.SameReader(is, was)
+}
+
 // ReadAsBefore reports whether the records stored in a, a step of From, only take paths that those
 // in b, a step of To, take too. With the new plan as From, that means that the new pipeline reads
 // the stored records as the old one would have.

@@ -154,9 +154,5 @@ func misreadsInFlight(
 		// The sort before the step ends. The newer records in its queue would overtake these.
 		return true
 	}
-	// inputs compares the steps upstream, and readers compares this step and those downstream. Both
-	// stop at an aggregate, whose results are no longer the same records.
-	inputs := &diff.Paths{From: before, To: now, StopAtAggregates: true}
-	readers := &diff.Paths{From: now, To: before, StopAtAggregates: true}
-	return !inputs.SameInputs(was.From, is.From) && !readers.SameReader(is, was)
+	return diff.ChangedAround(before, now, was, is)
 }

@@ -49,7 +49,7 @@ func reconcileTables(before, now *blueprint.Blueprint, list decision.List) Obsta
 		rest, further = planBackfill(before, now, list, false, nil) // only the sinks of the remaining tables are left
 	}
 	if further == nil {
-		copy(list, rest)
+		copy(list, withWholeStars(before, now, list, rest))
 	}
 
 	keepTablesWhole(before, now, list)

@@ -2,12 +2,14 @@ package recompute
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/weirstream/weir/internal/formats/stepname"
 	"github.com/weirstream/weir/topology/internal/compile/blueprint"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
 	"github.com/weirstream/weir/topology/internal/compile/migrate/action"
 	"github.com/weirstream/weir/topology/internal/compile/migrate/decision"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/diff"
 	"github.com/weirstream/weir/topology/internal/compile/migrate/inspect"
 	"github.com/weirstream/weir/topology/internal/runtime/star"
 )
@@ -17,6 +19,7 @@ import (
 //
 //	the edit leaves the joins alone    the star goes on
 //	a backfill computes the last join  it computes the earlier ones too, and they start as a star
+//	its in-flight records do not fit   a backfill computes all joins, if it can
 //	anything else                      the restore unfolds the star, and the joins go on as a chain
 //
 // ../../doc.go defines "star", "backfill" and "in-flight record".
@@ -47,11 +50,19 @@ func joinsToCompute(before, now *blueprint.Blueprint, planned decision.List) (jo
 		offered := inspect.OfferedShortcuts(now).StarOf(t.To)
 		startsAgain := offered != nil && !offered.Off && planned.To(offered.Operator).ComputedAs() != action.NotRecomputable
 		// The in-flight records of a star fit no chain, but a scan includes them.
-		if startsAgain || before.InFlight && continuedStar(stored, now, planned) == nil {
+		if startsAgain || hasInFlight(before, stored) && continuedStar(stored, before, now, planned) == nil {
 			joins = append(joins, t.To)
 		}
 	}
 	return joins
+}
+
+// hasInFlight reports whether the checkpoint of before has in-flight records for a step of a star.
+// Without those, nothing waits in home either.
+func hasInFlight(before *blueprint.Blueprint, stored *star.Layout) bool {
+	return slices.ContainsFunc(before.InFlightTo, func(destination string) bool {
+		return slices.ContainsFunc(strings.Fields(destination), func(word string) bool { return stored.Index(word) >= 0 })
+	})
 }
 
 // troubles counts the losses and the warnings in list.
@@ -66,9 +77,33 @@ func troubles(list decision.List) (n int) {
 	return n
 }
 
-// continuedStar returns the shortcut of now that continues a stored star, or nil. It must have the
-// same joins and columns, and their entries must stay as they are. Only home may be scanned.
-func continuedStar(stored *star.Layout, now *blueprint.Blueprint, list decision.List) (offered *dag.Shortcut) {
+// continuedStar returns the shortcut of now that continues a stored star, or nil.
+func continuedStar(stored *star.Layout, before, now *blueprint.Blueprint, list decision.List) *dag.Shortcut {
+	offered := sameStar(stored, now, list)
+	if offered != nil && hasInFlight(before, stored) && !takesInFlight(before, now, stored, offered.Star) {
+		return nil
+	}
+	return offered
+}
+
+// takesInFlight reports whether the offered star can take all in-flight records of the stored one.
+// The user could accept the loss of the others, and their facts would then wait forever.
+func takesInFlight(before, now *blueprint.Blueprint, stored, offered *star.Layout) bool {
+	for i, j := range stored.Joins {
+		was, is := before.Operator(j.Name), now.Operator(offered.Joins[i].Name)
+		isRenamed := was.Name != is.Name || was.Key != is.Key
+		if isRenamed || diff.PrunedInFlight(before, now, was.Name) || diff.ChangedAround(before, now, was, is) {
+			return false
+		}
+	}
+
+	isRemoved := func(source string) bool { return now.Source(source) == nil }
+	return !slices.ContainsFunc(inspect.SourcesOf(before, stored.Last()), isRemoved)
+}
+
+// sameStar returns the shortcut of now that has the joins and the columns of a stored star, or nil.
+// The entries of those joins must stay as they are. Only home may be scanned.
+func sameStar(stored *star.Layout, now *blueprint.Blueprint, list decision.List) (offered *dag.Shortcut) {
 	for i := range list {
 		t := &list[i]
 		at := stored.Index(t.From)
@@ -100,7 +135,7 @@ func continueStars(before, now *blueprint.Blueprint, list decision.List) {
 			continue
 		}
 
-		offered := continuedStar(was.Star, now, list)
+		offered := continuedStar(was.Star, before, now, list)
 		for i := range list {
 			switch t := &list[i]; {
 			case was.Star.Index(t.From) < 0:
