@@ -51,6 +51,8 @@ type bankJob struct {
 	dropsState bool
 	// captures makes the tables get change events; see withConnectors.
 	captures bool
+	// sendsBadRows gives some accounts a balance that is no number.
+	sendsBadRows bool
 	// delay is how many milliseconds sendAt adds for the Kafka timestamp. 0 means kafkaDelay.
 	delay int64
 	// startTime is the wall clock at each start.
@@ -94,6 +96,9 @@ func (b *bankJob) feed(n int) {
 // upsert writes a row, or sometimes deletes it.
 func (b *bankJob) upsert(topic string, id int, members string) {
 	r := record.Record{Key: fmt.Appendf(nil, `{"id":%d}`, id), Timestamp: int64(1000 * len(b.input))}
+	if b.sendsBadRows && b.random.IntN(6) == 0 {
+		members = strings.Replace(members, `"balance":`, `"balance":"none","was":`, 1)
+	}
 	if b.random.IntN(6) > 0 {
 		r.Value = fmt.Appendf(nil, `{"id":%d,"at_ms":%d%s}`, id, r.Timestamp, members)
 	}

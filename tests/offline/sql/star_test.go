@@ -52,11 +52,15 @@ func TestWhichJoinsFormAStar(t *testing.T) {
 		"a key of a dimension":     {[]string{"b.id = a.owner", "b.id = t.tier"}, 2},
 		"a key that can fail":      {[]string{"b.id = a.owner", "b.id = 6 / a.owner"}, 2},
 		"a further condition":      {[]string{"b.id = a.owner", "b.id = a.owner AND b.id < a.id"}, 2},
-		"a computed column":        {[]string{"a.balance, o.tier", "a.balance, o.tier + 1 AS tier"}, 2},
+		"a computed column":        {[]string{"a.balance, o.tier", "a.balance, COALESCE(o.tier, 1) AS tier"}, 2},
+		"a column that can fail":   {[]string{"a.balance, o.tier", "a.balance, o.tier + 1 AS tier"}, 0},
 		"another reader":           {[]string{"a.owner; ", "a.owner; " + extraTable + ownedReader}, 2},
 		"a comparison in the join": {[]string{"b.id = a.owner", "b.id = a.owner WHERE b.id < a.id"}, 0},
 		"the last row wins":        {[]string{"SELECT a.id, a.balance +", "SELECT a.owner, a.balance +"}, 0},
 		"no rules":                 {[]string{"CREATE VIEW", rulesOff + "CREATE VIEW"}, 0},
+		"a filtered fact":          {[]string{"accounts a", "(SELECT * FROM accounts WHERE balance > 0) a"}, 3},
+		"a fact that can fail":     {[]string{"accounts a", "(SELECT * FROM accounts WHERE 6 / balance > 0) a"}, 2},
+		"a row that can fail":      {[]string{"owners t", "(SELECT id, 6 / tier AS tier FROM owners) t"}, 3},
 	} {
 		job := newBank(t, 0)
 		job.start(bankScript(strings.NewReplacer(c.edit...).Replace(wideTable)))
@@ -71,8 +75,9 @@ const withoutTTL, longTTL = "SET 'table.exec.state.ttl' = '0';", "SET 'table.exe
 // starClauses make a script over bank. Most of its joins can form a star.
 var starClauses = []string{
 	"[|||SET 'weir.order' = 'time';|" + longTTL + "|" + rulesOff + "]",
-	"CREATE VIEW facts AS SELECT id, [owner|owner|NULLIF(owner, 3) AS owner], balance, CAST(balance AS STRING) AS label",
-	"FROM accounts [||WHERE balance > 2000];",
+	"[|" + miniBatch + "|" + miniBatch + "]",
+	"CREATE VIEW facts AS SELECT id, [owner|owner|owner|NULLIF(owner, 3) AS owner|IF(owner = 3, id, owner) AS owner],",
+	"balance, CAST(balance AS STRING) AS label FROM accounts [||WHERE balance > 2000];",
 	"CREATE VIEW owned AS SELECT a.*, o.id AS found, o.tier FROM facts a [|LEFT] JOIN owners o ON o.id = a.owner;",
 	"[|||INSERT INTO extra SELECT id, owner + 10 * tier + 100 * found FROM owned;|" +
 		"INSERT INTO extra SELECT payer, SUM(amount) FROM payments GROUP BY payer;]",
@@ -96,6 +101,15 @@ var withClocks = strings.NewReplacer(
 // starJobs are two jobs with the same input and the same edits. chain never starts a shortcut.
 type starJobs struct{ star, chain *bankJob }
 
+// withBadRows makes some dimensions and some results of starClauses fail, and drops them.
+var withBadRows = strings.NewReplacer(
+	"JOIN owners t", "JOIN (SELECT id, tier + 0 / (tier - 1) AS tier FROM owners) t",
+	"a.balance + CHAR", "a.balance + 0 / MOD(a.balance, 7) + CHAR",
+	"SUM(v)", "SUM(v) + 0 / MOD(SUM(v), 5)",
+	"'accounts'", "'accounts', 'weir.on_error' = 'drop'", "'owners'", "'owners', 'weir.on_error' = 'drop'",
+	"'blocked'", "'blocked', 'weir.on_error' = 'drop'",
+)
+
 func startStarJobs(t *testing.T, seed uint64, script string) starJobs {
 	jobs := starJobs{newBank(t, seed), newBank(t, seed)}
 	jobs.star.start(script)
@@ -112,19 +126,22 @@ func (j starJobs) feed(n int) {
 }
 
 // stumble feeds both jobs, and crashes the star at random moments. With unaligned barriers, its last
-// checkpoint may have in-flight records.
-func (j starJobs) stumble(unaligned bool) {
+// checkpoint may have in-flight records. It reports whether an attempt had a star and merged changes.
+func (j starJobs) stumble(unaligned bool) (mergedInStar bool) {
 	b := j.star
 	for range b.random.IntN(5) {
 		o := b.Options()
 		o.Subtasks, o.Groups, o.Unaligned = 1+b.random.IntN(3), 0, unaligned
+		o.Unmerged = b.random.IntN(4) == 0
 		must(b.t, b.Restart(o))
+		mergedInStar = mergedInStar || !unaligned && hasStar(b.Job) && mergesNow(b.Job)
 		j.feed(b.random.IntN(6))
 		must(b.t, b.Step(b.t.Context(), b.random.IntN(30)))
 		if b.random.IntN(3) > 0 {
 			must(b.t, b.Checkpoint(b.t.Context()))
 		}
 	}
+	return mergedInStar
 }
 
 func (j starJobs) commit() {
@@ -163,7 +180,8 @@ func (j starJobs) expectSameRows() {
 	}
 }
 
-// Each edit changes one clause. A third of the jobs read change events.
+// Each edit changes one clause. A third of the jobs read change events, and half have bad rows.
+// The job with the rules runs with and without a star, and with and without merging.
 func TestRandomStarsKeepTheRowsOfTheirChainsThroughEdits(t *testing.T) {
 	t.Parallel()
 	fates := map[string]int{}
@@ -174,21 +192,26 @@ func TestRandomStarsKeepTheRowsOfTheirChainsThroughEdits(t *testing.T) {
 			for _, clause := range starClauses[1:] {
 				clauses = append(clauses, spellOut(random, clause))
 			}
-			source := bankJob{captures: seed%3 == 0}
+			source := bankJob{captures: seed%3 == 0, sendsBadRows: seed%2 == 0}
 			script := func(clauses []string) string {
 				t.Log(clauses)
 				text := bankScript(extraTable + strings.Join(clauses, " "))
 				if clauses[0] == longTTL {
 					text = strings.Replace(text, withoutTTL, "", 1)
 				}
+				if source.sendsBadRows {
+					text = withBadRows.Replace(text)
+				}
 				return source.withConnectors(withClocks.Replace(text))
 			}
 			jobs := startStarJobs(t, seed, script(clauses))
-			jobs.star.captures = source.captures
+			jobs.star.captures, jobs.star.sendsBadRows = source.captures, source.sendsBadRows
 			jobs.feed(20)
 
 			for range 4 {
-				jobs.stumble(random.IntN(2) == 0)
+				if jobs.stumble(random.IntN(2) == 0) {
+					fates[fmt.Sprint("merged with bad rows ", source.sendsBadRows)]++
+				}
 				jobs.commit()
 				edited, i := slices.Clone(clauses), random.IntN(len(clauses))
 				edited[i] = spellOut(random, starClauses[i])
@@ -206,8 +229,12 @@ func TestRandomStarsKeepTheRowsOfTheirChainsThroughEdits(t *testing.T) {
 	}
 
 	t.Log("whether a job has a star before and after an edit:", fates)
-	if (fates["from true to true"] == 0 || fates["from true to false"] == 0) && !testing.Short() {
-		t.Fail()
+	for _, fate := range []string{
+		"from true to true", "from true to false", "merged with bad rows true", "merged with bad rows false",
+	} {
+		if fates[fate] == 0 && !testing.Short() {
+			t.Errorf("no job had the case %q", fate)
+		}
 	}
 }
 
@@ -484,13 +511,20 @@ func TestEveryCommittedRecordOfAStarWasTrue(t *testing.T) {
 		}
 
 		sendsBadRows := random.IntN(2) == 0
+		const fact = "FROM t x"
+		var soundTopic string
 		if sendsBadRows {
-			query.text = tableName.ReplaceAllString(query.text, fallibleCopies[random.IntN(len(fallibleCopies))])
+			fallible := fallibleCopies[random.IntN(len(fallibleCopies))]
+			query.text = tableName.ReplaceAllString(query.text, fallible)
+			if random.IntN(3) > 0 { // a fact that can fail rules the star out
+				query.text = strings.ReplaceAll(query.text, tableName.ReplaceAllString(fact, fallible), fact)
+				soundTopic = "t"
+			}
 		}
 		r := startTruthRun(t, random, "0", "a", query)
-		r.sendsBadRows = sendsBadRows
-		if !hasStar(r.Job) {
-			t.Fatal("the job has no star")
+		r.sendsBadRows, r.soundTopic = sendsBadRows, soundTopic
+		if hasStar(r.Job) != strings.Contains(query.text, fact) {
+			t.Fatalf("the job has %q", r.Shortcuts())
 		}
 		for range truthRounds {
 			wantOnlyTrueRecords(t, r.round(0))

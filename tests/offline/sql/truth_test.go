@@ -38,6 +38,8 @@ type truthRun struct {
 	checked int
 	// sendsBadRows is true if a row of a table may follow a version on which the query fails.
 	sendsBadRows bool
+	// soundTopic, unless it is empty, gets no such versions.
+	soundTopic string
 	// isSplit is true if the job has had the notice split_by_quiet.
 	isSplit bool
 }
@@ -110,7 +112,7 @@ func (r *truthRun) round(least int) []string {
 	for range 1 + r.random.IntN(6) {
 		to := r.logs[r.random.IntN(len(r.logs))]
 		row := to.randomRow(r.random, least)
-		if r.sendsBadRows && to.topic != "s" && r.random.IntN(3) == 0 {
+		if r.sendsBadRows && to.topic != "s" && to.topic != r.soundTopic && r.random.IntN(3) == 0 {
 			r.sendCorrected(to, row)
 			continue
 		}
