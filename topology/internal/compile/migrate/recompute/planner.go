@@ -136,7 +136,7 @@ func (p *planner) operator(o *dag.OperatorNode) error {
 	// stored has the inputs whose tables will have rows, and recomputed is one whose table the
 	// backfill replaces. o is intact if it keeps its state, and all its tables keep theirs.
 	var stored []string
-	intact, recomputed := p.continues(o) && !p.outdated(o) && !slices.Contains(p.forced, o.Name), ""
+	intact, recomputed := p.keepsState(o), ""
 	for _, input := range o.Inputs() {
 		table := inspect.TableOf(p.now, input)
 		if table == "" {
@@ -189,6 +189,11 @@ func (p *planner) stepsOf(o *dag.OperatorNode) (parts []*decision.Transition) {
 		}
 	}
 	return parts
+}
+
+// keepsState reports whether the state of o needs no backfill, provided that its inputs need none.
+func (p *planner) keepsState(o *dag.OperatorNode) bool {
+	return p.continues(o) && !p.outdated(o) && !slices.Contains(p.forced, o.Name)
 }
 
 // continues reports whether o has state, and all its steps keep theirs.
