@@ -105,9 +105,10 @@ func compareRules(t *testing.T, seed uint64, rule, pruning, text string) bool {
 	plain.send(records)
 	want := plain.finish()
 	got := job.finish()
-	if strings.Contains(text, "$TABLE") { // the further checkpoints find bad rows that are replaced later
+	if strings.Contains(text, "$TABLE") && !slices.Equal(got, want) {
+		possible := lettersOfEachVersion(t, rulesOff+script, records)
 		got = slices.DeleteFunc(got, func(row string) bool {
-			return strings.HasPrefix(row, "letters ") && strings.Contains(row, `"m":"x"`) && !slices.Contains(want, row)
+			return slices.Contains(possible, row) && !slices.Contains(want, row)
 		})
 	}
 	wantRuleRows(t, got, want)
@@ -121,6 +122,18 @@ func compareRules(t *testing.T, seed uint64, rule, pruning, text string) bool {
 		return len(want) > 0 && whole.savedBytes(rule, plain) && !whole.savedWork(rule, plain)
 	}
 	return len(want) > 0 && whole.savedWork(rule, plain)
+}
+
+// lettersOfEachVersion returns the dead letters of a job with a checkpoint after each record. A bad
+// row of a table gets a dead letter only if a checkpoint comes before the row is replaced, so a job
+// with fewer checkpoints has some of these.
+func lettersOfEachVersion(t *testing.T, script string, records []record.Record) []string {
+	job := startRuleJob(t, script, offline.Options{})
+	for one := range slices.Chunk(records, 1) {
+		job.send(one)
+		job.commit(nil)
+	}
+	return slices.DeleteFunc(job.finish(), func(row string) bool { return !strings.HasPrefix(row, "letters ") })
 }
 
 // allRules has a query for each rule that shares or skips rows.
