@@ -160,17 +160,20 @@ func LeftKeys(c *checkpoint.Correction) int64 {
 
 // NeedsRebuild reports whether the finished repair r has left rows in the topic of c that a rebuild
 // would correct. That does not hold for the other shortfalls: a rebuild would also leave the keys of
-// another producer, or those whose input is gone.
-func NeedsRebuild(r *checkpoint.Repair, c *checkpoint.Correction) bool {
-	hasEarlierRows := c.Skipped != "" && c.From == nil // see recreated.go
+// another producer, or those whose input is gone. It would also skip a topic whose keys have changed
+// their format, which written tells.
+func NeedsRebuild(r *checkpoint.Repair, c *checkpoint.Correction, written *checkpoint.Written) bool {
+	hasEarlierRows := c.Skipped != "" && c.From == nil && written.Topic(c.Topic).Rekeyed == 0 // see recreated.go
 	keptOutOfDoubt := c.Unknown > 0 && len(rollbackRisks(r)) > 0
 	return LeftKeys(c) > 0 || c.Denied || hasEarlierRows || keptOutOfDoubt
 }
 
 // ReplacesAllRows reports whether the finished repair r has compared the whole topic of c with a
-// replay from the beginning. The shortfalls of earlier repairs then no longer apply.
+// replay from the beginning. The shortfalls of earlier repairs then no longer apply. A rebuild with
+// a horizon, as --since sets one, leaves the earlier rows as they are.
 func ReplacesAllRows(r *checkpoint.Repair, c *checkpoint.Correction) bool {
-	return r.Rebuilding != nil && c.Skipped == "" && slices.Max(c.From) == 0
+	_, hasHorizon := r.Horizons[c.Topic]
+	return r.Rebuilding != nil && c.Skipped == "" && !hasHorizon && slices.Max(c.From) == 0
 }
 
 // Shortfalls says why rows of a topic may still be wrong.

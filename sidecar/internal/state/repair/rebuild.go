@@ -7,6 +7,7 @@ import (
 
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/internal/instance/settings"
 	"github.com/weirstream/weir/topology"
 )
 
@@ -137,10 +138,18 @@ func (j *Job) sharedTableRisks() (risks []Risk) {
 	return risks
 }
 
+// AllowsRebuild reports whether a job with these settings can ever be rebuilt.
+func AllowsRebuild(s *settings.Settings) bool { return Unsupported(s) == "" && routedSink(s) < 0 }
+
+// routedSink returns the index of a sink that chooses its topics with topic_from, or -1.
+func routedSink(s *settings.Settings) int {
+	return slices.IndexFunc(s.Graph.Sinks, func(k topology.SinkNode) bool { return k.Route != nil })
+}
+
 // whyNoRebuild returns why no replay can end at the last checkpoint, or "".
 func (j *Job) whyNoRebuild(from *checkpoint.Savepoint) string {
 	s := j.Settings
-	routed := slices.IndexFunc(s.Graph.Sinks, func(k topology.SinkNode) bool { return k.Route != nil })
+	routed := routedSink(s)
 	switch {
 	case Unsupported(s) != "":
 		return Unsupported(s)

@@ -8,6 +8,7 @@ import (
 
 func TestOnlyAShortfallThatARebuildCorrectsNeedsOne(t *testing.T) {
 	type tally = checkpoint.Tally
+	written := &checkpoint.Written{Topics: []checkpoint.WrittenTopic{{Topic: "rekeyed", Rekeyed: 1}}}
 	for name, tc := range map[string]struct {
 		checkpoint.Correction
 		want bool
@@ -21,12 +22,24 @@ func TestOnlyAShortfallThatARebuildCorrectsNeedsOne(t *testing.T) {
 		"another producer":         {checkpoint.Correction{Tally: tally{Foreign: 1}}, false},
 		"keys without a record":    {checkpoint.Correction{Tally: tally{Thinned: true}}, false},
 		"a topic that was emptied": {checkpoint.Correction{Skipped: "x", From: []int64{0}}, false},
+		"another format of keys":   {checkpoint.Correction{Topic: "rekeyed", Skipped: "x"}, false},
 	} {
 		if len(Shortfalls(&tc.Correction)) == 0 {
 			t.Errorf("%s is no shortfall", name)
 		}
-		if got := NeedsRebuild(new(checkpoint.Repair), &tc.Correction); got != tc.want {
+		if got := NeedsRebuild(new(checkpoint.Repair), &tc.Correction, written); got != tc.want {
 			t.Errorf("%s: got %t, want %t", name, got, tc.want)
+		}
+	}
+}
+
+func TestARebuildWithAHorizonDoesNotReplaceAllRows(t *testing.T) {
+	r := &checkpoint.Repair{
+		Rebuilding: new(checkpoint.Rebuilding), Horizons: map[string]checkpoint.Horizon{"daily": {Time: 1}},
+	}
+	for topic, want := range map[string]bool{"daily": false, "totals": true} {
+		if got := ReplacesAllRows(r, &checkpoint.Correction{Topic: topic, From: []int64{0}}); got != want {
+			t.Errorf("%s: got %t, want %t", topic, got, want)
 		}
 	}
 }

@@ -66,7 +66,8 @@ func rollBack(
 	case len(r.Corrected())+len(kept) > 0 || refillsLater:
 		at.Repair = r
 	case len(r.Outputs) > 0 && !load.isDryRun():
-		err = repairCloser{settings: s, catalog: load.catalog, status: load.status}.recordOutcome(ctx, r)
+		closer := repairCloser{settings: s, catalog: load.catalog, status: load.status, written: m.Written}
+		err = closer.recordOutcome(ctx, r)
 	}
 	return at, err
 }

@@ -198,7 +198,7 @@ func (p *phases) advanceRepair(ctx context.Context) error {
 	defer cancel()
 
 	if last := p.requests.last; last != nil {
-		closer := repairCloser{settings: p.Settings, catalog: p.Catalog, status: p.Status}
+		closer := repairCloser{settings: p.Settings, catalog: p.Catalog, status: p.Status, written: last.Written}
 		if err := closer.end(ctx, last.Repair, p.requests.orders.Request); err != nil {
 			return err
 		}

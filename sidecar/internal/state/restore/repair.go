@@ -38,6 +38,8 @@ type repairCloser struct {
 	settings *settings.Settings
 	catalog  *checkpoint.Catalog
 	status   *status.Tracker
+	// written describes the outputs at the last checkpoint. It may be nil.
+	written *checkpoint.Written
 }
 
 // end removes the request for r, the repair of the last checkpoint, once the corrections have
@@ -68,7 +70,7 @@ func (rc repairCloser) recordOutcome(ctx context.Context, r *checkpoint.Repair) 
 		}
 		if reasons := repair.Shortfalls(&c); len(reasons) > 0 {
 			text := fmt.Sprintf("topic %s may still have wrong rows: %s", c.Topic, strings.Join(reasons, "; "))
-			warnOfRows(rc.settings, rc.status, c.Topic, text, repair.NeedsRebuild(r, &c))
+			warnOfRows(rc.settings, rc.status, c.Topic, text, repair.NeedsRebuild(r, &c, rc.written))
 		}
 	}
 	return rc.catalog.RecordRepair(ctx, r)
@@ -77,7 +79,7 @@ func (rc repairCloser) recordOutcome(ctx context.Context, r *checkpoint.Repair) 
 // warnOfRows warns of wrong or missing rows in a topic. If they need a rebuild, and the job can have
 // one, the warning names that command and lasts until it has run.
 func warnOfRows(s *settings.Settings, tracker *status.Tracker, topic, text string, needsRebuild bool) {
-	needsRebuild = needsRebuild && repair.Unsupported(s) == ""
+	needsRebuild = needsRebuild && repair.AllowsRebuild(s)
 	if needsRebuild {
 		text += "; to correct the topic, run weir rebuild FILE --also " + topic
 	}
