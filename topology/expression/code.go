@@ -33,7 +33,10 @@ func (s *Scope) newCode(p *Program, calls library, root ast.Node) *typed.Code {
 	return code
 }
 
-// setCode gives p its fast path, if it can have one.
+// setCode gives p its fast path, if it can have one. The machine reads all names of an expression
+// before it evaluates any part, so the fast path of an expression that is not simple loads them
+// first too. Such an expression gets no fast path if it needs all headers, or the whole value as an
+// object.
 func (s *Scope) setCode(p *Program, code *typed.Code) {
 	code.Machine = !p.simple
 	columns := scalar.Expr{Root: code.Root}.Columns()

@@ -5,6 +5,8 @@ import (
 	"github.com/expr-lang/expr/parser/lexer"
 )
 
+// The compiler rewrites parts of an expression as text. This file locates those parts among the
+// tokens: the arguments of a call, and the names that are read from the record.
 // The exported names of this file are for Weir's compiler.
 
 // lexBytes returns the tokens of source, located in bytes. It returns nil for an invalid token.

@@ -12,6 +12,11 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
+// One expression is compiled several times. It gets two programs for expr's machine (see large.go)
+// and code for package typed. Most expressions get these a second time, under the rules of the
+// first release, because a job may have state whose keys were computed under those rules. This file
+// builds all those versions.
+
 // Legacy returns the program under the rules of key form 0: floats are rounded as they are read,
 // string() is Go's %v, strings are sliced by bytes, and keys are not made canonical. State that was
 // keyed under these rules can be found only under them. A program with decimals, or with a function
@@ -73,7 +78,8 @@ func (s *Scope) build(d *decimalTypes, tree scalar.Node, typed ast.Node, env exp
 	return p, s.generate(p, d, typed, env)
 }
 
-// generate fills in the code of p.
+// generate compiles the versions of p under one set of rules. It also decides whether p is simple,
+// and so whether its general path runs in package typed or in expr's machine.
 func (s *Scope) generate(p *Program, d *decimalTypes, typed ast.Node, env expr.Option) (err error) {
 	common := append(decimalOptions(exactOperands{decimalTypes: d}), env)
 	options := slices.Concat(common, machineOptions(p.isLegacy))

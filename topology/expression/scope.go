@@ -2,6 +2,19 @@
 // of expr-lang/expr and checked by it against what is known of the stream. Package typed runs
 // the simple ones, which have only fields, constants, operators and Weir's own functions. The others
 // run in expr's machine, unless the fast path of package typed has a result.
+//
+// The comments of this package use these terms:
+//
+//	expr          the library expr-lang/expr
+//	the machine   the virtual machine of that library
+//	patch         a visitor that rewrites the syntax tree before expr compiles it
+//	fast path     instructions of package typed, which give up on an unusual value
+//	general path  the evaluation that has a result or an error for every record
+//	member        a field of a JSON object
+//	legacy rules  the results of the first release, which old keys need; see Program.Legacy
+//
+// A patch calls functions whose names begin with $, which an expression cannot call itself. An
+// expression of the form sql("...") is SQL instead, and package sqleval runs it.
 package expression
 
 import (

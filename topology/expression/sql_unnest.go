@@ -12,6 +12,14 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
+// UNNEST in a SQL script becomes a flat_map over a call of an internal function:
+//
+//	UNNEST_ROWS(collection, outer, 'name1', value1, 'name2', value2, ...)
+//
+// It gives a row for each element, with the element, its position, and the named values that are
+// carried over from the input row. outer is TRUE for an outer join. This file takes such a call
+// apart for the compiler and for the fast path.
+
 // UnnestSources returns, for each field in the results of sql("UNNEST_ROWS(...)"), the argument that
 // it comes from. It returns nil for any other expression. It is for Weir's compiler.
 func (s *Scope) UnnestSources(p *Program) map[string]*Program {

@@ -12,6 +12,11 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
+// An operator that edits a nested field, such as user.email, does nothing if the path is
+// misspelled, and reports no error. This file watches whether any record has had such a path, as
+// unseen.go does for top-level fields. It keeps the names found in its place, to suggest the one
+// that was meant.
+
 // watchedPath is a nested field that an operator expects in some record. All frames share it.
 type watchedPath struct {
 	name string

@@ -5,8 +5,18 @@ import (
 	"github.com/weirstream/weir/internal/sql/types"
 )
 
-// overAllElements is a replacement for expr.Expr.Replace. It turns a SELECT item with aggregates into
-// an expression over the enclosing row.
+// A subquery over an array of the current row may select aggregates:
+//
+//	(SELECT MAX(price) - MIN(price) FROM UNNEST(o.items))
+//
+// All values are in that one row, so no operator with state is needed. This file replaces each
+// aggregate by a function of the array that holds its argument for each element. Here the result is
+// ARRAY_MAX(prices) - ARRAY_MIN(prices), where prices stands for that array. See arrayQuery for the
+// rest of the subquery.
+
+// overAllElements is the callback for expr.Expr.Replace that turns a SELECT item with aggregates
+// into an expression over the enclosing row. It returns the substitute for the part e, or nil to
+// leave e in place and visit its arguments.
 func (q *arrayQuery) overAllElements(e *expr.Expr) *expr.Expr {
 	switch {
 	case isOfElement(e):
@@ -21,11 +31,14 @@ func (q *arrayQuery) overAllElements(e *expr.Expr) *expr.Expr {
 	return expr.CastTo(q.ofValues(e.Name, q.valuesOf(e.Args[0])), e.Type)
 }
 
+// isOfElement reports whether e is the current element of the array, or its position.
 func isOfElement(e *expr.Expr) bool {
 	return e.Op == expr.Field && (e.Name == expr.ElementField || e.Name == expr.PositionField)
 }
 
-// ofValues computes a function of the verb aggregate from the array of its arguments.
+// ofValues returns an expression that computes an aggregate from values, the array of its
+// arguments. function is the aggregate's name in a pipeline file. Nulls are skipped, as in GROUP
+// BY.
 func (q *arrayQuery) ofValues(function string, values *expr.Expr) *expr.Expr {
 	present := q.apply("ARRAY_REMOVE", values, expr.Null())
 	switch function {

@@ -108,7 +108,9 @@ func (s *elementScope) column(b *Binder, name syntax.Name) *expr.Expr {
 	return expr.Invalid()
 }
 
-// capture returns the field that holds a value of the enclosing row.
+// capture makes a value of the enclosing row available inside the subquery. The value becomes a
+// further argument of SELECTED_VALUES, and the result is the field that reads it: outer1, outer2
+// and so on. A constant needs no field, and is returned unchanged.
 func (s *elementScope) capture(value *expr.Expr) *expr.Expr {
 	if value.Has(expr.HasError) || value.Constant() {
 		return value
@@ -131,7 +133,9 @@ func (s *elementScope) capturedAs(field *expr.Expr) *expr.Expr {
 	return nil
 }
 
-// captureClock is a replacement for expr.Expr.Replace. The plan must see each use of the wall clock.
+// captureClock is a callback for expr.Expr.Replace. It turns a read of the wall clock, such as
+// NOW(), into a value of the enclosing row. The expressions for an element are stored as text,
+// where the planner would not see that they read the clock.
 func (s *elementScope) captureClock(e *expr.Expr) *expr.Expr {
 	if expr.IsClock(e) {
 		return s.capture(e)

@@ -3,4 +3,9 @@
 //
 // A Resolver gives names their meaning. A query has one for its FROM, and Standalone has one for
 // sql("...") in a pipeline file.
+//
+// A checked expression is an expr.Expr, which is also called bound. A SQL script is compiled to a
+// pipeline, whose kinds of operators are called verbs. So "a function of the verb" is an aggregate
+// or a window function as a pipeline file names it, such as count_distinct. A SQL function that the
+// verb lacks is rewritten here in terms of those that it has.
 package bind

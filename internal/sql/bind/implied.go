@@ -9,6 +9,10 @@ import (
 	"github.com/weirstream/weir/internal/sql/types"
 )
 
+// A query can use a string where a time is expected, as when it compares a STRING column with a
+// TIMESTAMP. The binder then adds a cast that the script does not show. This file builds those
+// casts, which package implied names.
+
 // readsAsTime reports whether a conversion reads a string of the record as a time. A constant that
 // is no time is a mistake in the script, and stays an error.
 func readsAsTime(arg *expr.Expr, to types.Type) bool {
@@ -25,8 +29,10 @@ func (b *Binder) impliedCast(name string, arg *expr.Expr, to types.Type) *expr.E
 	return e
 }
 
-// withDeclaredDigits returns other arguments if a string would be read as a TIMESTAMP(6) that is held
-// as milliseconds, and otherwise nil. See types.Type.Holding.
+// withDeclaredDigits handles a call that reads a string as a timestamp, and has another argument of
+// a type such as TIMESTAMP(6). That argument may be held as milliseconds (see types.Type.Holding),
+// and the string would be cut to milliseconds with it. withDeclaredDigits returns the arguments
+// with that one cast to all its declared digits, or nil if no change is needed.
 func (b *Binder) withDeclaredDigits(args []*expr.Expr, wanted []function.Arg) []*expr.Expr {
 	text := slices.IndexFunc(args, func(e *expr.Expr) bool { return e.Type.Kind == types.String })
 	time := slices.IndexFunc(args, func(e *expr.Expr) bool { return e.Type.IsTimestamp() && e.Type.Precision > 3 })

@@ -9,6 +9,12 @@ import (
 	"github.com/weirstream/weir/internal/sql/types"
 )
 
+// LISTAGG, ARRAY_AGG, COLLECT, JSON_ARRAYAGG and JSON_OBJECTAGG all need the values of every row in
+// the group. This file rewrites each of them as an aggregate that collects a list, inside scalar
+// functions that sort the list and give it its final form. For example, LISTAGG(name ORDER BY age)
+// collects a ROW of name and age for each row, sorts those with SORTED_VALUES, and joins the names
+// with JOINED_VALUES.
+
 // list checks an aggregate that keeps a list, such as LISTAGG. The state has a ROW of the value
 // and the terms of ORDER BY for each row, and SORTED_VALUES sorts those. A count beside the list tells
 // when the limit has cut it.
@@ -105,6 +111,8 @@ func (l aggregateCall) item(value *expr.Expr, terms []*expr.Expr) *expr.Expr {
 	return l.Apply(l.call.Pos, "NAMED_ROW", pairs...)
 }
 
+// collect returns the list of the values in the items of all rows, in the order of ORDER BY.
+// DISTINCT and ORDER BY decide which aggregate keeps the list.
 func (l aggregateCall) collect(item *expr.Expr) *expr.Expr {
 	if item.Has(expr.HasError) {
 		return item

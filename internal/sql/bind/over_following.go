@@ -9,12 +9,15 @@ import (
 	"github.com/weirstream/weir/internal/sql/types"
 )
 
-// The frames of the verb end at the current row. Each later row of a frame comes from a call of lead.
+// The operator for OVER computes only frames that end at the current row. This file adds the later
+// rows of a frame such as ROWS BETWEEN 3 PRECEDING AND 2 FOLLOWING, each by a call of lead. SUM(x)
+// over that frame is the sum up to the current row, plus LEAD(x, 1) and LEAD(x, 2).
 
 // maxFollowing limits those calls for one aggregate.
 const maxFollowing = 50
 
-// extensible are the aggregates whose result and further values give the result for all values.
+// extensible lists the aggregates that allow this: their result for a part of the frame can be
+// combined with the values of the remaining rows.
 var extensible = []string{
 	"COUNT", "SUM", "AVG", "MIN", "MAX", "FIRST_VALUE", "LAST_VALUE", "COUNT_IF", "BOOL_OR", "BOOL_AND",
 }

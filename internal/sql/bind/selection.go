@@ -11,6 +11,15 @@ import (
 	"github.com/weirstream/weir/internal/sql/types"
 )
 
+// A subquery over an array becomes a call of the internal function SELECTED_VALUES, which filters
+// and maps the elements:
+//
+//	SELECTED_VALUES(items, 'element.price > outer1', 'element.price', least)
+//
+// Its arguments are the array, a condition, a value, and then the values of the enclosing row that
+// those two read as outer1, outer2 and so on. The example leaves out the types. This file checks
+// such a call.
+
 // Selection has the two expressions that a call of SELECTED_VALUES computes for each element. The call
 // holds them as texts, so that no rewrite of a plan takes an element for a field of the record.
 type Selection struct {

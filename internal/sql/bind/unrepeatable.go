@@ -59,7 +59,9 @@ func currentWatermark(b *Binder, names Resolver, at syntax.Pos, args []*expr.Exp
 	return supplied(b, function.SuppliedWatermark, "any", types.Of(args[0].Type.Kind))
 }
 
-// supplied returns the call of a built-in function of the verb apply. Calls with one site share a value.
+// supplied returns a call whose value an operator with the verb apply computes once for each row.
+// name is the built-in function that it runs. site identifies the call in the script, so that all
+// copies of that call share one value.
 func supplied(b *Binder, name, site string, t types.Type) *expr.Expr {
 	b.SuppliesValues = true
 	arguments := b.Apply(0, "NAMED_ROW", expr.StringLiteral("call"), expr.StringLiteral(site))

@@ -6,6 +6,10 @@ import (
 	"github.com/weirstream/weir/internal/sql/types"
 )
 
+// bindUserCall checks a call of a function that CREATE FUNCTION declares. The result is an
+// expr.UserCall with the function's name, and one ROW that has the arguments under the names of the
+// parameters. A function without parameters gets TRUE in place of that ROW. A call that must stay
+// separate from equal calls also gets its position in the script.
 func bindUserCall(b *Binder, names Resolver, e *syntax.Expr) *expr.Expr {
 	f := e.Function
 	switch {

@@ -5,8 +5,11 @@ import (
 	"fmt"
 )
 
-// withSteps adds the ways to end a blockage to the refusal of the record at an offset. stored is the
-// cursor of its partition.
+// withSteps adds advice to the error for a refused record, which blocks its partition or stays
+// parked. An administrator can skip the record with an UPDATE of weir_offsets, which the message
+// spells out, or can remove the cause. offset is that of the record, and stored is the cursor of
+// its partition. While the partition has parked changes, the UPDATE must change one of the extra
+// rows that parked_store.go describes.
 func (o offsets) withSteps(refusal error, stored cursor, offset int64) error {
 	d := o.conn.dialect()
 	topic, before := o.topic, stored.taken

@@ -49,6 +49,10 @@ func clearableColumns(ctx context.Context, c *conn, t *table) (columns []int, _ 
 // untangle writes the largest subset of keys that can be written together. To find that subset
 // quickly, it deletes all their rows at once and rolls back. The final run deletes as few rows as
 // it can.
+//
+// Each try runs under a savepoint. Keys that are still refused after a try are left out of the next
+// one. Once a try succeeds for all remaining keys, it is kept if it has deleted no row. Otherwise
+// it is repeated with sparing set, which is slower but deletes fewer rows.
 func (x *tangle) untangle(ctx context.Context, keys []parkedKey) (untangled, error) {
 	stuck, err := x.settle(ctx, keys)
 	if err != nil {
@@ -102,8 +106,10 @@ func (x *tangle) waitingForOthers(ctx context.Context, keys []parkedKey) (waitin
 	return waiting, nil
 }
 
-// loosen clears columns and then deletes rows, and retries the keys after each measure. If sparing
-// is true, it first deletes one row at a time for half of the remaining time.
+// loosen tries ever stronger measures to get the keys written, and retries the keys after each. It
+// sets the columns of their constraints to NULL, then deletes their rows, and last replaces the
+// rows of a table in one step. If sparing is true, it deletes one row at a time for half of the
+// remaining time before it deletes all the others.
 func (x *tangle) loosen(ctx context.Context, keys []parkedKey, sparing bool) (result untangled, err error) {
 	left := keys
 	if sparing { // deferred constraints may accept all changes together
@@ -252,7 +258,8 @@ func newestOf(k parkedKey) record.Record { return *k.newest() }
 
 func wantsTakenValue(k parkedKey) bool { return k.table.dialect.classify(k.cause) == takenValue }
 
-// deletable returns the keys whose rows will return, apart from some.
+// deletable returns the keys whose rows may be deleted for a moment, because their newest change is
+// an upsert that brings the row back. It leaves out the keys in spared.
 func deletable(keys, spared []parkedKey) []parkedKey {
 	return slices.DeleteFunc(without(keys, spared), func(k parkedKey) bool { return k.newest().Value == nil })
 }

@@ -25,6 +25,8 @@ import (
 func (w *writer) resumeParked(end int64) (record.Position, error) {
 	at, earlier := w.stored.Position, w.lastTaken
 	w.lastTaken = w.stored.taken
+	// The log may have grown again since endReplay found it truncated, so the listed end can be too
+	// high.
 	if w.truncatedTo != nil && earlier == w.stored.taken {
 		end = min(end, *w.truncatedTo)
 	}

@@ -6,6 +6,10 @@ import (
 	"fmt"
 )
 
+// A writer locks its row of weir_offsets for the length of a transaction. If its process is paused,
+// the next writer of the partition would wait for that row. This file has the locks that the sink
+// takes in PostgreSQL, and ends the session of such a stalled writer.
+
 // lockNumber names the advisory locks. It is "weir" in ASCII.
 const lockNumber = "2003134834"
 

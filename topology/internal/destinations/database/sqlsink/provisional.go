@@ -5,8 +5,14 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
-// skips reports whether r is a provisional tombstone that the table does not need. With mergesKeys,
-// batch.admit decides.
+// An update inside the job can reach the topic as a tombstone that is followed by the new row.
+// Applying that tombstone would reset the row's other columns and cascade to its children. So the
+// job marks such a tombstone as provisional, and repeats it if the row does not return (see package
+// deletion). This file skips provisional tombstones, and warns where the table may still see a row
+// deleted and inserted again.
+
+// skips reports whether r is a provisional tombstone that the table does not need. If different
+// Kafka keys can write one row, it reports false, and batch.admit decides; see respelled.go.
 func (t *table) skips(r *record.Record) bool {
 	return !t.mergesKeys && deletion.IsProvisional(r, t.topic)
 }

@@ -6,6 +6,10 @@ import (
 	"strconv"
 )
 
+// A redrive writes rejected records again, and reads the table of rejects in pages to bound its
+// memory. A page is a range of partitions and offsets, limited by the number of records and by the
+// size of their keys. This file finds the end of the next page.
+
 // These conditions select the rejects of the table $1 and the topic $2 after a place, and up to another.
 const (
 	rejectsAfter  = ` WHERE table_name = $1 AND topic = $2 AND ("partition", record_offset) > ($3, $4)`

@@ -14,7 +14,8 @@ import (
 // which changes in the same transactions as the rows. This file loads that position at a start and
 // after a failure, and creates it for a partition that has none.
 
-// Resume implements destination.Resumer.
+// Resume implements destination.Resumer. It returns the position from which the partition is to be
+// read.
 func (w *writer) Resume(ctx context.Context, first record.Position, ends []int64) (record.Position, error) {
 	w.partitions, w.after, w.inherited = len(ends), nil, nil
 	w.parking = parking{keys: newParkedKeys(first.Partition), changed: time.Now()}
@@ -26,24 +27,33 @@ func (w *writer) Resume(ctx context.Context, first record.Position, ends []int64
 	}
 
 	isRecreated := first.TopicID.Replaces(w.stored.TopicID)
+	// If the topic has gained partitions, older values of this partition's keys may be in other
+	// partitions; see growth.go. The order matters only to a table with a key.
 	if len(w.sink.target.Key) > 0 {
 		w.unread = predecessors(first, ends)
 	}
+	// Only the first write of a partition must wait for those partitions. If the stored offset has
+	// advanced within this topic, a writer has waited already.
 	if w.stored.taken <= first.Offset || isRecreated {
 		w.after = w.unread
 	}
+	// Parked changes are read back from the topic. A recreated topic no longer has them.
 	if w.stored.parks && !isRecreated {
 		return w.resumeParked(ends[first.Partition])
 	}
 	return w.stored.Position, nil
 }
 
+// resume loads the stored offset of the partition into w. If there is none, it stores first as that
+// offset. delivered is true if the job has appended this topic to a table before; see copied.go.
 func (w *writer) resume(ctx context.Context, c *conn, first record.Position, delivered bool) error {
 	t, err := w.sink.describe(ctx, c, time.Now().Add(-maxTableAge))
 	if err != nil {
 		return err
 	}
 
+	// Topics of one name in several Kafka clusters may write the same table, and each needs its own
+	// offsets. The optional table weir_clusters tells them apart; see clusters.go.
 	knowsClusters, err := w.sink.recordCluster(ctx, c, t, first.TopicID)
 	if err != nil {
 		return err
@@ -52,11 +62,14 @@ func (w *writer) resume(ctx context.Context, c *conn, first record.Position, del
 	if err := w.load(ctx, c, t, first, knowsClusters); !errors.Is(err, destination.ErrMoved) {
 		return err
 	}
+	// The partition has no offset, so it is written from its start. That would duplicate rows if
+	// the table is a copy of one that the sink has filled.
 	if err := w.checkUnknownRows(ctx, c, t, first, delivered); err != nil {
 		return err
 	}
 
-	// The transaction keeps two clusters from choosing the same name.
+	// Transactions of the kind starting run one at a time. The load is repeated inside, so that the
+	// writers of two Kafka clusters cannot store their offsets under the same topic name.
 	return c.transact(ctx, t, starting, func() error {
 		if err := w.load(ctx, c, t, first, knowsClusters); !errors.Is(err, destination.ErrMoved) {
 			return err
@@ -70,8 +83,9 @@ func (w *writer) resume(ctx context.Context, c *conn, first record.Position, del
 	})
 }
 
-// load sets w.topic, w.stored and the offsets of the parked changes. It returns destination.ErrMoved if
-// the partition has no offset.
+// load finds the name under which weir_offsets has the topic, and reads the partition's cursor and
+// the offsets of its parked changes into w. It returns destination.ErrMoved if the partition has no
+// offset. knowsClusters is true if the sink can use the table weir_clusters.
 func (w *writer) load(ctx context.Context, c *conn, t *table, first record.Position, knowsClusters bool) error {
 	topic, err := w.offsets(c, t).knownTopic(ctx, first)
 	if err == nil && topic == "" && knowsClusters {

@@ -9,6 +9,9 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
+// When a sink is retired, its rows in weir_offsets can be deleted. This file counts and deletes
+// them, also if the sink's table has been dropped.
+
 // ofTopicID selects the offsets of one topic. It does not use relation, because the table may be dropped.
 func (o offsets) ofTopicID() string {
 	return " WHERE table_name = $1 AND " + o.conn.dialect().topicName + " = $2 AND topic_id = $3"

@@ -11,6 +11,10 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
+// Different Kafka keys can stand for one row, as 070 and 70 do in an integer column. They are
+// called spellings of the key. This file finds out from the types of the key columns whether a
+// table can have that problem. respelled.go handles the records of such a table.
+
 // MergesKeys implements destination.KeyMerger.
 func (s *Sink) MergesKeys(ctx context.Context) (merges bool, err error) {
 	err = s.inspect(ctx, func(_ context.Context, _ *conn, t *table) error {
@@ -20,7 +24,9 @@ func (s *Sink) MergesKeys(ctx context.Context) (merges bool, err error) {
 	return merges, err
 }
 
-// setSpellings sets t.mergesKeys and t.looseColumn for a table that has passed check.
+// setSpellings notes whether different Kafka keys can write one row (mergesKeys). It also notes a
+// key column for which the sink cannot tell which keys those are (looseColumn). The table must have
+// passed check.
 func (t *table) setSpellings() {
 	for n, i := range t.key {
 		column := &t.columns[i]

@@ -2,15 +2,17 @@ package sqlsink
 
 import "bytes"
 
-// wholeKey is the text of a key such as {"id":"x"} whose text column gets only the x. Release
-// 23b9540 stored the whole text, so the table may have the row under that.
+// wholeKey is the complete JSON text of a key such as {"id":"x"}. If the key column id has a text
+// type, the sink stores only x there. Release 23b9540 stored the complete text, so the table may
+// still have the row under that. useWholeKeys looks for such rows, and directs the changes to them.
 type wholeKey struct {
 	text cell
 	// cell is the index in batch.cells of the row's key column.
 	cell int
 }
 
-// setNamedTextKey fills the only key column of the batch's last row from a key that names it.
+// setNamedTextKey fills the only key column of the batch's last row from a key such as {"id":"x"}.
+// The column gets x, unless the field id of a value in this batch has held the key's complete text.
 func (b *batch) setNamedTextKey(t *table, row []cell, key []byte) error {
 	column := t.key[0]
 	if bytes.Equal(b.textOf(row[column]), key) { // the value asks for the whole key

@@ -133,7 +133,15 @@ func (w *writer) writeAfresh(
 	return w.write(ctx, c, b, began)
 }
 
-// writeBatch writes a partition without parked changes. It uses no savepoint unless there is a conflict.
+// writeBatch writes the first records of b for a partition without parked changes. It uses no
+// savepoint. If the database refuses the batch, there are three cases:
+//
+//	a conflict with another row   writeRound takes over, and parks the change
+//	several records               errSplit makes the caller try again with half of them
+//	a single record               it is rejected, or blocks the partition
+//
+// Before a record is blamed, the write is repeated if the description of the table is older than
+// the time began.
 func (w *writer) writeBatch(
 	ctx context.Context, c *conn, t *table, b destination.Batch, began time.Time,
 ) (destination.Progress, error) {
