@@ -12,10 +12,10 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
-// An operator that edits a nested field, such as user.email, does nothing if the path is
-// misspelled, and reports no error. This file watches whether any record has had such a path, as
-// unseen.go does for top-level fields. It keeps the names found in its place, to suggest the one
-// that was meant.
+// An operator may drop or mask a nested field, such as user.email. If the path is misspelled, the
+// real field passes unchanged, without an error. This file watches whether any record has had such
+// a path, as unseen.go does for top-level fields. It keeps the names found in its place, to suggest
+// the one that was meant.
 
 // watchedPath is a nested field that an operator expects in some record. All frames share it.
 type watchedPath struct {

@@ -16,6 +16,12 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// Debezium encodes a column according to its type in the database and the connector's settings. For
+// example, a timestamp may be a number of microseconds, and a decimal may be base64. JSON without a
+// schema does not tell which. So a source can state the types in column_types, and the settings in
+// encoding. This file reads those two keys, and has package dbcolumn convert each row to the forms
+// that SQL reads.
+
 func columnsProperty() verb.Property {
 	return verb.Property{
 		Name: "column_types", Form: verb.Map,
@@ -159,13 +165,16 @@ func (o *Operator) addEnvelope() (err error) {
 	return nil
 }
 
+// noteAmbiguous is called for a decimal whose string is valid both as digits and as base64. It
+// remembers the field for a notice, unless the pipeline does not use it.
 func (o *Operator) noteAmbiguous(path string) {
 	if column, _, _ := strings.Cut(path, "."); !o.source.isUnused(column) || !o.source.isUnused(path) {
 		o.ambiguous = path
 	}
 }
 
-// countDoubt counts r. It calls text only for an example.
+// countDoubt counts a record whose encoding had to be guessed, in the notice EncodingInDoubt. It
+// calls text only if the notice keeps this record as its example.
 func (o *Operator) countDoubt(r *record.Record, text func() string) {
 	if o.notices.Count(notice.EncodingInDoubt) {
 		example := notice.Example{Source: r.Source, Partition: r.Partition, Offset: r.Offset, Text: text()}

@@ -7,6 +7,11 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
+// A source with primary_key normally keys each Debezium event by those columns of its row; see
+// rekey.go. But the job's state may already have its rows under their Kafka keys, and would not
+// find them under other keys. Such a job goes on with the Kafka keys until it is rebuilt. This file
+// has that mode, and the notice that tells the user where the two keys differ.
+
 var errNoKeptKey = errors.New("the change event has no Kafka key, and this job stores its rows under their " +
 	"Kafka keys; run weir rebuild, which takes the PRIMARY KEY from the rows")
 

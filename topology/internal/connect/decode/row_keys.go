@@ -149,7 +149,9 @@ func (k *rowKeys) build(b *record.Batch) (_ []byte, err error) {
 	return format.Copy(b, text), nil
 }
 
-// blank reports whether the values outside the Kafka key may all be Debezium's substitutes for null.
+// blank reports whether the old key may be made up. For a column that the database has not logged,
+// Debezium can write a substitute such as 0, "", false or 1970-01-01. blank is true if the Kafka
+// key lacks some columns of the primary key, and all of those have such a value.
 func (k *rowKeys) blank() bool {
 	for i, value := range k.values {
 		rest := bytes.TrimPrefix(value, []byte(`"1970-01-01`))
@@ -160,7 +162,9 @@ func (k *rowKeys) blank() bool {
 	return !k.covered && !k.bare
 }
 
-// describe tells the table about the Kafka key of r, unless that is absent or the primary key.
+// describe attaches the kind of the event and a hash of its Kafka key to r, for the operator that
+// stores the table. It attaches nothing if the Kafka key is absent, or has exactly the columns of
+// the primary key.
 func (k *rowKeys) describe(b *record.Batch, r *record.Record, kind rowkey.Kind) {
 	if k.exact || k.kafkaKey == nil {
 		return

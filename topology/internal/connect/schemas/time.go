@@ -10,6 +10,10 @@ import (
 	"github.com/weirstream/weir/internal/formats/timetext"
 )
 
+// A timestamp from a schema is text inside the pipeline, with a fixed number of digits. Where an
+// expression compares it as text, 2026-01-31T08:00:00.000Z does not equal the constant
+// "2026-01-31T08:00:00Z". This file words the messages for such comparisons.
+
 // TimeMismatch tells why the text of the field at path cannot be compared with a constant, or with a
 // field of type other. It returns "" if the comparison is right, or if t is nil or no timestamp.
 func TimeMismatch(path string, t *schema.Type, constant string, other *schema.Type) string {

@@ -13,6 +13,10 @@ import (
 	"github.com/weirstream/weir/topology/internal/connect/csvtext"
 )
 
+// A view needs a value for each column of its key, but the sink has written the key as one sequence
+// of bytes: plain text, a binary number, CSV, JSON or a format with a schema. This file first turns
+// those bytes into JSON, and then splits the JSON into the columns.
+
 // key returns the value of each column of the key.
 func (d *decoder) key(r *record.Record) ([]json.RawMessage, error) {
 	whole, err := d.keyJSON(r)

@@ -8,6 +8,13 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// State is valid only while its keys and values mean what they meant when it was stored. So the
+// compiler describes in words how each field is computed, and compares that meaning with the one in
+// the checkpoint. format.Shape.Made has these descriptions for a stream.
+//
+// This file adds the edits of set and drop to them. For example, after a drop of customer.email,
+// the meaning of an expression that reads customer ends in ", with customer.email dropped".
+
 // mark precedes the path of an edited field in format.Shape.Made. No column starts with a space.
 const mark = " "
 

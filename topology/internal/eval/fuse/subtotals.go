@@ -12,6 +12,9 @@ import (
 // With GROUPING SETS, each row is copied once for each set before it reaches the window. Rows that
 // agree in all grouping columns and in their pane, a finest group, have the same copies. So this
 // file first aggregates those rows, and copies only their subtotal.
+//
+// A pane is the slice of time in which the window aggregates a row. A part is the piece of a batch
+// that one call of UnnestRun.Part handles. Subtotals never span two parts.
 
 // Sets is the flat_map that copies each row for the grouping sets of a window. Its run copies only the
 // first row of each finest group in a part. If the group has further rows, each of those copies gets

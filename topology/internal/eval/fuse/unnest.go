@@ -15,6 +15,11 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// An UNNEST turns one record, the parent, into a row for each element of a collection. Each row
+// repeats some values of the parent, called the carried columns. The general path first writes all
+// those rows as a JSON list. This file avoids that list: it computes the carried columns once, and
+// then takes one element after another through the following steps.
+
 // UnnestRun is a Run whose first step is the flat_map of an UNNEST. The later steps read each element and
 // the carried columns from registers. If one element is unusual, all of its record take the general path.
 type UnnestRun struct {

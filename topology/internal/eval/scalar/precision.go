@@ -9,6 +9,9 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
+// This file derives the precision and the scale of a computed decimal. For example, the sum of two
+// values of decimal(5,2) is a decimal(6,2).
+//
 // The rules of this file give a precision that every result fits into. Sinks register schemas with
 // them, so a rule that gives a precision must never change.
 

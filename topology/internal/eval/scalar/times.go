@@ -62,6 +62,8 @@ func DeclaredTimes(types ...*Type) (fields []string) {
 // TimeAmong returns a type for the values of all nodes if one of them is a time, and otherwise nil.
 func (r Record) TimeAmong(nodes ...Node) *Type { return timeAmong(nodes, r.selectedAll(nodes)) }
 
+// timeAmong implements TimeAmong. types has the type of each node. A literal affects the result
+// only if it is a time in another form, such as a date beside a timestamp.
 func timeAmong(nodes []Node, types []*Type) *Type {
 	first := slices.IndexFunc(types, IsTime)
 	if first < 0 {

@@ -1,6 +1,14 @@
 // Package sqleval computes checked SQL expressions. Each value is null or has the row kind that
 // Storage gives for its type, and a decimal has exactly the scale of its type. Results become keys
 // and stored state, so they must never change.
+//
+// Tables such as texts and times map the name of each function to its builder, which returns the
+// evaluator of a call. Those evaluators are the general path: they handle every value, and report
+// errors. The fast path handles only usual values; see instructions.go.
+//
+// The tables also have internal functions, such as UNNEST_ROWS, which the SQL compiler puts into
+// its plans. A timestamp is called fine if it keeps digits below the millisecond; see
+// fine_times.go.
 package sqleval
 
 import (

@@ -11,6 +11,10 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
+// An aggregate such as LISTAGG(name ORDER BY age) runs in two steps. An operator collects a list
+// with an item for each row of the group. Internal functions of this file then sort that list and
+// join its values. Package bind writes the calls; see its file listagg.go.
+
 var groups = map[string]builder{
 	"SORTED_VALUES": typed(sortedValues), "JOINED_VALUES": plain(joinedValues), "ROW_COPIES": plain(rowCopies),
 	"SORT_KEY": plain(sortKey), "REFUSE_NULL": plain(refuseNull), "SUMMED_VALUES": typed(summedValues),
@@ -74,7 +78,8 @@ func readMember(text []byte, t types.Type) (row.Value, error) {
 	return parse(text, t)
 }
 
-// compareTerms compares by the letters of SORTED_VALUES.
+// compareTerms compares the ORDER BY terms of two items. directions has a letter for each term: a
+// for ascending and d for descending, in upper case if nulls come first.
 func compareTerms(a, b []row.Value, directions string) int {
 	for i, direction := range []byte(directions) {
 		var result int
@@ -113,6 +118,8 @@ func joinedValues(v []row.Value) (row.Value, error) {
 	return row.OfText(joined), err
 }
 
+// rowCopies returns the array of the numbers from 1 to its argument. An UNNEST of it repeats a row
+// that often.
 func rowCopies(v []row.Value) (row.Value, error) {
 	if v[0].Int() > function.MaxCopies {
 		return null, fmt.Errorf("the result has %d equal rows, and the limit is %d; remove ALL, or count them with GROUP BY",

@@ -10,6 +10,11 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
+// A nested value is held as JSON in a normal form, in which equal values have equal texts; see
+// nested.go. Most records spell their values that way already. The methods named skip check that in
+// one pass, so that such a value needs no copy. Each returns the index after the part that it has
+// accepted, or -1, and passes on a -1 that it is given.
+
 // layout is a type with all that reading and writing its values needs. It is safe for concurrent use.
 type layout struct {
 	types.Type

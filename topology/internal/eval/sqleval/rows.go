@@ -13,12 +13,19 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
+// An expression has one result, but a hopping window or an UNNEST gives several rows for one
+// record. The SQL compiler therefore calls an internal function that returns a list, and a later
+// step makes a row of each element. This file has those functions, and a few other internal ones
+// that handle whole rows.
+
 var rows = map[string]builder{
 	"HOP_STARTS": typed(hopStarts), "UNNEST_ROWS": withNulls(unnestRows), "RANKED_ROWS": withNulls(rankedRows),
 	"ROW_VERSION": withNulls(rowVersion), "VERSION_ROW": plain(versionRow), "ONLY_ROW": withNulls(onlyRow),
 	"CUMULATE_ENDS": typed(cumulateEnds),
 }
 
+// onlyRow is the result of a subquery that is used as a value. Its arguments are the value of one
+// row, and the number of rows.
 func onlyRow(v []row.Value) (row.Value, error) {
 	if !v[1].IsNull() && v[1].Int() > 1 {
 		return null, errors.New("a subquery that is used as a value has more than one row; use an aggregate, " +
@@ -27,6 +34,8 @@ func onlyRow(v []row.Value) (row.Value, error) {
 	return v[0], nil
 }
 
+// hopStarts lists the start of each hopping window that contains a time, in ascending order. The
+// arguments are the time, the slide, the offset and the size.
 func hopStarts(e *expr.Expr) body {
 	lastStart := windowStart(&expr.Expr{Type: types.Of(types.Timestamp), Args: e.Args})
 	return func(v []row.Value) (row.Value, error) {
@@ -46,6 +55,8 @@ func hopStarts(e *expr.Expr) body {
 	}
 }
 
+// cumulateEnds lists the end of each cumulating window that contains a time. The arguments are the
+// time, the size of the longest window, the offset and the step.
 func cumulateEnds(e *expr.Expr) body {
 	periodStart := windowStart(&expr.Expr{Type: types.Of(types.Timestamp), Args: e.Args})
 	return func(v []row.Value) (row.Value, error) {
@@ -165,6 +176,9 @@ func (e *Elements) locate(text []byte) (ends []int) {
 	return nil
 }
 
+// unnestRows lists an object for each element of a collection. The arguments are the collection,
+// whether an empty one gives a row of nulls, and pairs of a name and a value that each object
+// repeats.
 func unnestRows(v []row.Value) (row.Value, error) {
 	n := newNumbered(v[2:])
 	err := n.addAll(v[0])
@@ -177,6 +191,8 @@ func unnestRows(v []row.Value) (row.Value, error) {
 	return n.value()
 }
 
+// rankedRows takes the JSON text of a list, and returns an object with the position and the element
+// for each of its entries.
 func rankedRows(v []row.Value) (row.Value, error) {
 	n := newNumbered(nil)
 	list, err := row.FromJSON(follow(v[0]))
@@ -192,6 +208,8 @@ func rankedRows(v []row.Value) (row.Value, error) {
 // versionSize is the length of the text before the row.
 const versionSize = 33
 
+// rowVersion packs a row into a string that sorts by the first two arguments, which are integers.
+// The other arguments are pairs of a name and a value. versionRow unpacks the row.
 func rowVersion(v []row.Value) (row.Value, error) {
 	object, err := namedRow(v[2:])
 	return row.OfText(fmt.Appendf(nil, "v%016x%016x%s", uint64(v[0].Int())^1<<63, uint64(v[1].Int())^1<<63,

@@ -10,6 +10,10 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
+// A query often reads several parts of one JSON text, as with JSON_VALUE(payload, '$.a.x') and
+// JSON_VALUE(payload, '$.a.y'). This file compiles such calls for the fast path (see
+// instructions.go). Each step of a path gets a register, which calls with the same start share.
+
 // atPath compiles a call with a JSON path.
 func (m Emitter) atPath(e *expr.Expr) *fast.Register {
 	path, err := parsePath(e.Args[1].Name)

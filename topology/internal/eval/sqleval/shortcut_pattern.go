@@ -8,6 +8,10 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
+// This file has the shortcuts of the fast path for LIKE and for regular expressions with a constant
+// pattern; see shortcuts.go. The latter use the cheaper forms that function.Call.Specialize
+// returns.
+
 // like handles a literal pattern whose only wildcard is %. The replacement character is left out,
 // because it also matches bytes that are not UTF-8.
 func (s site) like() fast.Instruction {

@@ -16,7 +16,13 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
-// site is a call with its registers. general computes out for any arguments.
+// A shortcut is an instruction of the fast path for one common function; see instructions.go. It
+// computes the usual case directly on registers, such as the sum of two integers. For a null, an
+// overflow or any other case, it calls the general evaluator of the same call. Many shortcuts store
+// a result first and check the arguments afterwards, because that evaluator overwrites the result.
+
+// site is one call that is being compiled. args are the registers of its arguments, and out is that
+// of its result. general is the instruction that computes out for any arguments.
 type site struct {
 	builder *fast.Builder
 	e       *expr.Expr

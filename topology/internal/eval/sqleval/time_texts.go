@@ -13,6 +13,10 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
+// This file reads times from strings, for casts and for functions such as TO_TIMESTAMP. Flink
+// accepts more texts than Weir's own parsers do, because Java's parsers are lenient. So each text
+// is first read in Weir's way, and then by package javatime, which follows Java.
+
 // The parsers for a text without a pattern. Each tries Weir's spellings, and then those of Flink.
 var (
 	ownText javatime.Parser = func(text string) (time.Time, bool, bool) { return timetext.Parse(strings.TrimSpace(text)) }

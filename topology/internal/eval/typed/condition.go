@@ -42,7 +42,11 @@ func Compare(out, x, y *Register, holds [3]bool, general Instruction) Instructio
 }
 
 // Connect returns the instruction of an and, or of an or if decides is true. rest and right must be
-// the results of the last Branch.
+// the results of the last Branch, which has compiled the right operand.
+//
+// If that operand only compares a register with a constant int, as in ok && n > 5, it is cheaper to
+// compute it always than to branch. The instruction then counts the true operands: an and needs
+// two, and an or needs one. For any other operand, Connect returns general.
 func (b *Builder) Connect(
 	out, left *Register, decides bool, rest Block, right *Register, general Instruction,
 ) Instruction {

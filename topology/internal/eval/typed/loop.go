@@ -1,9 +1,12 @@
 package typed
 
 // Loop lets a block run once for each element of a list, without repeating what all elements share.
+// For example, after an UNNEST of an order's items, UPPER(customer) is the same for every item. The
+// Loop holds the register of customer, so that call runs once for each order.
 type Loop struct{ round uint64 }
 
-// Hold declares that x changes only before Start.
+// Hold declares that x has the same value for all elements of a list. It may change only before a
+// call of Start.
 func (l *Loop) Hold(x *Register) { x.heldBy = l }
 
 // Start must be called before the first element of each list.
