@@ -12,9 +12,10 @@ import (
 //
 // ../doc.go defines "backlog", "final row", "stage" and "top".
 
-// Closes reports whether o has results that only the watermark may cause, as a window has. A verb
-// for which records can be late (ReportsLate) counts. Any other does not if it can take a record of
-// any time (Flexible).
+// Closes reports whether o must always wait for the watermark, because some of its results are
+// caused by the watermark alone, as when a window ends. That holds for each verb for which a record
+// can be late. It also holds if the verb's state says so, unless the verb has declared that it can
+// take a record of any time.
 func (o *OperatorNode) Closes() bool {
 	state, ok := o.Compiled.State.(interface{ Closes() bool })
 	return o.Compiled.ReportsLate || ok && state.Closes() && !o.Compiled.Traits.Pace.Flexible
@@ -35,7 +36,7 @@ func (g *Graph) TTLOf(o *OperatorNode) int64 {
 }
 
 // finalTTL returns the shortest TTL after which results of o become final, or 0 if no TTL does
-// that. inherited is the same for its inputs.
+// that. inherited is the shortest such TTL of the inputs of o.
 func (o *OperatorNode) finalTTL(inherited int64) int64 {
 	if !o.Out.Final || o.Closes() {
 		return 0
@@ -43,9 +44,10 @@ func (o *OperatorNode) finalTTL(inherited int64) int64 {
 	return pace.Shortest(inherited, o.Compiled.Traits.Pace.TTL)
 }
 
-// calm returns for how many milliseconds after a change a result of o cannot become final. For an
-// aggregate or a top, that is its TTL. inherited is the same for its input. A join uses this time
-// to rule out that a row has become final, so that a record need not wait for that news.
+// calm returns for how many milliseconds after a change a result of o cannot become final. If a
+// count with a TTL of one hour changes at 9:00, it cannot expire before 10:00. A join that reads
+// the count can therefore match a record of 9:30 at once, without waiting to learn whether the
+// count has expired. An operator without state passes on the time of its input, which is inherited.
 func (o *OperatorNode) calm(inherited int64) int64 {
 	switch {
 	case !o.Keyed:

@@ -10,9 +10,10 @@ package dag
 // Lends reports whether the verb of o has the only copy of the rows in its table.
 func (o *OperatorNode) Lends() bool { return o.Rows != nil && o.Rows.State.Borrowed }
 
-// borrowRows lets the table of a top with packed lists (CanLend) store nothing. The table still
-// needs its own entries if it notes when each row has changed (Dates), or if it may sort: for a TTL
-// downstream, in a sorted copy, or by event time.
+// borrowRows marks the tables that need not store their rows, because the top before them can lend
+// its own. The table still needs its own entries in two cases. One is that it notes when each row
+// has changed. The other is that it may have to sort its changes by time: for a TTL downstream, as
+// part of a sorted copy (see sorted_copy.go), or because they have event time.
 func (g *Graph) borrowRows() {
 	for i := range g.Operators {
 		o := &g.Operators[i]

@@ -15,9 +15,11 @@ import (
 // reads, with the subtask of each partition. All its topics share the steps that follow, such as
 // orders.decode, orders.time and orders.rows.
 
-// decodeStep adds the step NAME.decode behind a source. With a schema, the step is Gated: it may
-// have to wait for that schema before it takes a batch. If it decodes only some Fields, partial
-// says so, which keeps its in-flight records from a later plan that needs more.
+// decodeStep adds the step NAME.decode behind a source. If the source has a schema, the step may
+// have to wait for it before it takes a batch, which the flag Gated declares.
+//
+// The step may decode only the fields that the pipeline reads. The stream then notes those fields
+// in s.partial, so that its in-flight records are not given to a later plan that needs more.
 func (p *planner) decodeStep(node *dag.SourceNode, s *stream) *stream {
 	d, forms := node.Decoding, p.plan.Forms()
 	build := func(ctx dag.OperatorContext) (dag.Operator, error) {
@@ -72,10 +74,13 @@ func (p *planner) sourcesOf(node *dag.SourceNode) (list []physical.Source) {
 	source := physical.Source{
 		Name: node.Name, Topic: node.Topic, Start: node.Start, Time: node.Time, Table: node.Rows != nil,
 	}
-	// The code that reads Kafka sees only the plan, so it gets these facts from the graph. An as-of
-	// join reads the source (ReadAsOf), or a lookup waits for its end (Awaited). The topic is
-	// complete before the job reads it (Filled). A tombstone is due at its own timestamp
-	// (DatesDeletes). The job itself writes the topic, from the sources in Writers.
+	// The code that reads Kafka sees only the plan, so these facts are copied from the graph:
+	//
+	//	ReadAsOf      an as-of join reads the source
+	//	Awaited       a lookup waits for its end
+	//	Filled        the topic is complete before the job reads it
+	//	DatesDeletes  a tombstone is due at its own timestamp
+	//	Writers       the sources from which the job itself writes the topic
 	source.ReadAsOf, source.Awaited = p.graph.ReadsAsOf(node.Name), node.Awaited
 	source.MayBeLate = node.Demand.Lateness
 	source.Filled = node.Fill != nil

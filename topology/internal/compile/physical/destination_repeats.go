@@ -23,14 +23,15 @@ import (
 // RepeatsPrefix begins the results of LackingRepeats.
 const RepeatsPrefix = "without the calls "
 
-// LackingRepeats returns the name of a destination whose records were stored before some calls got
-// operators of their own. repeats names those operators; see stepname.RepeatedResult.
+// LackingRepeats marks the name of a destination whose stored records lack the columns of some
+// repeats. It puts the operator names of those repeats before the stored name, and
+// repeatsDestination reads them back.
 func LackingRepeats(stored string, repeats []string) string {
 	return RepeatsPrefix + strings.Join(repeats, ",") + " " + stored
 }
 
-// repeatsDestination finds the step for a name from LackingRepeats. ok is true if the stored rows
-// lack nothing but the columns of the repeats.
+// repeatsDestination finds the step for a name from LackingRepeats, and sets up the conversion that
+// fills the missing columns. ok is true if the stored rows lack nothing but those columns.
 func (p *Plan) repeatsDestination(name string) (d Destination, ok bool) {
 	d = Destination{Name: name, plan: p}
 	repeats, was, _ := strings.Cut(strings.TrimPrefix(name, RepeatsPrefix), " ")

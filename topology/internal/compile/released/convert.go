@@ -14,14 +14,16 @@ import (
 //
 // ../doc.go defines "in-flight record" and "top".
 
-// Conversion has two plans that can be compared, and tells where a checkpoint has the entries and the
-// in-flight records of the stored one. The methods of the zero value change nothing.
+// Conversion is the result of Convert. It has the stored and the new plan in a form in which they
+// can be compared. Its methods tell where the checkpoint has the entries and the in-flight records
+// for each step of the converted plan. The methods of the zero value change nothing.
 type Conversion struct {
-	// Before is the converted stored plan, and Now is the new one. Each operator has a typed step.
+	// Before is the converted stored plan, and Now is the new one. In both, each operator has a
+	// typed step, which describes what it computes with expression trees instead of prose.
 	Before, Now *blueprint.Blueprint
-	// WithoutRepeats is the stored plan before the conversion has added an operator for each
-	// repeated call, as in SELECT token(), token(). The names that Destination returns contain the
-	// descriptions of keys from this plan.
+	// WithoutRepeats is the stored plan after all conversions but that of addRepeatedCalls. The
+	// name under which in-flight records are stored quotes the key of their step. That last
+	// conversion may reword a key, so such a name must be matched against this plan.
 	WithoutRepeats *blueprint.Blueprint
 
 	sameSteps SameSteps
@@ -30,10 +32,12 @@ type Conversion struct {
 	repeats  *repeats.Added
 }
 
-// SameSteps reports whether equal steps lead from the sources to was in before, and to is in now.
+// SameSteps is a function that compares an operator of the stored plan with one of the new plan. It
+// reports whether equal steps lead from the sources to both. The caller of Convert supplies it.
 type SameSteps = repeats.SameSteps
 
-// Convert prepares a stored plan for the comparison with now. It changes neither argument.
+// Convert prepares a stored plan for the comparison with the plan of the new pipeline, which is the
+// argument now. It changes neither plan.
 func Convert(stored, now *blueprint.Blueprint, sameSteps SameSteps) Conversion {
 	c := Conversion{Before: stored, Now: now, sameSteps: sameSteps}
 	for _, v := range versions {
@@ -57,7 +61,7 @@ func addRepeatedCalls(c *Conversion) {
 	c.Before, c.repeats = repeats.Add(c.Before, c.Now, c.sameSteps)
 }
 
-// ReplacesSteps reports whether Before has other steps in place of stored ones.
+// ReplacesSteps reports whether the conversion of rankings has changed the stored plan.
 func (c Conversion) ReplacesSteps() bool { return c.rankings != nil }
 
 // WithSteps is the part of Convert that gives each operator of both plans a typed step. It neither adds
@@ -66,6 +70,9 @@ func WithSteps(stored, now *blueprint.Blueprint) (_, _ *blueprint.Blueprint) {
 	return prose.WithSteps(stored, now)
 }
 
-// Unabridged reports whether the meaning of a key is a long text in was, and is shortened with a
-// digest in is. Old releases stored the full text, so the two can differ without an edit.
+// Unabridged helps to compare the key of a stored operator (was) with that of its successor (is). A
+// plan describes each key by its meaning, which is its formula in terms of source fields. Old
+// releases stored that text in full, and today a very long one is shortened with a digest.
+// Unabridged reports whether the first is such a long text and the second is shortened, in which
+// case they can differ without an edit.
 func Unabridged(was, is *blueprint.OperatorBlueprint) bool { return prose.Unabridged(was, is) }

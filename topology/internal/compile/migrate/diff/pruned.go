@@ -19,10 +19,13 @@ import (
 //
 // ../../doc.go defines "shortcut" and "in-flight record".
 
-// WithShortcutFields returns copies of a stored step and of its successor in now whose fields Kept
-// can be compared. Kept lists the stored columns of each input, with nil for whole records. If a
-// shortcut has dropped further columns, was.Pruned has the true list. The successor then gets the
-// list that it would have with its own shortcut.
+// WithShortcutFields prepares a stored step (was) and its successor (is) for a comparison of the
+// columns that they store. It returns copies in which the field Kept lists those columns for each
+// input, with nil for whole records.
+//
+// Usually Kept has that list already. But if the stored step has dropped further columns under a
+// shortcut, its true list is in the field Pruned. The successor then gets the list that it would
+// have with its own shortcut, so that the two are comparable.
 func WithShortcutFields(
 	was, is blueprint.OperatorBlueprint, now *blueprint.Blueprint,
 ) (stored, successor *blueprint.OperatorBlueprint) {
@@ -40,14 +43,15 @@ func WithShortcutFields(
 	return stored, successor
 }
 
-// PrunedNeed returns the text of DescribeNeed. It uses the names of the pipeline file, even for a
-// script.
+// PrunedNeed lists the columns that the new step needs and the stored step has dropped, or returns
+// "". Unlike DescribeNeed, it always uses the names of the pipeline file, even for a SQL script.
 func PrunedNeed(was, is *blueprint.OperatorBlueprint) string {
 	return DescribeNeed(was, is, scriptnames.Terms{})
 }
 
-// DescribeNeed lists the columns in is.Kept that was.Kept lacks, such as "note, tax", in the words
-// of terms. It returns "" if none is missing, and a phrase if the new step needs whole records.
+// DescribeNeed lists the columns that the new step (is) needs and the stored step (was) has
+// dropped, such as "note, tax". terms translates their names for the user. The result is "" if none
+// is missing, and a phrase if the new step needs whole records.
 func DescribeNeed(was, is *blueprint.OperatorBlueprint, terms scriptnames.Terms) string {
 	var missing []string
 	for i, kept := range was.Kept {
@@ -67,9 +71,10 @@ func DescribeNeed(was, is *blueprint.OperatorBlueprint, terms scriptnames.Terms)
 	return strings.Join(missing, ", ")
 }
 
-// PrunedInFlight reports whether the in-flight records for an operator may lack a column that is
-// now needed. They may have been pruned for that operator or for one upstream. Each such step needs
-// a successor, perhaps renamed (Previously), that misses no column.
+// PrunedInFlight reports whether the in-flight records for an operator may lack a column that the
+// new plan needs. The old job may have dropped columns for that operator, or for one upstream. The
+// records are safe only if each such step still exists, perhaps renamed, and needs none of the
+// dropped columns.
 func PrunedInFlight(before, now *blueprint.Blueprint, operator string) bool {
 	return slices.ContainsFunc(before.Operators, func(was blueprint.OperatorBlueprint) bool {
 		if was.Kept == nil && was.Pruned == nil || !blueprint.Reaches(before, stepname.Owner(was.Name), []string{operator}) {
@@ -82,9 +87,10 @@ func PrunedInFlight(before, now *blueprint.Blueprint, operator string) bool {
 	})
 }
 
-// NeededSkips returns the elements of was.Skips that the new plan neither takes nor offers as a
-// shortcut for is. Each describes something that the stored join has left out and may now need:
-// input rows, pairs of rows, or copies of a lookup's rows.
+// NeededSkips returns what a stored join (was) has left out of its state, and its successor (is)
+// may need. Each element describes input rows, pairs of rows, or copies of a lookup's rows. An
+// omission is harmless, and not returned, if the new plan makes the same one or offers it as a
+// shortcut.
 func NeededSkips(now *blueprint.Blueprint, was, is *blueprint.OperatorBlueprint) (needed []*skip.Rows) {
 	for _, rows := range was.Skips {
 		same := func(s *dag.Shortcut) bool { return s.Operator == is.Name && s.Skips.Equal(rows) }

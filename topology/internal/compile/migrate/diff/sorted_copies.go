@@ -5,10 +5,13 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/migrate/inspect"
 )
 
-// A table runs twice if one reader wants its changes at once and another by time; see
-// dag/sorted_copy.go. An edit of the readers can therefore add or remove a set of state. For a
-// table of rates with a sink and a join as of some time, adding the join is GainsCopy. Removing the
-// join is LosesCopy, and removing the sink is BecomesCopy.
+// Suppose that a table of exchange rates has two readers. A sink wants each change at once, and an
+// as-of join wants the changes in the order of time. The steps of the table then run twice, each
+// time with their own state: the original serves the sink, and the sorted copy serves the join. See
+// dag/sorted_copy.go.
+//
+// An edit of the readers can therefore add or remove a set of state. Adding the join is GainsCopy,
+// removing the join is LosesCopy, and removing the sink is BecomesCopy.
 
 // Copying tells how a change of the pipeline affects the sorted copy of a step.
 type Copying uint8
@@ -24,9 +27,9 @@ const (
 	BecomesCopy
 )
 
-// CopyingOf returns what an edit does to the sorted copy of a step, which is called stored in
-// before and current in now. If the copy is gone, OnlySorted tells whether the remaining step sorts
-// by time, as the copy did.
+// CopyingOf returns what an edit does to the sorted copy of a step. stored and current are the
+// names of the step in the stored and in the new plan. If the step ran twice and now runs once, it
+// takes the place of the copy if it sorts by time, and otherwise that of the original.
 func CopyingOf(before, now *blueprint.Blueprint, stored, current string) Copying {
 	switch was, is := before.Operator(stored), now.Operator(current); {
 	case was == nil || is == nil || was.Copied == is.Copied:

@@ -19,23 +19,23 @@ import (
 // the records fit. If price changes from cents to euros both before and in the step, the name is
 // the same, although the step would misread them. This file corrects both.
 
-// Match returns a function for the destinations that the pipeline before has stored. That function
-// returns the name in p, which differs if the key of the step is spelled in another way, and
-// whether p would misread the records. A plan without KeyRules has no graph to compare, and changes
-// no name.
+// Match returns a function that translates the name of a stored destination for the new plan p. The
+// argument before is the stored plan. The function returns the name in p, and whether p would
+// misread the records. If p has no graph to compare (its KeyRules are nil), no name changes.
 //
-// A name passes three corrections: for the spelling of the key, for the layout of an earlier
-// release, and for a gained or lost event time. For a top of an earlier release, the name may end
-// with a description of its rows, which CutFormerRows sets aside meanwhile. A name with
-// ErrorsPrefix stays as it is. Such a destination is for the errors that a step holds back.
+// A name passes three corrections: for the spelling of the key, for columns that the records of an
+// earlier release lack, and for a gained or lost event time. If the records come from a top of an
+// earlier release, the name ends with a description of their old form, which is kept as it is. The
+// name of a destination for the errors that a step holds back never changes.
 func Match(p *physical.Plan, before *blueprint.Blueprint) func(stored string) (name string, misreads bool) {
 	if p.KeyRules() == nil {
 		return func(stored string) (string, bool) { return stored, false }
 	}
 
-	// Early releases made one call for SELECT token(), token(). The second call is now an operator, a
-	// repeat. conversion.Before is the stored plan in today's form. WithoutRepeats lacks the added
-	// repeats, so it has the keys that the stored names quote. c.Stored has the new plan's spellings.
+	// Early releases made one call for SELECT token(), token(). The second call is now an operator
+	// of its own, a repeat, which the conversion adds to the stored plan. The stored names quote
+	// the keys as they were without the repeats, so they are looked up in that version of the plan.
+	// c.Stored is the converted plan with its keys spelled as in the new plan.
 	conversion := match.Released(before, blueprint.Of(p.KeyRules().Graph))
 	before, now := conversion.WithoutRepeats, conversion.Now
 	c := match.Plans(conversion.Before, now)
@@ -49,7 +49,7 @@ func Match(p *physical.Plan, before *blueprint.Blueprint) func(stored string) (n
 		if _, ok := p.Destination(name); !ok {
 			name = withMatchedKey(name, before, c.Stored)
 		}
-		// Under this name, the records also get the results of the repeats that they lack.
+		// If the records lack the column of a repeat, this name makes the restore fill it in.
 		name = conversion.DestinationWithRepeats(name)
 		if _, ok := p.Destination(name); !ok {
 			name = retimedDestination(p, before, now, name)
@@ -60,7 +60,8 @@ func Match(p *physical.Plan, before *blueprint.Blueprint) func(stored string) (n
 }
 
 // withMatchedKey rewrites the key in a destination, as from "operator total by shop" to "operator
-// total by value.shop". matched is the plan before with the spellings of the new plan.
+// total by value.shop". before and matched are both the stored plan, but matched spells each key as
+// the new plan does.
 func withMatchedKey(name string, before, matched *blueprint.Blueprint) string {
 	keyed := func(o *blueprint.OperatorBlueprint) string {
 		return physical.StepPrefix + o.Name + " by " + dag.KeyPhrase(o.Key, o.KeyMeans)

@@ -40,10 +40,10 @@ func (r *Rereading) Replacement(destination string, stored []string) string {
 	return renamed
 }
 
-// nextReader returns the operator that gets exactly the records that was has got, or "". Each of
-// the two must be the only reader of the same unchanged stream. The new one must have no other
-// input, no key and no state, be no branch of another operator, and read no table. The records must
-// still have each column that is now read (PrunedInFlight).
+// nextReader returns the new operator that gets exactly the records which the removed operator
+// (was) used to get, or "". Each of the two must be the only reader of the same unchanged stream.
+// The new one must have no other input, no key and no state, be no branch of another operator, and
+// read no table. The records must still have each column that the new plan reads.
 func (r *Rereading) nextReader(was *blueprint.OperatorBlueprint) string {
 	inputs := &diff.Paths{From: r.before, To: r.edited, StopAtAggregates: true}
 	if len(was.From) != 1 || was.HasState() || !inputs.SameInputs(was.From, was.From) ||

@@ -14,19 +14,28 @@ import (
 	"github.com/weirstream/weir/topology/internal/runtime/star"
 )
 
-// A stored plan describes the joins of a star as a chain, so the verdict on an edit is that of the
-// chain. This file then decides on the form of the state:
+// Written plainly, orders JOIN customers JOIN products is a chain of joins, each of which stores
+// every order. As a star, the joins store each order only once, in the table of results of the last
+// join. That step is called home, and the orders are called facts. A restore can unfold a star,
+// which is to make the entries of the chain from it. Joins become a star only when they start
+// empty.
+//
+// A stored plan describes the joins of a star as a chain, so an edit is first judged as if they
+// were one. This file then decides whether their state stays a star:
 //
 //	the edit leaves the joins alone    the star goes on
 //	a backfill computes the last join  it computes the earlier ones too, and they start as a star
 //	its in-flight records do not fit   a backfill computes all joins, if it can
 //	anything else                      the restore unfolds the star, and the joins go on as a chain
 //
-// ../../doc.go defines "star", "backfill" and "in-flight record".
+// The new plan offers a shortcut for each star that it could run. In this file, "stored" is the
+// star in the checkpoint, and "offered" is such a star of the new plan.
+//
+// ../../doc.go defines "shortcut", "backfill" and "in-flight record".
 
-// withWholeStars returns planned, or a backfill that also computes the other joins of some stars.
-// list has the transitions before any backfill. The further work must cost no state, and must
-// cause no warning.
+// withWholeStars extends a backfill to all joins of the stars that need it. list has the
+// transitions before any backfill, and planned has them with the backfill that was chosen so far.
+// If the larger backfill is impossible, or causes more losses and warnings, the result is planned.
 func withWholeStars(before, now *blueprint.Blueprint, list, planned decision.List) decision.List {
 	joins := joinsToCompute(before, now, planned)
 	if joins == nil {
@@ -38,7 +47,9 @@ func withWholeStars(before, now *blueprint.Blueprint, list, planned decision.Lis
 	return planned
 }
 
-// joinsToCompute returns the joins of stored stars that continue in planned, and had better not.
+// joinsToCompute returns the joins of stored stars that would keep their state under the planned
+// transitions, but should be computed again. That is so if the last join of their star is computed
+// anyway, or if the star has in-flight records and cannot continue as a star.
 func joinsToCompute(before, now *blueprint.Blueprint, planned decision.List) (joins []string) {
 	for _, t := range planned.Continuing() {
 		stored := blueprint.StarOf(before, t.From)
@@ -46,10 +57,12 @@ func joinsToCompute(before, now *blueprint.Blueprint, planned decision.List) (jo
 			continue
 		}
 
-		// Only the last join has readers outside the star, so no output shows the further work.
+		// Only the last join has readers outside the star, so computing the earlier joins too
+		// changes no output.
 		offered := inspect.OfferedShortcuts(now).StarOf(t.To)
 		startsAgain := offered != nil && !offered.Off && planned.To(offered.Operator).ComputedAs() != action.NotRecomputable
-		// The in-flight records of a star fit no chain, but a scan includes them.
+		// A chain cannot take the in-flight records of a star. A backfill does not need them,
+		// because the tables that it scans already have those changes.
 		if startsAgain || hasInFlight(before, stored) && continuedStar(stored, before, now, planned) == nil {
 			joins = append(joins, t.To)
 		}
@@ -57,8 +70,8 @@ func joinsToCompute(before, now *blueprint.Blueprint, planned decision.List) (jo
 	return joins
 }
 
-// hasInFlight reports whether the checkpoint of before has in-flight records for a step of a star.
-// Without those, nothing waits in home either.
+// hasInFlight reports whether the checkpoint has in-flight records for a step of the stored star.
+// If it has none, no fact waits in home for the answer of a join either.
 func hasInFlight(before *blueprint.Blueprint, stored *star.Layout) bool {
 	return slices.ContainsFunc(before.InFlightTo, func(destination string) bool {
 		return slices.ContainsFunc(strings.Fields(destination), func(word string) bool { return stored.Index(word) >= 0 })
@@ -77,7 +90,8 @@ func troubles(list decision.List) (n int) {
 	return n
 }
 
-// continuedStar returns the shortcut of now that continues a stored star, or nil.
+// continuedStar returns the shortcut of the new plan that continues a stored star, or nil. The star
+// must be the same, and must be able to take any in-flight records.
 func continuedStar(stored *star.Layout, before, now *blueprint.Blueprint, list decision.List) *dag.Shortcut {
 	offered := sameStar(stored, now, list)
 	if offered != nil && hasInFlight(before, stored) && !takesInFlight(before, now, stored, offered.Star) {
@@ -87,7 +101,8 @@ func continuedStar(stored *star.Layout, before, now *blueprint.Blueprint, list d
 }
 
 // takesInFlight reports whether the offered star can take all in-flight records of the stored one.
-// The user could accept the loss of the others, and their facts would then wait forever.
+// Taking only some is not enough. A fact waits in home until each join has answered, so if the user
+// accepted the loss of an answer, that fact would wait forever.
 func takesInFlight(before, now *blueprint.Blueprint, stored, offered *star.Layout) bool {
 	for i, j := range stored.Joins {
 		was, is := before.Operator(j.Name), now.Operator(offered.Joins[i].Name)
@@ -101,8 +116,9 @@ func takesInFlight(before, now *blueprint.Blueprint, stored, offered *star.Layou
 	return !slices.ContainsFunc(inspect.SourcesOf(before, stored.Last()), isRemoved)
 }
 
-// sameStar returns the shortcut of now that has the joins and the columns of a stored star, or nil.
-// The entries of those joins must stay as they are. Only home may be scanned.
+// sameStar returns the shortcut of the new plan that has the joins and the columns of a stored
+// star. It returns nil if there is none, or if a transition gives up or rewrites the entries of one
+// of those steps. Marking the rows of home for a scan does not count as a rewrite.
 func sameStar(stored *star.Layout, now *blueprint.Blueprint, list decision.List) (offered *dag.Shortcut) {
 	for i := range list {
 		t := &list[i]

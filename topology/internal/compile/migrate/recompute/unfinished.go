@@ -24,8 +24,8 @@ import (
 // State that a backfill has half computed continues only in the same pipeline.
 const backfillEndsBeforeTheNextEdit decision.Rule = "BackfillEndsBeforeTheNextEdit"
 
-// resumeBackfill continues the backfill of before, and reports whether it does. That requires an
-// unchanged pipeline.
+// resumeBackfill continues the unfinished backfill of the stored plan, and reports whether it does.
+// That requires an unchanged pipeline.
 func resumeBackfill(before, now *blueprint.Blueprint, list decision.List) bool {
 	work := before.Backfill
 	if work == nil || blueprint.GraphOf(now) == nil ||
@@ -70,10 +70,13 @@ func pipelineText(b *blueprint.Blueprint) string {
 	return plain.Text()
 }
 
-// abandonBackfill gives up the state that the backfill of before has half computed. A new backfill
-// may then compute it again. A broadcast lookup (RekeyerOf) remembers its former transition in
-// ApartFromPairs, so that computeLookup can save its waiting records. A table that was only scanned
-// keeps its rows, and loses the marks of that scan.
+// abandonBackfill gives up the state that the stored plan's backfill has half computed. A new
+// backfill may then compute it again. A table that was only scanned keeps its rows, and loses the
+// marks of that scan.
+//
+// A broadcast lookup may also hold waiting records, which no scan can bring back. So its transition
+// from before the loss is saved in History.ApartFromPairs, which lets computeLookup keep those
+// records.
 func abandonBackfill(before, now *blueprint.Blueprint, list decision.List) {
 	work := before.Backfill
 	for i := range list {
@@ -91,19 +94,21 @@ func abandonBackfill(before, now *blueprint.Blueprint, list decision.List) {
 	}
 }
 
-// halfComputed reports whether the backfill of before computes the state of a step. That includes
-// the stages with the results of a computed reader. A reader without state is a map that stores the
-// positions of a top; see positions.go.
+// halfComputed reports whether the stored plan's backfill computes the state of a step. That
+// includes the stages with the results of a computed reader. A backfill can also compute an
+// operator that has no state itself: a map whose table stores the positions of a top (see
+// positions.go). All steps of such an operator count.
 func halfComputed(before *blueprint.Blueprint, step string) bool {
 	work, owner := before.Backfill, stepname.Owner(step)
 	storesPositions := work.Computes(owner) && !before.Operator(owner).HasState()
 	return storesPositions || work.Computes(step) || slices.ContainsFunc(before.Operator(step).Mirrors, work.Computes)
 }
 
-// asRankedIn returns a copy of now without two differences that come from an upgrade of Weir, and
-// must not count as an edit. A top may start to key its rows by slots, which stay the same when
-// ranks change, in place of their positions. Its table may start to read the rows from the top
-// (borrowed.IsTable). Both take the stored entries as they are.
+// asRankedIn returns a copy of the new plan in which tops are described as in the stored plan,
+// where they differ only because Weir was upgraded. That must not count as an edit. There are two
+// such differences. A top may start to key its rows by slots, which stay the same when ranks
+// change, in place of their positions. Its table may start to read the rows from the top, in place
+// of storing a copy. Both take the stored entries as they are.
 func asRankedIn(before, now *blueprint.Blueprint) *blueprint.Blueprint {
 	plan := *now
 	plan.Operators = slices.Clone(now.Operators)

@@ -20,10 +20,13 @@ import (
 // ReaderKeepsItsSortOrder refuses the state of a step that has read either an original or its
 // sorted copy, and would now get the changes of the other. A backfill may then compute it again.
 //
-// A step with OnlySorted reads the copy. One with Copied has run twice, so it has state for both,
-// and this rule never refuses it. Another reader is refused if the input keeps both runs, and the
-// reader switches to the other run or now reads both. It is also refused if the run that it has
-// read ends: the original with BecomesCopy, or the copy with LosesCopy.
+// A reader that had a sorted copy itself (the field Copied) has state for both runs, so this rule
+// never refuses it. Any other reader has read one run: the copy if its field OnlySorted is set, and
+// otherwise the original. It is refused in three cases:
+//
+//	the input keeps both runs, and the reader switches to the other one or now reads both
+//	the input keeps only the copy, and the reader has read the original
+//	the input keeps only the original, and the reader has read the copy
 func (r OnInputs) ReaderKeepsItsSortOrder(p diff.Pair, t *decision.Transition) string {
 	was, is := p.Before.Operator(stepname.Owner(t.From)), p.Now.Operator(stepname.Owner(t.To))
 	if was == nil || is == nil || was.Copied {

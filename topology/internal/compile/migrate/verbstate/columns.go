@@ -22,15 +22,18 @@ import (
 // anything reads that null.
 
 // reshapings returns the conversion of each input. It returns nil if no input needs one, or if one
-// cannot be converted. renamed is as for matchColumns. A timestamp that pruning has left null
-// counts as an added column (PrunedTimes).
+// cannot be converted. renamed has the stored names of columns, by their new names.
+//
+// If the old job has dropped the values of an unread timestamp, that column may still seem to be
+// stored. It is listed as added, so that a later edit which reads it learns of the nulls.
 func (s *Result) reshapings(renamed map[string]string) (inputs []*keyed.Reshaping) {
 	before, now := inspect.StoredInputs(s.Was, s.stored), inspect.StoredInputs(s.Is, s.state)
 	if len(before) != len(now) {
 		return nil
 	}
 	for side := range now {
-		// The edits begin with the timestamps whose precision changes.
+		// edits collects the changes of single columns. It starts with the timestamps whose
+		// precision changes.
 		edits := s.StoredDigitEdits(side, before[side], now[side])
 		maps.Copy(edits.Renamed, renamed)
 		edits.Unread = unreadColumns(s.Pair, side, now[side])

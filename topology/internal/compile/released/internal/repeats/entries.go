@@ -23,6 +23,7 @@ import (
 // ../../../doc.go defines "in-flight record".
 
 // storedResults tells how to make the stored rows of one call from a checkpoint without repeats.
+// They are copied from the rows of a call that the checkpoint does have, called the holder.
 type storedResults struct {
 	// holder is the call that has stored the rows of call, and filters are the steps between the two.
 	call, holder *dag.OperatorNode
@@ -58,7 +59,8 @@ func (r *Added) resultsOf(step string) *storedResults {
 	return s
 }
 
-// Holder returns the stored step from whose entries those of step are made.
+// Holder returns the step of the checkpoint from which the entries of a step are made. For the rows
+// of a repeat, that is the table of an earlier call. Most steps are their own holder.
 func (r *Added) Holder(step string) string {
 	if s := r.resultsOf(step); s != nil {
 		return s.holder.Name + stepname.Rows
@@ -125,8 +127,10 @@ func (s *storedResults) conditionOf(filter *dag.OperatorNode) func(*record.Recor
 	}
 }
 
-// Destination returns the name under which the in-flight records for a call get the results of the
-// repeats before it. Any other name stays as it is.
+// Destination takes the name under which a checkpoint has filed in-flight records. If they wait for
+// a step that now comes after some repeats, they lack the columns of those. The returned name then
+// lists the repeats, so that the restore fills their columns with the result of the first call. Any
+// other name stays as it is.
 func (r *Added) Destination(stored string) string {
 	if r == nil {
 		return stored

@@ -32,12 +32,14 @@ type Added struct {
 	first map[string]string
 }
 
-// SameSteps reports whether equal steps lead from the sources to was in before, and to is in now.
+// SameSteps is a function that compares an operator of the stored plan with one of the new plan. It
+// reports whether equal steps lead from the sources to both.
 type SameSteps = func(before, now *blueprint.Blueprint, was, is *blueprint.OperatorBlueprint) bool
 
-// Add returns stored with the repeats of now whose readers have read the first result so far. It
-// adds none if a Go program has rewired the graph (Edited), or if the checkpoint was taken during a
-// backfill.
+// Add returns the stored plan with the repeats that only the new plan (now) has, and a description
+// of them. It adds them only if their readers have so far used the result of the first call.
+// Otherwise it returns the plan unchanged, and the repeats count as an edit. It also adds none if a
+// Go program has rewired the graph, or if the checkpoint was taken during a backfill.
 func Add(stored, now *blueprint.Blueprint, sameSteps SameSteps) (*blueprint.Blueprint, *Added) {
 	g := blueprint.GraphOf(now)
 	if g == nil || g.Edited || stored.Backfill != nil {
@@ -134,7 +136,7 @@ func (r *Added) reads(o *dag.OperatorNode) bool {
 	})
 }
 
-// formerInputs returns the streams that o would read without the repeats.
+// formerInputs returns the streams that o would read if the repeats did not exist.
 func (r *Added) formerInputs(o *blueprint.OperatorBlueprint) (streams []string) {
 	for _, name := range o.From {
 		for slices.Contains(r.operators, name) {
@@ -164,8 +166,8 @@ func (r *Added) insert(stored, now *blueprint.Blueprint, affected []string) *blu
 	return rebased
 }
 
-// addColumns adds the columns of the repeats to the description of the state of was. It changes
-// nothing if the columns of was and is differ in more than those.
+// addColumns adds the result columns of the repeats to the description of the state of a stored
+// step (was). It changes nothing if its successor (is) differs from it in more than those columns.
 func (r *Added) addColumns(was, is *blueprint.OperatorBlueprint) {
 	o := r.graph.Operator(stepname.Owner(is.Name))
 	shape := &o.In
