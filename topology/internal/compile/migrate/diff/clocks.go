@@ -17,8 +17,8 @@ import (
 // ../../doc.go defines "backfill" and "top".
 
 // StaysOnKafkaTime reports whether the step gets Kafka timestamps in both pipelines, so that its
-// clock does not jump when it stops sorting. A source with an Extraction.Program takes its times
-// from an expression instead. An unknown stored clock gives false.
+// clock does not jump when it stops sorting. It is false if any of its sources computes its times
+// with an expression, or if the stored plan does not tell the clock of one.
 func (p Pair) StaysOnKafkaTime() bool {
 	g := blueprint.GraphOf(p.Now)
 	hadOther := func(source string) bool {
@@ -46,9 +46,10 @@ func JumpsToKafkaTime(before, now *blueprint.Blueprint, source string) bool {
 	return s != nil && !s.Time.IsEventTime()
 }
 
-// ChangedTimeForm returns a time field on whose text the state of a step depends, and whose
-// declared type has changed, as from three digits to six. The result is SOURCE.FIELD, or "". Times
-// lists such fields in a step, and has their types in a plan.
+// ChangedTimeForm looks for a time field whose declared type has changed, as from three fractional
+// digits to six, and on whose text the state of a step depends. The same instant then has another
+// text than in the stored state. The result is SOURCE.FIELD, or "". The field Times of a step lists
+// such fields, and that of a plan has their types.
 func ChangedTimeForm(before, now *blueprint.Blueprint, was, is *blueprint.OperatorBlueprint) string {
 	for _, field := range slices.Concat(was.Times, is.Times) {
 		source := stepname.Owner(field)

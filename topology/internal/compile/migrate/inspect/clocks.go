@@ -15,7 +15,9 @@ import (
 //
 // ../../doc.go defines "top".
 
-// HasTTL reports whether the state of o describes a TTL. o may be nil.
+// HasTTL reports whether the state of o describes a TTL. o may be nil, and may be a step of the
+// stored or of the new plan. The new plan (now) only supplies the verbs that decode that
+// description, as it does for CanRestartTTL, ComparesTimes and ClosesTime.
 func HasTTL(now *blueprint.Blueprint, o *blueprint.OperatorBlueprint) bool {
 	if o == nil {
 		return false
@@ -71,10 +73,11 @@ func ContinuesFromKafkaTime(now *blueprint.Blueprint, source string) bool {
 	return s != nil && s.Time != nil && s.Time.KeepsInvalid && g.LateFor(source) == nil
 }
 
-// CarriesEventTimes reports whether the timestamps of streams are event times. That is also so
-// downstream of a join on arrival, whose results have no order of time. The search therefore goes
-// upstream past each operator whose results are not Timed, and fails only at a source without event
-// time.
+// CarriesEventTimes reports whether the records of the named streams have event times as their
+// timestamps. A stream can have them without being marked as Timed: the results of a join on
+// arrival are in no order of time, but keep the event times of their input. So the search goes
+// upstream past each operator whose results lack that mark, and fails only at a source without
+// event time.
 func CarriesEventTimes(now *blueprint.Blueprint, streams []string) bool {
 	g := blueprint.GraphOf(now)
 	if g == nil {

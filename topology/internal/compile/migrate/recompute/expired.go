@@ -34,8 +34,8 @@ func (p *planner) lacksExpired(stream string) bool {
 	table := inspect.TableOf(p.now, stream)
 	rows := p.list.To(table).From
 
-	// For a stage Rows, forgets returns the flag State.Final, which is not set for every table with
-	// final rows. So the operator that makes the table is asked too.
+	// The state of a stage Rows says that rows leave it only if its flag Final is set, and some
+	// tables with final rows lack that flag. So the operator that makes the table is asked too.
 	o := blueprint.GraphOf(p.now).Operator(stepname.Owner(table))
 	if rows != "" && o != nil && o.Compiled.MakesFinal && o.Rows != nil && !o.Rows.State.Final {
 		return true
@@ -43,16 +43,16 @@ func (p *planner) lacksExpired(stream string) bool {
 	return p.forgets(p.before.Operator(rows)) || p.forgets(p.before.Operator(stepname.Owner(rows)))
 }
 
-// followsExpiry reports whether forgets is true for a stream of b, for an operator upstream, or for
-// a stage of those.
+// followsExpiry reports whether rows expire anywhere on the way to a stream of the plan b: in the
+// operator that makes the stream, in one upstream, or in a stage of those.
 func (p *planner) followsExpiry(b *blueprint.Blueprint, stream string) bool {
 	return slices.ContainsFunc(b.Operators, func(o blueprint.OperatorBlueprint) bool {
 		return blueprint.Reaches(b, stepname.Owner(o.Name), []string{stream}) && p.forgets(&o)
 	})
 }
 
-// forgets reports whether the state of an operator or a stage says that rows leave it. o may be
-// nil.
+// forgets reports whether rows leave the state of an operator or a stage while its readers keep
+// them, as after a TTL. o may be nil.
 func (p *planner) forgets(o *blueprint.OperatorBlueprint) bool {
 	if o == nil {
 		return false
@@ -70,8 +70,9 @@ func (p *planner) dropsExpired(o *dag.OperatorNode, stream string) bool {
 	return stored && !table.Pairs && p.kindOf(p.now, o.Name) == action.Lookup
 }
 
-// computeOrLose plans the backfill of o. stored lists the inputs whose tables have rows. If the
-// state of o includes rows that have expired from those, it also reports a loss.
+// computeOrLose plans the backfill of o. stored lists the inputs whose tables have rows. If rows
+// have expired from those tables and o needs them, it also reports that: as a loss if o had state,
+// and as a warning if o is new.
 func (p *planner) computeOrLose(o *dag.OperatorNode, stored []string) error {
 	i := slices.IndexFunc(stored, p.lacksExpired)
 	if i < 0 || p.dropsExpired(o, stored[i]) {

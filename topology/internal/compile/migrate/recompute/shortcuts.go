@@ -30,9 +30,9 @@ import (
 func continueShortcuts(before, now *blueprint.Blueprint, list decision.List) {
 	var kept dag.Shortcuts
 	for _, s := range inspect.OfferedShortcuts(now) {
-		// Only stored state binds an operator to a shortcut. That includes a lookup which keeps
-		// just its waiting records (HoldingLookup), because their keys depend on s. A join that
-		// matches its rows again anyway (PairsAnew) is free to choose.
+		// Only stored state binds an operator to a shortcut. A lookup that keeps nothing but its
+		// waiting records is bound too, because their keys depend on the shortcut. A join that
+		// matches all its rows again anyway is free to choose.
 		t := cmp.Or(list.Continued(s.Operator), setup.HoldingLookup(list, s))
 		if t == nil || setup.PairsAnew(list, s) {
 			continue
@@ -68,17 +68,17 @@ func continueShortcuts(before, now *blueprint.Blueprint, list decision.List) {
 	}
 }
 
-// hasOmitted reports whether a stored step has used a shortcut like s: it has dropped columns
-// (was.Pruned, s.Fields), stored nothing at all (was.Bypassed, s.RowsOf), or skipped the same rows
-// (Skips).
+// hasOmitted reports whether a stored step has left out of its state what the offered shortcut s
+// would leave out. There are three kinds: both drop columns, both store nothing at all, or both
+// skip the same rows.
 func hasOmitted(was *blueprint.OperatorBlueprint, s *dag.Shortcut) bool {
 	return s.Fields != nil && was.Pruned != nil || s.RowsOf != "" && was.Bypassed ||
 		slices.ContainsFunc(was.Skips, s.Skips.Equal)
 }
 
-// staysShared reports whether s.Operator can go on sharing the state of s.SameAs. Each of its steps
-// must have shared the state of its counterpart, as b.rows that of a.rows. Both must continue, and
-// the edit must rewrite neither.
+// staysShared reports whether an operator b can go on sharing the state of an equal operator a, as
+// the shortcut s offers. Each step of b must have shared the state of its counterpart, as b.rows
+// that of a.rows. Both steps must continue, and the edit must rewrite neither.
 func staysShared(before *blueprint.Blueprint, list decision.List, s *dag.Shortcut) bool {
 	return !slices.ContainsFunc(list, func(t decision.Transition) bool {
 		if stepname.Owner(t.To) != s.Operator {

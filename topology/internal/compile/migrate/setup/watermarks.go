@@ -26,16 +26,20 @@ func StoredWatermarks(positions []record.Position) map[string]int64 {
 	return lowest
 }
 
-// AfterKafkaTime stands in StartingWatermarks for a source that gains event time while operators
-// have stored its Kafka timestamps. Its clock continues from those.
+// AfterKafkaTime is a special value in the result of StartingWatermarks, and not a real time. It
+// marks a source that gains event time while operators have stored its Kafka timestamps. The clock
+// of that source continues from those timestamps.
 const AfterKafkaTime = record.EndOfTime - 1
 
-// StartingWatermarks returns the watermark at which each source of b must start that has none in
-// the stored positions. Such a source may feed an operator that continues with its state, and that
-// operator may have closed windows up to the watermark of any source that fed it before. A source
-// that feeds only new operators is left out: it starts as in a new job. One that loses its event
-// time (action.ResetClocks) starts at record.NoTime, although it has a stored watermark. The result
-// is never nil.
+// StartingWatermarks returns the watermarks at which sources of the new plan b must start, by name.
+// positions are the source positions in the checkpoint. The result is never nil.
+//
+// A source without a stored watermark may feed an operator that continues with its state. That
+// operator may have closed windows up to the watermark of any source that fed it before, so the
+// source starts at the highest of those. If it feeds only new operators, it is left out, and starts
+// as in a new job.
+//
+// A source that loses its event time starts at record.NoTime, although it has a stored watermark.
 func StartingWatermarks(
 	b *blueprint.Blueprint, transitions decision.List, positions []record.Position,
 ) map[string]int64 {
@@ -64,9 +68,9 @@ func StartingWatermarks(
 	return starting
 }
 
-// addChangedClocks adds the sources that gain or lose event time to starting. ResetClocks lists
-// those that lose it. FromKafkaTime lists those whose clock could go on from their Kafka
-// timestamps, which applies only without a stored watermark.
+// addChangedClocks adds the sources that gain or lose event time to the map starting. One that
+// loses it starts without a watermark. One that gains it gets AfterKafkaTime, if a step that
+// continues asks for that and the source has no stored watermark.
 func addChangedClocks(starting, stored map[string]int64, transitions decision.List) {
 	for _, t := range transitions {
 		for _, name := range action.Get[action.ResetClocks](t.Actions).Sources {

@@ -83,17 +83,20 @@ func (s *Result) matchDescribedInput() {
 
 // needsEventTimes reports whether the entries are unusable once the input carries no event times.
 // Kafka timestamps may be far ahead of the stored times, and would end each TTL at once. The
-// records that wait in the step must also fit its new input. matchEventTime defines expires and
-// sameClock.
+// records that wait in the step must also fit its new input.
+//
+// expires is true if the step has a TTL before and after the edit. sameClock is true if its stored
+// times stay comparable with the new ones.
 func (s *Result) needsEventTimes(expires, sameClock bool) bool {
 	usesTimes := expires || !ignoresClock(s.Pair)
 	mayWait := expires || !s.Was.Step.Arrival
 	return usesTimes && !sameClock || mayWait && !readsWaitingRecords(s.Pair)
 }
 
-// ignoresClock reports whether only a TTL would compare the stored times of a step with new ones.
-// That holds for a step on arrival, for one that only passes or drops records, and for a verb that
-// declares IgnoresClock. A stage Rows that sorts gets the answer of its owner.
+// ignoresClock reports whether a jump of the clock is harmless to the stored step, apart from any
+// TTL. That holds for a step that takes records on arrival, for one that only passes or drops
+// records, and for a verb whose state declares it. A stage Rows that sorts gets the answer of its
+// operator.
 func ignoresClock(p diff.Pair) bool {
 	o := p.Was
 	if o.Step.Arrival || o.Step.OnlySelects() {
@@ -108,8 +111,10 @@ func ignoresClock(p diff.Pair) bool {
 	return ok && timeless.IgnoresClock()
 }
 
-// readsWaitingRecords reports whether the records that wait in the step fit its new input. Nothing
-// converts them for a verb that no longer describes that input.
+// readsWaitingRecords reports whether the step can still read the records that wait in it. Stored
+// records are normally converted by comparing the old and the new description of the input. A verb
+// may lose that description together with its event time, and then nothing converts them. In that
+// case, the columns of the input must stay the same.
 func readsWaitingRecords(p diff.Pair) bool {
 	if !inspect.DescribesInput(p.Was) || inspect.DescribesInput(p.Is) || p.QueuesOnlyBacklog() {
 		return true

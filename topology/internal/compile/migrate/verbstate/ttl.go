@@ -74,9 +74,10 @@ func (s *Result) markFormerClock() {
 	}
 }
 
-// survivesQueueOf reports whether the records that wait in the stored step o are harmless to the
-// restarted TTL of p. Such a record still has its event time of last year, so a key that it creates
-// would expire at once. A step with a sorted copy (Copied) never counts as harmless.
+// survivesQueueOf reports whether the step p can restart its TTL although records may wait in the
+// stored step o, which belongs to the same operator or to one upstream. Such a record still has its
+// event time of last year, so a key that it creates in p would expire at once. The result is always
+// false if o has a sorted copy.
 func survivesQueueOf(p diff.Pair, o *blueprint.OperatorBlueprint) bool {
 	state, _ := blueprint.StateOf(blueprint.VerbsOf(p.Now), o) // Compare reports the error
 	// A join with a TTL gives its waiting records new times when that TTL restarts.
@@ -122,8 +123,9 @@ func (s *Result) endsJoinTTL() bool {
 	return isJoin && !inspect.HasTTL(s.Now, s.Is) && readsWaitingRecords(s.Pair)
 }
 
-// endFinalRows clears Final in the stored description of a table whose operator loses its TTL. Its
-// rows no longer become final, and that difference must not cause a refusal.
+// endFinalRows handles a table whose operator loses its TTL. The stored description of the table
+// says that its rows can become final, and the new one does not. That difference must not cause a
+// refusal, so the flag is cleared in the stored description.
 func (s *Result) endFinalRows() {
 	if stored, ok := s.stored.(*stage.State); ok && s.EndsFinalRows() {
 		stored.Final = false

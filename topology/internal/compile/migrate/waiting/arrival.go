@@ -28,8 +28,9 @@ import (
 //
 // ../../doc.go defines "backlog" and "stage".
 
-// backlogOf describes the records that can wait for a TTL in a step, or in the stage Order before
-// it. Unread includes the columns that earlier edits have left null or outdated.
+// backlogOf describes the records that can wait for a TTL in a step. For a stage Order that passes
+// records on as they arrive, it falls back to the description of its operator. The field Unread of
+// the result also lists the columns that earlier edits have left null or outdated.
 func backlogOf(b *blueprint.Blueprint, step string) (blueprint.Backlog, bool) {
 	backlog, found := blueprint.BacklogIn(b, step)
 	if !found && inspect.IsArrivalStage(b.Operator(step)) {
@@ -52,8 +53,8 @@ func (r *planner) isAffectedStage(t *decision.Transition) bool {
 	return inspect.IsArrivalStage(r.before.Operator(t.From)) && (precedesBacklog || misfits(t))
 }
 
-// misfits reports whether the earlier phases have found a loss, or a column that would be read as
-// null.
+// misfits reports whether the comparison so far has found that the step would lose state, or would
+// read a column that is null in its stored records.
 func misfits(t *decision.Transition) bool { return len(t.Losses())+len(t.Nulls()) > 0 }
 
 // leftovers plans the conversion of the records that remain from a time when the step still sorted.

@@ -14,14 +14,19 @@ import (
 )
 
 // Suppose that records wait in a backlog with event times of last year, and an edit switches their
-// source to Kafka timestamps. Old and new records can no longer be sorted together. The restore can
-// carry the old ones: the step processes them first, and their TTL starts again. That is fine for a
-// count, and wrong if a window downstream needs their times. This file tells the cases apart.
+// source to Kafka timestamps. Old and new records can no longer be sorted together.
+//
+// The restore can then carry the old records over to the new clock: the step processes them before
+// all new ones, and their TTL starts again. This file calls those carried records. Carrying is fine
+// for a count, and wrong if a window downstream needs the times of the records. This file tells the
+// cases apart.
 //
 // ../../doc.go defines "backlog".
 
 // getsOtherClock reports whether a source of the waiting records switches between times from a
-// field and Kafka timestamps, and still feeds o. Backlog.Dated lists the sources of the first kind.
+// field and Kafka timestamps, and still feeds o, the successor of the stored step. stored describes
+// the waiting records, and input the records that o gets after the edit. In both, the field Dated
+// lists the sources whose times come from a field.
 func (r *planner) getsOtherClock(
 	was *blueprint.OperatorBlueprint, o *dag.OperatorNode, stored, input blueprint.Backlog,
 ) bool {
@@ -31,10 +36,10 @@ func (r *planner) getsOtherClock(
 	})
 }
 
-// canCarry reports whether o and its readers can take the records of a backlog before all others;
-// see keyed.Carrier. No reader may need their event times, or still await earlier results of the
-// stored step. If the checkpoint has in-flight records (InFlight), each reader with state is
-// assumed to await some.
+// canCarry reports whether the waiting records of a stored step (was) can be carried into the
+// operator o; see keyed.Carrier. No operator downstream may need their event times, or still await
+// earlier results of the stored step. If the checkpoint has in-flight records, each operator
+// downstream that has state is assumed to await some.
 func (r *planner) canCarry(was *blueprint.OperatorBlueprint, o *dag.OperatorNode) bool {
 	owner := stepname.Owner(was.Name)
 	if r.followsUnsortedJoin(o) || r.hasOrderedReader(o.Name) && inspect.WaitsBehind(r.graph.Verbs, r.before, owner) {
@@ -73,9 +78,9 @@ func (r *planner) guardNewReaders() {
 	}
 }
 
-// mayHaveCarried reports whether an earlier edit can have carried records in a stored step. That
-// takes a TTL that can restart, in the step's operator or upstream or downstream of it. A Partial
-// step comes from an old release, which carried no records.
+// mayHaveCarried reports whether a stored step may hold records that an earlier edit has carried.
+// That requires a TTL that can restart, in the step's operator or upstream or downstream of it. A
+// step whose description is marked Partial comes from an old release, which never carried records.
 func (r *planner) mayHaveCarried(step string) bool {
 	owner := stepname.Owner(step)
 	return slices.ContainsFunc(r.before.Operators, func(o blueprint.OperatorBlueprint) bool {
@@ -97,9 +102,9 @@ func (r *planner) needsTimes(o *dag.OperatorNode) bool {
 	return o.Closes() || is.Retimes != "" || o.Keyed && !o.Compiled.Traits.Pace.Flexible
 }
 
-// followsUnsortedJoin reports whether o reads the pairs of a join that stores a backlog on arrival
-// (pace.Any). A pair has the later time of its rows, which is unknown if those have different
-// clocks.
+// followsUnsortedJoin reports whether o is downstream of a join that stores the records of a
+// backlog as they arrive, without sorting them. A result of that join has the later time of its two
+// rows, which is unknown if one row has the old clock and the other the new one.
 func (r *planner) followsUnsortedJoin(o *dag.OperatorNode) bool {
 	return slices.ContainsFunc(r.graph.Operators, func(join dag.OperatorNode) bool {
 		return join.Compiled.Traits.Pace.Order == pace.Any && blueprint.Reaches(r.now, join.Name, o.Inputs())
