@@ -13,9 +13,9 @@ import "slices"
 // table that sorts merges the two changes of a move itself. A shared topic is left out, because a
 // delayed tombstone could delete the row of another input.
 //
-// In orders -> top 3 by shop -> last_row by order ID -> sink, the top is in all for both operators,
-// and in rekeyed for last_row. Without last_row, the two changes would have different keys in the
-// topic, and the sink could not merge them.
+// A sink holds deletions only if the rows get another key after the top, as in orders -> top 3 by
+// shop -> last_row by order ID -> sink. Without last_row, the deletion and the insertion would have
+// different keys in the topic, and the sink could not merge them.
 func (g *Graph) findMoves() {
 	// all lists, for each table, the tops upstream whose rows can move. rekeyed lists those of them
 	// whose rows have since got another key, under which both halves of a move can meet.

@@ -23,7 +23,8 @@ import (
 //
 // ../doc.go defines "lookup".
 
-// findPromptReaders marks the streams that some reader takes without a wait, as every sink does.
+// findPromptReaders marks the streams that have a prompt reader. That is a reader which takes
+// records at once, without a wait for the watermark, as every sink does.
 func (g *Graph) findPromptReaders() {
 	mark := func(streams []string) {
 		for _, name := range streams {
@@ -100,9 +101,9 @@ func (g *Graph) SortedCopy(o *OperatorNode) *OperatorNode {
 	return &sorted
 }
 
-// SortedInputs returns the inputs of which o reads the sorted copies, where those exist. If o runs
-// twice, it stands for the prompt run and reads none; call this on its SortedCopy for the other
-// run.
+// SortedInputs returns the inputs for which o reads the sorted copy, where one exists. If o itself
+// runs twice, the node stands for the run that serves the prompt readers, and the result is nil.
+// The node that SortedCopy returns gives the inputs of the other run.
 func (o *OperatorNode) SortedInputs() []string {
 	if o.Pace.Copied || !o.needsOrder(verb.Left) {
 		return nil

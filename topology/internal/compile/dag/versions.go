@@ -30,9 +30,9 @@ func (o *OperatorNode) ReadsVersions(side int) bool {
 	return o.joinsAsOf(side) || o.Out.Table && o.Demand.AsOf && !o.Demand.Current
 }
 
-// addVersionReader notes in d, the demand on an input of o, what that side of o needs: versions
-// (AsOf), current rows (Current), or changes for windows (Windows). If the results of o are a
-// table, the needs of its own readers count too.
+// addVersionReader adds the needs of one side of o to d, which collects what all readers need of
+// that input. A reader may need the versions of the rows, the current rows, or changes to put into
+// windows. If the results of o are a table, the needs of its own readers count too.
 func (d *Demand) addVersionReader(o *OperatorNode, side int) {
 	d.AsOf = d.AsOf || o.joinsAsOf(side) || o.Out.Table && o.Demand.AsOf
 	d.Current = d.Current || !o.ReadsVersions(side)
@@ -47,9 +47,9 @@ func (o *OperatorNode) windowsChanges() bool {
 	return ok && state.WindowsChanges()
 }
 
-// HasVersions reports whether a stream comes from a table with time.versions: event_time. It then
-// has separate changes for both kinds of readers, and each reader must select its own. Stores names
-// the nearest stages upstream that store the rows, such as rates.rows.
+// HasVersions reports whether a stream comes from a source table with time.versions: event_time,
+// with no other stored table in between. Such a table emits separate changes for the readers of
+// versions and for those of current rows, so each reader must select its own.
 func (g *Graph) HasVersions(stream string) bool {
 	return slices.ContainsFunc(g.Stream(stream).Lineage.Stores, func(store string) bool {
 		s := g.Source(stepname.Owner(store))

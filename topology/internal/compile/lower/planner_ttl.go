@@ -35,12 +35,13 @@ func (p *planner) paceSteps() {
 			continue
 		}
 
-		// With Merges, the results are correct only while all changes from one record have one due
-		// time.
+		// Merges marks an operator whose results are correct only while all changes from one record
+		// have one due time.
 		paced.Merges = st.Owner.Kind == dag.OperatorOwner && merged[st.Owner.Name]
 		st.New = dag.Configure(st.New, func(s *dag.StepSetup) { s.Pace = paced })
-		// The front tells how far Kafka has been read. A step needs it to sort a backlog. A step
-		// that Settles (see paceOf) also follows it besides the watermark.
+		// The front tells how far Kafka has been read. A step needs it to sort a backlog. If no
+		// record can be late for a step or downstream of it (Settles), the step also follows the
+		// front besides the watermark.
 		physical.SetUsesFront(st, paced.TTL > 0 || paced.Settles && physical.NeedsWatermark(st) && p.hasEventTime(st))
 	}
 }
@@ -82,9 +83,10 @@ func (r *readers) target(t physical.Target) demand {
 	return demand{}
 }
 
-// paceOf returns the pace of a step and its demand, given that of its readers. An operator Closes
-// if only the watermark may cause some of its results, as in a window. A step Settles if no record
-// can be late for it or for a step downstream.
+// paceOf returns the settings for one step, and what that step needs of the steps before it. d is
+// what its readers need. The settings have Closes if only the watermark may cause some results of
+// the operator, as in a window. They have Settles if no record can be late for the step or for one
+// downstream.
 func (p *planner) paceOf(st *physical.Step, d demand) (pace.Step, demand) {
 	o := p.operatorOf(st)
 	if o != nil && st.Role == dag.RoleSide && st.Timed { // a lookup wants the current rows of its table
@@ -114,9 +116,9 @@ func (p *planner) paceOf(st *physical.Step, d demand) (pace.Step, demand) {
 // still have records from before an edit, which it must sort. pace.Step describes the other fields.
 func (p *planner) flexiblePace(st *physical.Step, o *dag.OperatorNode, d demand) (pace.Step, demand) {
 	needs := o.Compiled.Traits.Pace
-	// With AnyBetweenExpiries, a verb needs no exact order: a count ends the same as long as each record falls
-	// between the same two expiries of its key. Its intermediate results do differ. Those keep the
-	// keys of a later TTL alive, so with such a reader it must sort fully.
+	// Some verbs need no exact order: a count ends the same as long as each record falls between
+	// the same two expiries of its key. Its intermediate results do differ. Those keep the keys of
+	// a later TTL alive, so with such a reader it must sort fully.
 	if needs.Order == pace.AnyBetweenExpiries && d.ttl > 0 {
 		needs.Order = pace.ByTime
 	}

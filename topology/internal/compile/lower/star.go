@@ -10,19 +10,28 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// The joins a and b of a star have these steps. The maps between them have none.
+// In orders JOIN customers JOIN products, each join would normally store every order. A star stores
+// each order only once. The orders are called the fact, and the right tables its dimensions. When
+// the foreign key of an order changes, it sends a question to that join, which answers with the
+// current row of its dimension. The table of results of the last join, called home, combines the
+// order with the answers.
+//
+// If the two joins are called a and b, they have these steps. The maps between them have none.
 //
 //	orders.rows -> a.in -+-> a.ask -> a.left -> (exchange) -> a -> (exchange) -+
 //	                     +-> b.ask -> b.left -> (exchange) -> b -> (exchange) -+-> b.rows
 //	                     +-> b.fact -------------------------------------------+
 //
-// Each dimension enters its join through the usual step, such as a.right. Package star explains the
-// protocol.
+// Each dimension enters its join through the usual step, such as a.right. Package runtime/star
+// explains the protocol.
 
-// inStar ends Step.Takes and Step.Does of the steps with state, whose records fit no step of a chain.
+// inStar is appended to the descriptions of the input and the work of a star's steps with state.
+// Their in-flight records are stored under the first of those, and must not be given to a join that
+// runs outside a star.
 const inStar = " in a star"
 
-// star plans all joins of a star. The inputs of all must be planned.
+// star adds the steps of all joins of a star. The steps of their inputs must have been added
+// before.
 func (p *planner) star(l *star.Layout) {
 	fact := p.fact(p.graph.Operator(l.Joins[0].Name))
 	var pieces []*stream
@@ -51,7 +60,7 @@ func (p *planner) fact(first *dag.OperatorNode) *stream {
 	return p.append(&s, st)
 }
 
-// dimension adds the steps of join i, and returns its answers.
+// dimension adds the steps of the join with the index i, and returns the stream of its answers.
 func (p *planner) dimension(l *star.Layout, i int, fact *stream) *stream {
 	o := p.graph.Operator(l.Joins[i].Name)
 	p.owner = o.Owner()

@@ -88,8 +88,9 @@ func startsEmpty(list decision.List, l *star.Layout) bool {
 	})
 }
 
-// hindersBypass reports whether the stored state rules out a bypass. That is the shortcut with
-// RowsOf, in which a top stores nothing because the primary key of its source is unique.
+// hindersBypass reports whether s is a bypass that the stored state rules out. In a bypass, a top
+// stores nothing, because the primary key of its source is unique. s.RowsOf names the table of that
+// source.
 //
 // A top that has run without the bypass may have entries and in-flight records. A source that still
 // stores its rows under Kafka keys may have two rows with one primary key.
@@ -102,10 +103,10 @@ func hindersBypass(list decision.List, s *dag.Shortcut) bool {
 	})
 }
 
-// PairsAnew reports whether s only changes how a join finds its matches (Pairing), and the restore
-// makes that join match its rows again. The join can then start with s although it has state. The
-// three actions stand for a scan of the join's table (KeepStream), a new comparison of its stored
-// rows (RevisePairs), and new keys for the records of a lookup (Reenter).
+// PairsAnew reports whether a join can start with the shortcut s although it has state. That
+// requires that s only changes how the join finds its matches, and that the restore makes the join
+// match its rows again anyway. The restore does so if it scans the join's table, compares the
+// stored rows again, or gives new keys to the records of a lookup.
 func PairsAnew(list decision.List, s *dag.Shortcut) bool {
 	t := list.Continued(s.Operator)
 	if s.Pairing == nil || t == nil {

@@ -16,10 +16,12 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// This file replaces the steps of one old ranking, which find.go has recognized:
+// An old top emitted whole lists, and a map after it, called the unwrapper, made rows of them.
+// Today's top emits rows itself. This file replaces the steps of one such ranking, which find.go
+// has recognized:
 //
-//	stored:     best-top -> unwrapping map -> the map's stage Rows -> readers
-//	converted:  best-top ------------------> best-top.rows --------> readers
+//	stored:     best-top -> unwrapper -> the unwrapper's stage Rows -> readers
+//	converted:  best-top --------------> best-top.rows --------------> readers
 //
 // An old plan describes its steps in prose, so the code edits those texts until they read as
 // today's.
@@ -72,10 +74,12 @@ func (c *Conversion) convertTop(r *ranking) {
 		return
 	}
 
-	// A packed top has one entry for each list. An old top stored each list as a tree, which
-	// FromTrees packs, unless it has kept a table (kept.go). The unwrapper of a top-1 sorted the
-	// members of nested objects. Normalized does the same to the stored rows, so that a retraction
-	// equals the row that the readers got.
+	// Today's top packs each list into one entry. An old top stored each list as a tree of entries,
+	// so those must be packed, unless the top has kept a table (see kept.go) and was packed
+	// already.
+	//
+	// The unwrapper of a top-1 sorted the members of nested objects. The stored rows are normalized
+	// in the same way, so that a retraction equals the row that the readers got.
 	packer := func() *top.Packer { return r.state.NewPacker(!r.state.Several) }
 	switch {
 	case keptTable(c.stored, r.name) == nil:
