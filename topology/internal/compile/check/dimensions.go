@@ -4,12 +4,16 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/dag"
 )
 
-// In the query below, the city depends only on b. The written order still sends each change of a
-// through both joins, and stores a in both. The SQL front end provides an order that joins b with
-// its city first. That order is one of Graph.Reordered, so a running job keeps the order of its state.
+// In the query below, the city depends only on b. If the joins run in the written order, each
+// change of a passes both of them, and both store a. It is cheaper to join b with its city first.
+// Here a is called the fact table, and the tables that it refers to are its dimensions.
 //
-// A new job takes the order only if aggregates read all such joins. A sink that read one would depend
-// on another join key, and a backfill cannot follow an edit of that key for every sink.
+// The SQL front end provides that order, and reordered.go compiles it as one of Graph.Reordered. A
+// running job keeps the order in which it has stored its state.
+//
+// A new job takes the cheaper order only if aggregates read all such joins. A sink that read one
+// directly would depend on another join key. If an edit then changed that key, a backfill could not
+// correct the rows of every such sink.
 //
 // Example of dimensions_first:
 //
@@ -44,7 +48,8 @@ import (
 //	report-group <- report-join-c.rows
 //	report-group.rows <- report-group
 
-// explainFactJoins adds the notes for weir plan.
+// explainFactJoins adds a note for weir plan to each of the joins, which says that the cheaper
+// order applies.
 func explainFactJoins(g *dag.Graph, joins []string) {
 	for _, name := range joins {
 		g.Explanation.Rules = append(g.Explanation.Rules, dag.Note{

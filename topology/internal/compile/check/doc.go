@@ -6,6 +6,10 @@
 // A validation error is called a fault, and has a path into the file, such as
 // operators.large.filter.
 //
+// A verb is what an operator does, such as filter or join. The shape of a stream is what is known
+// about its records: their format, columns and key. ../doc.go defines the other terms, and the
+// flags that verbs declare.
+//
 // Example:
 //
 //	sources: {orders: {topic: orders, format: json, fields: {shop: string, price: int}}}

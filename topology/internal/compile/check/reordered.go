@@ -46,8 +46,10 @@ import (
 
 // offerReordered sets Graph.Reordered to the other orders of the joins that compile.
 //
-// A new job runs the order that is Preferred. MovesOn marks an order that moves a join with an ON
-// clause. An order is left out if a Go program has changed the operators that it would replace.
+// A new job runs the order that is Preferred. The optimizer must be on for that, and an order that
+// joins dimensions first must meet the condition in dimensions.go. MovesOn marks an order that
+// moves a join with an ON clause. An order is left out if a Go program has changed the operators
+// that it would replace.
 func (c *compilation) offerReordered() {
 	g := c.graph
 	for i, form := range c.spec.Reordering {

@@ -32,9 +32,9 @@ func (s Sinks) Mergeable(g *dag.Graph, taken dag.Shortcuts) map[string]bool {
 	return tables
 }
 
-// Batched returns the aggregates that have the step NAME.batch. They are the running totals among
-// Mergeable that have no event time, nor any reader with it. The choice must stay that of the
-// releases; see lower/batch.go.
+// Batched returns the aggregates that get the step NAME.batch, which merges their results. They are
+// the running totals among Mergeable that have no event time, nor any reader with it. This function
+// must keep choosing the same aggregates as earlier releases did; lower/batch.go tells why.
 func (s Sinks) Batched(g *dag.Graph, taken dag.Shortcuts) map[string]bool {
 	unneeded, batched := s.unneeded(g, taken, readsOnlyCurrentRows), map[string]bool{}
 	for i := range g.Operators {
@@ -80,8 +80,9 @@ func (s Sinks) unneeded(
 	return streams
 }
 
-// FeedingState returns the streams that lead to an operator with state, such as a join or a group. For any
-// other, the sink merges the changes at no greater cost.
+// FeedingState returns the streams that lead to an operator with state, such as a join or an
+// aggregate. Merging changes early pays only for those. Any other stream goes straight to sinks,
+// which merge its changes at no greater cost.
 func FeedingState(g *dag.Graph) map[string]bool {
 	var inputs []string
 	for i := range g.Operators {
@@ -142,15 +143,19 @@ func takesMergedChanges(g *dag.Graph, o *dag.OperatorNode) bool {
 		!readsVersions(o) && ignoresFormerRows(o)
 }
 
+// readsVersions reports whether o needs the past versions of the rows of an input, as an as-of join
+// does.
 func readsVersions(o *dag.OperatorNode) bool {
 	return o.ReadsVersions(verb.Left) || o.ReadsVersions(verb.Right)
 }
 
 // ignoresFormerRows reports whether the rows of o depend only on the current rows of its input
 // tables, and not on the changes that led there. That holds for a sum over a table. It does not
-// hold for the stored result of a call, or for a lookup (AwaitsTable). A verb that keeps the latest
-// row of each key (LatestWins) qualifies only if no two rows share a key. A verb that the compiler
-// cannot see into (Extension) qualifies only if it unites tables (Merger).
+// hold for the stored result of a call, or for a lookup (AwaitsTable).
+//
+// A verb that keeps the latest row of each key (LatestWins) qualifies only if no two rows share a
+// key. A verb that the compiler cannot see into (Extension) qualifies only if it unites tables
+// (Merger).
 func ignoresFormerRows(o *dag.OperatorNode) bool {
 	traits := &o.Compiled.Traits
 	switch {

@@ -1,8 +1,9 @@
 // Package netting decides which sinks write net changes without being asked to, which hold their
 // tombstones, and which steps may merge their updates.
 //
-// The decisions add only steps that hold records until a barrier. They do not change the
-// blueprint, so a running job takes them at any restart.
+// The decisions add only steps that hold records until the next checkpoint barrier. Those steps do
+// not appear in the description of the pipeline that checkpoints store (the blueprint), so a
+// running job can gain or lose them at any restart.
 //
 // A sink with net changes writes only the last row of each key in a checkpoint. That hides the rows
 // which show half of an update. Below, an order moves a shop from one count to the next. In
@@ -155,9 +156,9 @@ func downstream(g *dag.Graph, test func(*dag.OperatorNode) bool) map[string]bool
 	return found
 }
 
-// MergedByTime returns the streams that avoid transient rows only because a table sorts by time,
-// and merges all changes with one due time. That fails for a record that arrives after a quiet
-// period has moved the watermark past its time.
+// MergedByTime returns the streams that avoid transient rows only by sorting. The two halves of an
+// update have the same due time, so a table that sorts by time can merge them into one change. That
+// fails for a record that arrives after a quiet period has moved the watermark past its time.
 func MergedByTime(g *dag.Graph) map[string]bool {
 	merged := map[string]bool{}
 	for name, f := range flowsOf(g) {

@@ -9,13 +9,15 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// filterFact tests the conditions on a table before the first of its joins by primary keys. That
-// table is the fact. Below, a small shop is in no result, so the join neither stores nor follows it.
-// The original conditions still run too.
+// filterFact applies to a query that joins one table, called the fact table, with others by their
+// primary keys. It tests the conditions on the fact table before the first join. Below, a small
+// shop is in no result, so the join neither stores it nor looks up its partner. The original
+// conditions still run too.
 //
-// The source keeps all rows, so a backfill computes the joins again after an edit of the condition.
-// A join starts with the shortcut only if all its results go to aggregates. That edit recomputes
-// those in any case, so no sink can tell that the joins were recomputed too.
+// An edit to seats > 50 would need the skipped shops. The source still has all rows, so a backfill
+// can compute the joins again. A new join takes the shortcut only if all its results go to
+// aggregates. Such an edit recomputes the aggregates even without the shortcut, so no sink can tell
+// that the joins were recomputed too.
 //
 // Example of filter_fact:
 //
@@ -68,6 +70,10 @@ func AreFreeToRecompute(g *dag.Graph, joins []string) bool {
 	return !slices.ContainsFunc(joins, func(name string) bool { return !indexed.isFreeToRecompute(g.Operator(name)) })
 }
 
+// isFreeToRecompute reports whether a backfill can compute the join o again without an effect on
+// any output. The results must have no event time, and the last join of the FROM clause must feed
+// only aggregates. A backfill must be able to compute o and the state downstream, and no reader may
+// notice that a pair arrives late.
 func (g *graph) isFreeToRecompute(o *dag.OperatorNode) bool {
 	return !o.Out.Timed && g.feedsOnlyAggregates(g.lastJoin(o)) &&
 		g.takesScan(o) && g.readersFollow(o) && !g.seesLatePairs(o)
@@ -79,24 +85,27 @@ func joinsByRowKey(o *dag.OperatorNode) bool {
 	return j != nil && j.state.JoinsByRowKey()
 }
 
-// repeatsSourceRows reports whether from is one stream of maps and filters over a source, in which
-// the old row of a change has the values that it had when it was new.
+// repeatsSourceRows reports whether from is one stream that leads back to a source through maps and
+// filters, with at least one map. Their expressions must give the same values each time that they
+// see a row. When the row changes later, the join tests its old version again, and must reach the
+// same verdict as the first time.
 func (g *graph) repeatsSourceRows(from []string) bool {
 	p := g.longestPathTo(from[0])
 	return len(from) == 1 && g.Source(p.start) != nil && slices.ContainsFunc(p.steps, isMap) &&
 		!slices.ContainsFunc(p.steps, func(o *dag.OperatorNode) bool { return slices.ContainsFunc(o.Expressions, mayVary) })
 }
 
-// mayVary reports whether an expression may have another value for a row when that is the old row of
-// a change.
+// mayVary reports whether an expression may give another value when it sees a row for the second
+// time, as the old row of a change. That is so for a random number, for metadata such as the
+// offset, and for any expression that is not SQL.
 func mayVary(own dag.VerbExpression) bool {
 	isMetadata := func(e *expr.Expr) bool { return e.Op == expr.Part && !expr.ReadsKey(e) }
 	e := own.Program.SQL()
 	return e == nil || !e.Repeatable() || e.Contains(isMetadata)
 }
 
-// lastJoin returns the last join of the FROM clause that has the join o. It takes the same way as
-// graph.conditions.
+// lastJoin returns the last join of the FROM clause that has the join o. Between two joins of one
+// clause lie any number of filters and then one map, and each of those streams has only one reader.
 func (g *graph) lastJoin(o *dag.OperatorNode) *dag.OperatorNode {
 	next := g.onlyReader(o)
 	for isFilter(next) {
@@ -108,8 +117,8 @@ func (g *graph) lastJoin(o *dag.OperatorNode) *dag.OperatorNode {
 	return o
 }
 
-// isMadeOfSourceTables reports whether only tables lie before o. A TTL for the whole job leaves
-// their rows alone.
+// isMadeOfSourceTables reports whether all sources and operators upstream of o are tables. A TTL
+// for the whole job does not expire the rows of such tables.
 func (g *graph) isMadeOfSourceTables(o *dag.OperatorNode) bool {
 	streams := inputs(o)
 	for i := 0; i < len(streams); i++ {

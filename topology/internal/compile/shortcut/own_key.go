@@ -15,6 +15,9 @@ import (
 // key contains the primary key of the source, as [7] contains 7. Only the key change of the top
 // then runs. The changes of one new key come from one row of the source, so they keep their order.
 //
+// Below, the top report-join-c-key changes the key of each city from 7 to [7]. No two cities share
+// an id, so the join can take its rows directly from cities.rows.
+//
 // Example of own_key:
 //
 //	INSERT INTO report SELECT s.id, country FROM shops s JOIN cities c ON city = c.id;
@@ -65,9 +68,9 @@ func ownKey(g *graph, o *dag.OperatorNode) []offer {
 	return []offer{{Shortcut: dag.Shortcut{Operator: o.Name, RowsOf: source.Name + stepname.Rows, Off: off}}}
 }
 
-// readersFollow reports whether a backfill can compute all state that is made from the table
-// of o. No sink of those tables may share its topic, because a tombstone of the backfill could
-// delete the row of the other writer.
+// readersFollow reports whether a backfill that computes the table of o again can also compute all
+// state downstream that is made from it. No sink of those tables may share its topic with another
+// writer, because a tombstone of the backfill could delete that writer's row.
 func (g *graph) readersFollow(o *dag.OperatorNode) bool {
 	tables := map[string]bool{o.Name: true}
 	replaced := func(name string) bool { return tables[name] }

@@ -233,9 +233,11 @@ func compareInJoin(g *graph, o *dag.OperatorNode) (offers []offer) {
 }
 
 // followsEdits reports whether j can form its pairs again after an edit of the conditions
-// downstream; see migrate/rules/join_has_the_pairs_it_needs.go. No stored row may expire
-// (Revisable). Neither j nor a copy of it may sort by time, because older results could then wait
-// downstream of it.
+// downstream. If WHERE changes from n > 100 to n > 50, the join must find the pairs that it has
+// skipped; see migrate/rules/join_has_the_pairs_it_needs.go.
+//
+// It needs all its rows for that, so none may expire (Revisable). Neither j nor a copy of it may
+// sort by time, because older results could then wait downstream of it.
 func (j *scanningJoin) followsEdits() bool {
 	onArrival := !j.state.HasEventTime() || j.Compiled.Arrival || j.Pace.Immediate
 	return j.state.Revisable() && onArrival && !j.Pace.Copied
@@ -265,8 +267,9 @@ func keepsNull(e *expr.Expr) bool {
 	return e.Op == expr.Field || strict && slices.ContainsFunc(e.Args, keepsNull)
 }
 
-// readsRightOnlyIn reports whether filters and a map follow j, in which only one condition reads the
-// right side. That map emits no change while a pair meets the condition.
+// readsRightOnlyIn reports whether j feeds some filters and then a map, in which nothing reads the
+// right side except for the condition only. With price > average as that condition, the result of
+// the map does not contain the average. It stays the same for as long as a row meets the condition.
 func (g *graph) readsRightOnlyIn(j *scanningJoin, only *expr.Expr) bool {
 	readsMore := func(e *expr.Expr) bool {
 		renamed := e.Renamed(j.origin)

@@ -4,6 +4,10 @@
 //
 // The rules that skip rows read only expressions of the form sql("..."), whose types are all known.
 //
+// Some rules ask whether a backfill could repair their state after an edit. In a backfill, the job
+// scans its stored tables to compute their readers again. ../doc.go defines the other terms, such
+// as "top", "lookup" and "star".
+//
 // A join that skips rows, for example, has other state than one that stores all. So a job normally
 // takes a shortcut only for an operator that starts empty, or that has taken it before;
 // migrate/setup/shortcuts.go has the exceptions. The function of each rule has an example with its

@@ -12,11 +12,16 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// starJoin runs a chain of foreign-key joins as a star, which stores each row of the first table once;
-// see package star. The chain begins with o. All its keys must come from the first table, and
-// between its joins, columns may only be copied. So nothing in a star can fail.
+// starJoin runs a chain of foreign-key joins as a star; see package star. Take orders that are
+// joined with their shops and then with their customers. In a chain, each join stores its own copy
+// of every order. A star stores the order once, and asks each join only for the matching row. The
+// rows of the first table are called facts, and the other tables are called dimensions.
 //
-// An edit that leaves this scope needs no backfill, because the restore turns the star into a chain.
+// The chain begins with o. All its join keys must come from the facts, and columns may only be
+// copied between its joins. No expression in a star can therefore fail.
+//
+// If an edit breaks these conditions, the restore converts the state of the star into that of a
+// chain, so no backfill is needed.
 //
 // Example of star_join:
 //
@@ -45,6 +50,7 @@ func starJoin(g *graph, o *dag.OperatorNode) []offer {
 	}
 
 	s := dag.Shortcut{Star: &star.Layout{Version: star.Version}}
+	// For each left column of the current join, left tells which table and column it comes from.
 	left := inputColumns(star.Fact, &o.Sides[verb.Left].Shape)
 	var between []string
 	for o != nil && len(s.Star.Joins) < star.MaxJoins {
@@ -60,7 +66,8 @@ func starJoin(g *graph, o *dag.OperatorNode) []offer {
 	if len(s.Star.Joins) < 2 || g.ordersKeys(g.Operator(s.Operator)) {
 		return nil
 	}
-	// A join that tests a later comparison needs the columns of its left rows.
+	// Another rule may let one of the joins test a comparison from WHERE (Pairing). That join needs
+	// the columns of its left rows, so the star is turned off.
 	s.Off = slices.ContainsFunc(g.Shortcuts, func(other *dag.Shortcut) bool {
 		return other.Pairing != nil && !other.Off && s.Star.Index(other.Operator) >= 0
 	})
@@ -79,8 +86,9 @@ func (g *graph) fitsStar(o *dag.OperatorNode) bool {
 	return !waits && !slices.ContainsFunc(o.Sides, isUnfit) && !g.hindersScan(inputs(o))
 }
 
-// repeatsFacts reports whether the old row of each change in a stream is sure to be the row that its
-// readers have. A star relies on that, because it asks no join about a key that has not changed.
+// repeatsFacts reports whether the old row of each change in a stream is sure to equal the row that
+// the readers got earlier. A star relies on that. If the old and the new version of an order name
+// the same shop, the star does not look that shop up again.
 //
 // A table stores its old rows, but the maps and filters behind it compute theirs again. If one could
 // fail, a row might be dropped when it is new, and pass as an old row after an edit has added a guard.
@@ -92,14 +100,16 @@ func (g *graph) repeatsFacts(stream string) bool {
 		return false
 	}
 
-	// With own_key, such a top stores no rows.
+	// A top that only gives a table a new key stores no rows under the rule own_key. The old rows
+	// then come from further upstream.
 	if o := g.Operator(p.start); o != nil && o.Compiled.Traits.Ranked.OnlyRekeys && o.In.Table {
 		return len(o.From) == 1 && g.repeatsFacts(o.From[0])
 	}
 	return g.RowsOf(p.start) != nil
 }
 
-// inputColumns returns all columns of one input of a star.
+// inputColumns returns all columns of one input of a star. The inputs are numbered: the facts are
+// star.Fact, and the dimension of the nth join is n.
 func inputColumns(input int, s *format.Shape) (columns []star.Column) {
 	for i, c := range s.Fields.Columns {
 		text := c.Type == row.String || c.Type == row.Decimal || c.Type == row.Any
@@ -108,8 +118,9 @@ func inputColumns(input int, s *format.Shape) (columns []star.Column) {
 	return columns
 }
 
-// starMember describes the join o, whose dimension is the given input. left has the origins of its
-// left columns. ok is false if its key or its results rule a star out.
+// starMember describes the join o as a part of a star. input is the number of its dimension, and
+// left tells which table and column each of its left columns comes from. ok is false if the join
+// key can fail or reads a column of a dimension, or if a result column is more than a copy.
 func (g *graph) starMember(o *dag.OperatorNode, input int, left []star.Column) (j star.Join, ok bool) {
 	side := &o.Sides[verb.Left]
 	if len(left) == 0 || !g.isSafeKey(side) {
@@ -133,8 +144,8 @@ func (g *graph) starMember(o *dag.OperatorNode, input int, left []star.Column) (
 	return j, ok
 }
 
-// isSafeKey reports whether the key of a side depends only on the columns of a row, and cannot fail. A
-// float can, because a key has no text for NaN.
+// isSafeKey reports whether the key of a side depends only on the columns of a row, and cannot
+// fail. A key with a float can fail, because NaN has no text in a key.
 func (g *graph) isSafeKey(side *dag.SideNode) bool {
 	key := side.Key.Program.SQL()
 	return key != nil && !key.CanFail() && key.Repeatable() && !key.Contains(func(e *expr.Expr) bool {
@@ -177,8 +188,9 @@ func (g *graph) copiesOf(o *dag.OperatorNode) map[string]dag.Field {
 	return copies
 }
 
-// copiedColumns returns the origins of the results of o, given those of each side. ok is false unless
-// each column is among the copies.
+// copiedColumns tells which table and column of the star each result column of o comes from.
+// origins has the same facts for the columns of each input, and copies has the input field that
+// each result copies. ok is false if a result is not a copy, or changes its type.
 func copiedColumns(
 	o *dag.OperatorNode, copies map[string]dag.Field, sides []*format.Shape, origins [][]star.Column,
 ) (all []star.Column, ok bool) {
@@ -194,8 +206,10 @@ func copiedColumns(
 	return all, true
 }
 
-// nextOfChain returns the join that alone reads the results of o, as its left side, or nil. between
-// names the maps on the way. results has the origins of the columns of o, and left those of the side.
+// nextOfChain returns the join that continues the chain after o, or nil. That join must be the only
+// reader of o, and read it as its left side. Maps that only copy columns may lie in between, and
+// between names them. results tells where each column of o comes from, and left tells the same for
+// the left columns of the next join.
 func (g *graph) nextOfChain(
 	o *dag.OperatorNode, results []star.Column,
 ) (next *dag.OperatorNode, between []string, left []star.Column) {
@@ -215,8 +229,9 @@ func (g *graph) nextOfChain(
 	return next, between, left
 }
 
-// ordersKeys reports whether a result behind the table of o depends on the order of the changes of
-// different keys. In a star, a fact that waits for an answer is overtaken by one that does not.
+// ordersKeys reports whether a result downstream of the table of o depends on the order in which
+// different keys change. A star does not keep that order: a fact that waits for the row of a
+// dimension is overtaken by one that does not.
 func (g *graph) ordersKeys(o *dag.OperatorNode) bool {
 	tables := map[string]bool{o.Name: true}
 	for i := range g.Operators {

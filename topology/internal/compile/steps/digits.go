@@ -95,10 +95,12 @@ func (t Tree) castsTime() bool {
 	return t.Op == Cast && t.SQLType().IsTimestamp() && t.SQLType().Precision >= 3 && t.Arg(0).SQLType().IsTimestamp()
 }
 
-// FormerTime returns the removed column of was that a new column of s replaces with another
-// precision, or "". Of several columns with that time, only the one with the most digits counts. If
-// was has a = CAST(ts AS TIMESTAMP(3)), and s has b = CAST(ts AS TIMESTAMP(6)) instead, the column
-// b gives a.
+// FormerTime finds the old name of a timestamp column that an edit has both renamed and given
+// another precision. was is the stored step, and s is the new one. If was has a = CAST(ts AS
+// TIMESTAMP(3)), and s has b = CAST(ts AS TIMESTAMP(6)) instead, the column b gives "a".
+//
+// If several stored columns have that time, only the one with the most digits counts. The result is
+// "" if there is none, if it has the same type, or if s still has it.
 func (s *Step) FormerTime(was *Step, column string) string {
 	is := s.Column(column).Tree
 	if was.Column(column).Given() || !is.SQLType().IsTimestamp() {

@@ -13,11 +13,13 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// State downstream depends only on the columns that its key reads. If that key is the result
-// last(A.shop) of a pattern, an edit of another result must not count as a new key. So a step
-// stores a tree for each of its results, called its origin (unrelated to the origin in a stamp),
-// and package provenance follows those trees. A verb that states no origin makes each result depend
-// on all its arguments, except for the columns that Step.Columns defines.
+// This file records how an operator computes each of its results. Suppose that a match has the
+// results shop: last(A.shop) and total: sum(A.price), and a count downstream is keyed by shop. An
+// edit of total must not count as a new key for that count.
+//
+// So a step stores a tree for each of its results, called its origin (unrelated to the origin in a
+// stamp), and package provenance follows those trees. If a verb states no origin, each result
+// counts as dependent on all its arguments, except for the columns that Step.Columns defines.
 //
 // node(Call, NAME, ...) is often a mere label here: these trees are compared, and not evaluated.
 // Kind Added marks the step of an added verb. Such a step is also Hidden if the verb writes its own

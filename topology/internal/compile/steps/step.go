@@ -1,9 +1,14 @@
 // Package steps is the typed form of the operators in a stored plan: the kind of each, its options, its
 // columns and its expression trees. It has no secrets.
 //
-// Comparing the texts of two pipelines would take each respelling for a change. A [Step] holds
-// trees, so filter: price>100 and filter: (price > 100) are the same. [Of] builds a step, and
-// package migrate compares steps with the methods in this file.
+// After an edit, Weir compares the new pipeline with the stored plan, which is the description of
+// the old one in a checkpoint. Comparing their texts would take each respelling for a change. A
+// [Step] holds trees, so filter: price>100 and filter: (price > 100) are the same. [Of] builds a
+// step, and package migrate compares steps with the methods in this file.
+//
+// A verb is what an operator does, such as filter or join. An added verb comes from a Go program
+// that embeds Weir. A stage is a step with state that the compiler adds around a verb, such as one
+// that sorts the input. ../doc.go defines the other terms.
 package steps
 
 import (
@@ -64,8 +69,8 @@ type Step struct {
 	ReadsAll  bool      `json:"reads_all,omitempty"`
 	ResultKey ResultKey `json:"result_key,omitempty"`
 
-	// Arrival is true if a step with state takes records as they arrive. With Immediate, it also keeps
-	// no result waiting.
+	// Arrival is true if a step with state takes records as they arrive, without waiting for the
+	// watermark. Immediate is true if none of its results waits either.
 	Arrival   bool `json:"arrival,omitempty"`
 	Immediate bool `json:"immediate,omitempty"`
 

@@ -62,9 +62,10 @@ type InheritKeys struct {
 func (InheritKeys) effects() effects { return none }
 
 // KeepFinalRows saves the final rows of a last_row operator, which keeps the latest of the rows
-// that share a key. Its table no longer has those rows, so the scan lacks them. A key with only a
-// final row ends, and the sinks keep that row. Any other key starts again with its final row. The
-// step and the table of its results share one such action.
+// that share a key. A final row has expired from the input table, so the scan will not send it
+// again. If a key has only such a row, the operator forgets the key, and the sinks keep the row. If
+// the key has other rows too, the final row goes into the new state. The step and the table of its
+// results share one such action.
 //
 // Suppose that two users share an email, which is the sink's key, and the newer one has expired.
 // The scan brings only the older one, which would wrongly win. ../convert/final_rows.go has the

@@ -1,5 +1,6 @@
-// Package action has the types in which a comparison tells a restore what to do for a step. An
-// action is data: packages convert, inflight and setup carry it out.
+// Package action has the instructions for restoring state after an edit of the pipeline. Weir first
+// compares the plan in the checkpoint with the new one, and gives each step a list of actions. An
+// action is only data: packages convert, inflight and setup carry it out during the restore.
 //
 // A List holds an action as a pointer exactly if its method effects has a pointer receiver. Use the
 // same form with [Has] and [Get]. The sorted copy of a step gets only the types of actions that

@@ -91,8 +91,12 @@ func copiesBorrowed(t *decision.Transition, step string) bool {
 	return plan != nil && step != action.Get[action.KeepBorrowing](t.Actions).Step && borrowed.IsTable(plan, step)
 }
 
-// unfoldedStar returns the star from which the restore of t must make the entries of a step, or nil.
-// A recomputed table keeps only the keys that sinks may have, which are those of its own entries.
+// unfoldedStar returns the star that the restore of t must take apart to get the entries of a step,
+// or nil. A star is several foreign-key joins that store the rows of their common left table once.
+//
+// The step of t itself needs no such conversion in two cases. It may stay a part of the star
+// (KeepStar). Or it is a table that a backfill computes again (MarkKeys), which keeps only the keys
+// that sinks may have. Its own entries already have those keys.
 func unfoldedStar(t *decision.Transition, step string) *star.Layout {
 	if step == t.From && (action.Has[action.KeepStar](t.Actions) || t.Marking() == stage.MarkKeys) {
 		return nil

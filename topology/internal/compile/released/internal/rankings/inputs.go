@@ -28,7 +28,8 @@ func (c *Conversion) convertInput(o *blueprint.OperatorBlueprint, rows packed.Fo
 	// described is true if the state of o may contain input values. input then has their format and
 	// their columns.
 	input, described := o.StateArgs[dag.InputArg]
-	// The step has stored other columns than expected, because an edit has changed a call before it.
+	// The stored columns are not the expected ones, so they cannot be converted. That happens if
+	// the edit also changes the call of a function upstream, which adds columns to the rows.
 	if described && input != rows.From.String() {
 		return
 	}

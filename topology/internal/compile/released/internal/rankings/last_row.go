@@ -111,6 +111,9 @@ func columnsOf(o *blueprint.OperatorBlueprint) keyed.Values {
 }
 
 // convertLastRow turns the aggregate and its stage Order into a top.
+//
+// It edits the stored plan: the stage disappears, and the aggregate gets the description that a
+// top-1 would have stored. It registers ranking.lastRows to convert the entries during the restore.
 func (c *Conversion) convertLastRow(r *ranking) {
 	order, layout := r.name+stepname.Order, r.last.layout
 	r.state = top.State{Form: 1, Input: r.results.To, Latest: r.results.Form == packed.InArrays}

@@ -1,7 +1,10 @@
-// Package rankings converts the steps into which the releases up to d4beb77 have lowered a top-N, the
-// last row of each key, or a new key of a table. It rewrites the stored plan as if the job had always run
-// top.output: rows, and makes the entries and the in-flight records fit that plan. It does the same for
-// the objects of an UNNEST, which have become rows too.
+// Package rankings lets a job keep its state if an old release (up to d4beb77) has compiled its SQL
+// into other steps than today's. That concerns rankings: a top-N, the last row of each key, and a
+// new key of a table. Today each is one operator with the verb top and the option output: rows.
+//
+// The package rewrites the plan in the checkpoint as if the job had always run that operator. It
+// also converts the stored entries and the in-flight records to fit that plan. It does the same for
+// the JSON objects of an UNNEST, which have become typed rows too.
 //
 // A converted row keeps its key, because its old position in the list becomes its slot, the number
 // that today's top appends to the key. The state downstream and the keys in topics therefore stay
