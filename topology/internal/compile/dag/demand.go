@@ -115,9 +115,12 @@ func (g *Graph) LooksUpTopic(o *OperatorNode) bool {
 	return o.Sides != nil && o.Compiled.TwoInputs.AwaitsTable && g.File(o.Sides[verb.Right].From[0]) == nil
 }
 
-// PassesEachChange reports whether each record of the streams stands for exactly one input record, and
-// has its Kafka timestamp. A result of a group, a join or a ranking stands for several. If a lookup went
-// by the timestamp of one of them, it could miss a change that precedes another.
+// PassesEachChange reports whether each record of the streams stands for exactly one input record,
+// and has its Kafka timestamp. A lookup uses those timestamps to tell whether a row changed before
+// or after a record of its stream.
+//
+// A result of an aggregate, a join or a ranking stands for several records, and has the timestamp
+// of only one. A lookup that relied on that timestamp could miss an earlier change.
 func (g *Graph) PassesEachChange(streams []string) bool {
 	return !slices.ContainsFunc(streams, func(name string) bool {
 		o := g.Operator(name)

@@ -44,7 +44,7 @@ type Lineage struct {
 	Superseding bool
 	// FinalTTL is the shortest TTL that makes rows final, in milliseconds, or 0.
 	FinalTTL int64
-	// Calm is the time after a change in which a row does not become final, in milliseconds.
+	// Calm is for how many milliseconds after its last change a row is sure not to become final.
 	Calm int64
 	// KeyParts has the types of the parts of the key. It is nil if their number is unknown.
 	KeyParts []*scalar.Type

@@ -11,8 +11,10 @@ import (
 	"github.com/weirstream/weir/topology/step"
 )
 
-// Package shortcut finds the shortcuts, and has an example of each. A Shortcut is of one of five
-// kinds, by the field that it sets:
+// A join with WHERE price > 100 need not store the cheaper orders. But its state then differs from
+// that of a join which stores all, so a running job cannot simply switch between the two. Such an
+// optimization is called a shortcut. Package shortcut finds them, and has an example of each. A
+// Shortcut is of one of five kinds, by the field that it sets:
 //
 //	SameAs  the operator does not run, because an equal one does
 //	RowsOf  a top stores nothing, because the table of its source has the same rows

@@ -18,8 +18,9 @@ import (
 // Nothing is held across a checkpoint, so a job gains or loses this at any restart. Some obstacles
 // are known only when an attempt starts; see physical.Merges.
 
-// mergeVerb lets the step that has just been added for the verb of o merge, if that is an
-// aggregate.
+// mergeVerb allows the aggregate o to merge its results, which means that it emits only the last
+// one of each key before a checkpoint barrier. The step of its verb must be the last one in the
+// plan so far. mergeVerb does nothing unless mergesInVerb holds.
 func (p *planner) mergeVerb(o *dag.OperatorNode) {
 	if !p.mergesInVerb(o) {
 		return
@@ -57,12 +58,16 @@ func (p *planner) prepareSequence() {
 	}
 }
 
+// mergesInVerb reports whether o is an aggregate whose intermediate results no output needs. It is
+// false if o already emits only at barriers, or reads a table whose rows can become final.
 func (p *planner) mergesInVerb(o *dag.OperatorNode) bool {
 	hasFinalRows := o.In.Table && o.In.Final
 	return p.mergeable[o.Name] && o.Op == dag.Aggregate && !o.Compiled.EmitsAtBarriers && !hasFinalRows
 }
 
-// mergeRows merges the changes of the stage Rows that has just been added for a source or an operator.
+// mergeRows allows the stage Rows of a source or an operator to merge its changes. That stage must
+// be the last step in the plan so far. An operator qualifies only if it keeps one record for each
+// key of a stream. Merging here pays only if an operator with state lies downstream.
 func (p *planner) mergeRows(owner string) {
 	o := p.graph.Operator(owner)
 	if !p.mergeable[owner] || o != nil && !keepsOneRecord(o) || !netting.FeedingState(p.graph)[owner] {

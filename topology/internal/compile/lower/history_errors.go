@@ -6,8 +6,9 @@ import "github.com/weirstream/weir/topology/internal/compile/dag"
 // replaced first. That would be wrong for an exchange rate that is invalid from 9:00 to 9:01, if a
 // join reads rates as of each order: the orders of that minute would silently lack their rate.
 
-// reportErrorsOfHistories makes errors count at once before a join with at: as_of or a window over a table.
-// These read rows by time, so a replaced row still affects their results.
+// reportErrorsOfHistories makes the operators upstream of a join with at: as_of, or of a window
+// over a table, pass each error to on_error at once. Those readers use the past versions of a row,
+// so a replaced row still affects their results.
 func (p *planner) reportErrorsOfHistories() {
 	readByTime := map[dag.Owner]bool{}
 	for i := range p.graph.Operators {

@@ -27,7 +27,9 @@ func (p *planner) twoInputs(o *dag.OperatorNode) {
 	p.streams[o.Name] = p.results(o, out)
 }
 
-// meet adds the steps of o up to its verb. left, unless it is nil, has passed the step of the left side.
+// meet adds the step of each side of the join o, the exchange and the verb, and returns the results
+// of the verb. The parameter left is usually nil. Otherwise it is a stream that has passed the step
+// of the left side already, and meet adds no such step.
 func (p *planner) meet(o *dag.OperatorNode, left *stream) *stream {
 	var inputs []*stream
 	st := p.verbStep(o, dag.ValidateNone)

@@ -96,8 +96,9 @@ func withReject(ctx dag.OperatorContext, build dag.Builder) func(step.Reject) (d
 	}
 }
 
-// entrance gives o a step in the chain of its table. A backfill delivers the stored rows there, because
-// its routes cannot cross the edge to an asynchronous step.
+// entrance adds the step NAME.in for o, which only passes changes on, to the chain of its input
+// table. A backfill can deliver the stored rows only within that chain. An asynchronous verb begins
+// a chain of its own, so the backfill needs this step as its target.
 func (p *planner) entrance(o *dag.OperatorNode, table *stream) *stream {
 	return p.append(table, physical.Step{
 		Name: o.Name + ".in", Role: dag.RoleInput, Does: "take the changes",

@@ -12,8 +12,8 @@ import (
 // take only the way to the call. This file finds the targets that they must skip.
 // migrate/inflight/reread.go decides which records are read again.
 //
-// An input record that is read again after an edit is addressed to its readers: the operators and sinks
-// that have not had it yet. Checkpoints never store these addresses.
+// A record that is read again has addresses, which name the operators and sinks that have not had
+// it yet. Checkpoints never store these addresses.
 
 // EveryReader addresses a record that no reader has had.
 const EveryReader = "reread"

@@ -23,12 +23,13 @@ type Form struct {
 	Preferred bool
 	// MovesOn is true if the form reorders a join that has ON.
 	MovesOn bool
-	// FactJoins names the last join of each fact whose dimensions are joined first;
-	// see check/dimensions.go.
+	// FactJoins is set if the form joins the tables that a fact table refers to with each other
+	// first. It names the last join of each such fact table; see check/dimensions.go.
 	FactJoins []string
 	// LookupsToOrder names the lookups that differ in Spec.InKeyOrder.
 	LookupsToOrder []string
-	// Declined is true in Spec.InKeyOrder if the form only lets an instance follow its coordinator.
+	// Declined is true in Spec.InKeyOrder if an instance does not choose the form by itself, and
+	// runs it only if the job's coordinator has chosen it.
 	Declined bool
 }
 

@@ -1,5 +1,6 @@
-// Package diff answers questions about a stored plan and a new one, and decides nothing.
-// Throughout, before and now are the plans, and was and is are their steps.
+// Package diff answers questions about the plan that a checkpoint has stored and the plan of an
+// edited pipeline, and decides nothing. Throughout, the parameters before and now are those two
+// plans, and was and is are their steps.
 //
 // Start with [Pair], which holds a stored step and its successor, and with [Paths], which tells
 // whether the steps upstream or downstream have changed.

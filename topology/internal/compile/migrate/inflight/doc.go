@@ -1,6 +1,9 @@
-// Package inflight takes in-flight records through an edit. [Redirect] and [Match] find their new
-// destinations. [Rereading] replaces those without a destination by their input records. [Forward]
-// makes in-flight records of waiting records that have no place in the new state.
+// Package inflight restores the in-flight records of a checkpoint after an edit of the pipeline.
+// Those records were on their way between two steps, and their receiver may have changed.
+//
+// [Redirect] and [Match] find their new destinations. If a record has none, [Rereading] tells
+// whether the job can read its input record from Kafka again. [Forward] handles records that wait
+// in the state of a step and have no place in the new state, by making them in-flight records.
 //
 // A checkpoint has in-flight records if its barrier has overtaken them, or if they were waiting for
 // a service. It files them under a destination, such as "operator total by shop (price int)"; see

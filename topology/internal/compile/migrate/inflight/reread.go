@@ -26,7 +26,8 @@ import (
 // again, and pass it through the new map. The count has had that record, and must not get it again.
 // This file proves that such a second reading is safe, and names the readers that it is for.
 
-// FormerPrefix turns the name of a destination into one that no plan has.
+// FormerPrefix is put before the name of a stored destination whose records no longer fit their
+// step. No plan has a destination with the resulting name, so the restore cannot deliver them.
 const FormerPrefix = "the former "
 
 // Rereading decides whether input records can replace the in-flight records that were made from

@@ -1,5 +1,6 @@
-// Package inspect answers questions about the steps of one plan. A parameter called now is the new
-// plan, which has the graph and the verbs. The step in question may still be a stored one.
+// Package inspect answers questions about the steps of one plan, for the code that compares the
+// plan in a checkpoint with an edited pipeline. A parameter called now is the new plan, which has
+// the graph and the verbs. The step in question may still be a stored one.
 //
 // The comparison must not import the verbs. To learn whether a step has a TTL, for example,
 // [HasTTL] decodes the step's description of its state, and calls a method if that has one.

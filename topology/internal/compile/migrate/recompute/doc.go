@@ -1,6 +1,7 @@
-// Package recompute decides where each step gets its entries from. A new or changed reader of a
-// table is computed from the stored rows, in a backfill. If that is impossible, the table and all
-// its readers start empty. [Plan] is the entry point.
+// Package recompute decides where each step gets its state from after an edit of the pipeline. The
+// job stores all current rows of a table, so it can compute a new or changed reader of that table
+// from those rows. That is called a backfill. If it is impossible, the table and all its readers
+// start empty. [Plan] is the entry point.
 //
 // To scan a table is to send its stored rows again. To compute a reader is to make its state from
 // such a scan. These names of other packages recur:

@@ -81,9 +81,10 @@ func announceNullsOf(t *decision.Transition, now *blueprint.Blueprint, earlier [
 	}
 }
 
-// An edit may put nulls into the rows of a top without consent, if the top never emits a stored row
-// again. A later edit can make a table of those rows. The plan therefore lists the columns under
-// the name of that table.
+// A top that keeps only the last row of each key never emits a stored row again, so an edit may add
+// null columns to those rows without --accept-nulls. A later edit can make a table of the rows,
+// which would show the nulls. Checkpoints therefore list the columns under the name that this table
+// would have, such as latest.rows.
 
 // noteHiddenNulls makes the plan remember such columns. Suppose that a query for the last order of
 // each shop gains the column note. Each new order replaces the stored one, so nobody sees its null.

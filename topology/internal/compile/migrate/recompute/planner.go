@@ -66,7 +66,7 @@ func bestBackfill(before, now *blueprint.Blueprint, list decision.List, forced [
 	return planBackfill(before, now, list, false, forced)
 }
 
-// tableFate is what a backfill can expect of a table.
+// tableFate tells whether a table has rows after the edit, and where they come from.
 type tableFate uint8
 
 const (

@@ -96,9 +96,11 @@ func (p *planner) sink(k *blueprint.SinkBlueprint, stream string) error {
 }
 
 // hasLostRows reports whether the upsert topic of a sink was deleted and created again, and a
-// backfill must write all its rows once more. Such a topic can be read over HTTP as a view, which
-// is wrong without all its rows. If the topic feeds a destination such as a database, that may
-// still have the rows, so the topic is filled only if the sink declares a view.
+// backfill must write all its rows once more. Clients can read such a topic over HTTP as a view,
+// which would be wrong without them.
+//
+// If the topic feeds a destination such as a database, the destination may still have the rows. The
+// topic is then filled only if the sink declares a view.
 func hasLostRows(before, now *blueprint.Blueprint, k *blueprint.SinkBlueprint) bool {
 	return slices.Contains(before.Recreated, k.Topic) &&
 		slices.ContainsFunc(inspect.SinksOfSameTopic(now, k.Name), func(s *dag.SinkNode) bool {

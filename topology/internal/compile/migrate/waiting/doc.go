@@ -1,5 +1,6 @@
-// Package waiting takes the records that wait in stored steps through an edit. [Plan] is the entry
-// point.
+// Package waiting decides what an edit of the pipeline does to waiting records: those that a step
+// has queued in its state and not yet processed. Kafka will not deliver them again, and they were
+// made by the old pipeline. [Plan] is the entry point.
 //
 // A step with a TTL normally processes each record on arrival. It queues records in two cases:
 // while it catches up on a backlog, and when the key of a record is about to expire. In both, the
