@@ -6,6 +6,11 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
+// A repair may start from a savepoint that is older than several edits and repairs. The rows in a
+// topic may then come from other queries, or from topics that the pipeline no longer reads. So each
+// checkpoint carries a record of those changes. A query here is the part of the pipeline that
+// computes one output topic.
+
 // History records the edits and the repairs that a later repair must know of. It is for Weir's own
 // packages. Its values are never changed.
 type History struct {

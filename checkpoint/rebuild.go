@@ -17,12 +17,15 @@ type Rebuild struct {
 	Expires time.Time `json:"expires"`
 	// Revision is that of the pipeline which carries the request out.
 	Revision string `json:"revision"`
-	// Unchanged is true if the job had that pipeline already, so that no roll belongs to the request.
+	// Unchanged is true if the job was running that pipeline already, so that the rebuild needs no
+	// rolling update of the instances.
 	Unchanged bool `json:"unchanged,omitempty"`
-	// Savepoint and Digest name the first state. They are empty for an empty state.
+	// Savepoint and Digest name the state from which the replay starts. They are empty if it starts
+	// from an empty state.
 	Savepoint string `json:"savepoint,omitempty"`
 	Digest    string `json:"savepoint_blake3,omitempty"`
-	// Pause asks the running pipeline for the phase Pausing.
+	// Pause asks the running pipeline to write all results that are due before the replay begins.
+	// That is the phase Pausing.
 	Pause bool `json:"pause,omitempty"`
 	// AtHandover delays that pause until the cluster has chosen the new revision.
 	AtHandover bool `json:"at_handover,omitempty"`
@@ -32,11 +35,12 @@ type Rebuild struct {
 	Accepted []string `json:"accepted,omitempty"`
 	// Since is the time before which no row is to change, or zero. It needs version 2.
 	Since time.Time `json:"since,omitzero"`
-	// Scope is the one of the head start. It needs version 2, and is nil if the replay computes all
-	// outputs from all input.
+	// Scope limits what the rebuild may change. It is the scope with which the head start was
+	// computed. It needs version 2, and is nil if the replay computes all outputs from all input.
 	Scope *Scope `json:"scope,omitempty"`
-	// Keep has the output topics that keep their state and rows, even if their input is complete.
-	// Also has those that are to be corrected although their queries are unchanged. Both need version 3.
+	// Keep lists the output topics that keep their state and rows, even if their input is complete.
+	// The field Also lists the topics that are corrected although their queries are unchanged. Both
+	// need version 3.
 	Keep []string `json:"keep,omitempty"`
 	Also []string `json:"also,omitempty"`
 }

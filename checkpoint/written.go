@@ -8,6 +8,11 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
+// A repair compares the results of a replay with the rows in the output topics. For that it must
+// know which records of a topic belong to which checkpoint, and how the pipeline of that time
+// encoded their keys. So each manifest of a job with transactions records those facts. doc.go
+// explains the terms.
+
 // Written relates a checkpoint to the records in the job's output topics. A repair needs it.
 type Written struct {
 	// Revision is that of the pipeline.
@@ -23,22 +28,25 @@ type Written struct {
 	Topics     []WrittenTopic       `json:"topics,omitempty"`
 	// Former are the topics that belong to the transaction although the pipeline no longer writes them.
 	Former []Topic `json:"former,omitempty"`
-	// Lateness leaves replays out. A savepoint does not store it.
+	// Lateness counts the late input records, without those of replays. A savepoint does not store
+	// it.
 	Lateness Lateness `json:"-"`
 	// Inherited is true if an upsert topic had records before the job's first transaction in it, or
 	// if an edit has dropped state. A savepoint does not store it.
 	Inherited bool `json:"-"`
-	// Settled is read with Manifest.LastSettled. A savepoint does not store it.
+	// Settled names the newest settled checkpoint. Read it with Manifest.LastSettled. A savepoint
+	// does not store it.
 	Settled Settled `json:"-"`
-	// SettledTopics is read with Manifest.LastSettledFor. A savepoint does not store it.
+	// SettledTopics lists the upsert topics that reflect more input than that checkpoint has read.
+	// Read it with Manifest.LastSettledFor. A savepoint does not store it.
 	SettledTopics []SettledTopics `json:"-"`
-	// History may be nil. A savepoint does not store it.
+	// History has the earlier edits and repairs, and may be nil. A savepoint does not store it.
 	History *History `json:"-"`
 }
 
 // EventTime tells how a source computes its watermark.
 type EventTime struct {
-	// From is a digest of the expression.
+	// From is a digest of the expression that gives the event time.
 	From        string `json:"from"`
 	DelayMillis int64  `json:"delay_ms"`
 }
@@ -46,8 +54,9 @@ type EventTime struct {
 // WrittenTopic describes the topic of a sink.
 type WrittenTopic struct {
 	Topic string `json:"topic"`
-	// Ends has an offset for each written partition of an upsert topic. The results up to the checkpoint
-	// are below it, and all later ones are not.
+	// Ends has an offset for each written partition of an upsert topic. The results of this
+	// checkpoint and of earlier ones lie before that offset. Those of later checkpoints lie at or
+	// after it.
 	Ends []int64 `json:"ends,omitempty"`
 	// Keys is a digest of the encoding and the partitioning of the keys. Rekeyed counts its changes.
 	Keys    string `json:"keys"`
@@ -74,8 +83,10 @@ func (w *Written) HasEnds() bool {
 	return w != nil && slices.ContainsFunc(w.Topics, func(t WrittenTopic) bool { return len(t.Ends) > 0 })
 }
 
-// A manifest stores its appendix as a last state handle without key groups. A member would need a new
-// version, and a release must read the last manifest before it obeys a rollback request.
+// An earlier release must be able to read the last manifest, or it could not carry out a rollback
+// request. But it refuses an unknown version, and a new JSON member would need a new version. So a
+// manifest stores its appendix as its last state handle, which has a reserved operator name and no
+// key groups.
 const (
 	writtenOperator = "weir.written"
 	writtenBackend  = "memory"
@@ -91,7 +102,8 @@ type appendix struct {
 
 func isAhead(p record.Position) bool { return p.Clock.Ahead != 0 }
 
-// cutAhead returns positions that earlier releases can read, and appendix.Ahead.
+// cutAhead returns a copy of positions without the field Clock.Ahead, which earlier releases do not
+// know. It also returns the removed values, by the index of their position.
 func cutAhead(positions []record.Position) ([]record.Position, map[int]int64) {
 	plain, ahead := slices.Clone(positions), map[int]int64{}
 	for i, p := range positions {
