@@ -6,6 +6,13 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
+// A subtask pauses a partition, for example while it is far ahead of the others in event time.
+// Records that are already fetched must then leave the lane's queue. Some are set aside, and the
+// rest are discarded. In that case the subtask asks the fetcher of the partition, its holder, to go
+// back to the first discarded record, which is called a rewind. Rewinds are numbered, and each
+// fetch carries the number of the last one. The subtask thus recognizes a fetch from before its
+// request, and discards that too.
+
 // flow is the state of pausing for one partition.
 type flow struct {
 	paused atomic.Bool

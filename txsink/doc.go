@@ -22,4 +22,11 @@
 // Each transaction also contains one commit record, the witness, in the job's commit-log topic, the
 // ledger. After a crash, only the witness shows whether the transaction was committed. Kafka's
 // responses to a repeated EndTxn do not (see recovery.go).
+//
+// # Terms
+//
+// A lane is one subtask's handle on the Writer. A slot is one of the job's transactional IDs, which
+// checkpoints use in turn. A marker is the control record with which Kafka ends a transaction in
+// one partition. To repair a transaction is to write a marker that a broker has lost (markers.go).
+// Comments that cite a rule by its number refer to DESIGN.md.
 package txsink
