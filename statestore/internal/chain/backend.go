@@ -191,6 +191,8 @@ func (b *Backend) usage() usage {
 	return u
 }
 
+// persist stores a snapshot as the kind of file that the planner has chosen. It first puts the
+// results of finished background jobs into the chain, so that this checkpoint refers to them.
 func (b *Backend) persist(ctx context.Context, s *snapshot, up Uploader) error {
 	if s.kind != base { // all bases that may be in flight at the start are stored
 		b.dbs.ResumeCompactions()

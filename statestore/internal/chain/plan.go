@@ -5,6 +5,12 @@ import (
 	"github.com/weirstream/weir/statestore/internal/memtable"
 )
 
+// At each barrier, a store must decide how to store its changes. A delta is the cheapest way, but
+// deltas pile up: a restore must read them all, and memory cannot evict their entries. This file
+// decides from the sizes alone when to replace the deltas, either with one compacted delta or by a
+// flush to the databases. An entry is unflushed if only memory and the deltas have it. doc.go
+// describes the kinds of files.
+
 // kind is what a snapshot is stored as.
 type kind uint8
 
@@ -118,8 +124,9 @@ func (p *planner) next(u usage) kind {
 	return k
 }
 
-// calmAfter is the number of calm snapshots that end a burst. Fewer also occur at a start or a stop,
-// which must not wait for a delta compaction.
+// A snapshot is calm if its changes are small compared with the stored deltas; see planner.calm.
+// calmAfter is the number of calm snapshots in a row that end a burst of changes. Shorter runs also
+// occur at a start or a stop, which must not wait for a delta compaction.
 const calmAfter = 4
 
 // mostlyDead reports whether deltas of the given size, with the compacted one, are mostly dead
@@ -129,10 +136,11 @@ func (p *planner) mostlyDead(size int64, u usage) bool {
 	return (p.age >= maxDeltas || p.calm >= calmAfter) && worthReclaiming(p.compacted+size, u.live)
 }
 
-// choose returns the kind that the sizes call for. A flush lets memory evict entries and spares a
-// restore the deltas, but costs ten times as much per entry as a delta. So while memory has room,
-// and the unflushed entries are fewer than a restore may have to read, the deltas are compacted
-// instead, once they are as large as the compacted file would be.
+// choose returns the kind that the sizes call for, and updates p.growth. A flush lets memory evict
+// entries, and a restore then need not read the deltas. But it costs ten times as much per entry as
+// a delta. So deltas that have grown too large are normally replaced with one compacted delta. They
+// are flushed instead if memory is short, or if the unflushed entries have reached
+// Config.DeltaBytes. Many tombstones and long shared prefixes of keys also lead to a flush.
 func (p *planner) choose(u usage) kind {
 	sinceFlush, sinceCompaction := p.sinceFlush+u.dirty, p.bytes+u.dirty
 	unflushed := min(sinceFlush, u.bytes) // an upper bound
