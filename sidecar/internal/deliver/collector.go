@@ -17,7 +17,8 @@ type recordSource interface {
 // collector copies waiting records, so that one write can carry several small fetches.
 type collector struct {
 	maxRecords, maxBytes int
-	// whole makes a batch end with a Kafka transaction, unless the first one exceeds the limits.
+	// whole is true if the destination should get whole Kafka transactions. A batch then ends where
+	// a transaction ends, unless its first transaction alone exceeds the limits.
 	whole   bool
 	pending record.Batch
 	// starts has the offsets at which the transactions in pending begin.
@@ -56,6 +57,7 @@ func (c *collector) take(l recordSource, from record.Position) (b destination.Ba
 		return b, true // the last stable offset is never inside a transaction
 	}
 
+	// The last transaction may be incomplete. If an earlier one precedes it, the batch ends there.
 	switch n := b.StartOf(len(b.Records) - 1); {
 	case n > 0:
 		b.Next = b.After(n)

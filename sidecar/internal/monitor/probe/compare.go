@@ -40,10 +40,13 @@ func (ps Results) Brokers() Results {
 	return ps.filter(func(p control.Probe) bool { return p.Kind == control.TargetBroker })
 }
 
-// Sound reports whether it is worth a restart to give the instance subtasks.
+// Sound reports whether no target fails or is on probation. Only then is it worth a restart to give
+// the instance subtasks.
 func (ps Results) Sound() bool { return !slices.ContainsFunc(ps, doubtful) }
 
-// Unreachable returns the names for jobstatus.Member.Unreachable.
+// Unreachable returns the names of the brokers and destinations that the status lists as
+// unreachable. works is true if the instance has subtasks. If it has none, the targets on probation
+// are listed too.
 func (ps Results) Unreachable(works bool) (names []string) {
 	for _, p := range ps {
 		if p.Kind.OnDemand() && (fails(p) || p.Probation && !works) {
@@ -97,8 +100,10 @@ func (c Cluster) has(p control.Probe, test func(control.Probe) bool) bool {
 	return false
 }
 
-// Lacks returns the targets that another instance reaches and this one does not. Withholding
-// subtasks needs less evidence than taking them away.
+// Lacks returns the targets that another instance reaches and the instance id does not. If the
+// instance has subtasks, its probe must fail, and another instance must reach the target steadily.
+// If it has none, less evidence is enough, because nothing has to move: a probation counts as a
+// failure, and the success of the other instance need not be steady.
 func (c Cluster) Lacks(id string) Results {
 	in := c[id]
 	return in.Probes.filter(func(p control.Probe) bool {
@@ -138,8 +143,9 @@ func (c Cluster) Replaces(id string, lost Results) bool {
 }
 
 // SharesOutages reports whether each target that fails in ps is also down for all of c. An instance
-// of another revision with those results is then no worse than the present ones. c need not probe a
-// broker or a destination, so those count only if it reaches them.
+// of another revision with those results is then no worse than the present ones. The instances of c
+// may not be probing a broker or a destination at all. The failure of such a target therefore
+// counts as shared unless one of them reaches it.
 func (c Cluster) SharesOutages(ps Results) bool {
 	down := func(p control.Probe) bool { return p.Error != "" }
 	up := func(p control.Probe) bool { return p.Error == "" }

@@ -14,4 +14,14 @@
 //     needs no stall, because load cannot falsify that probe.
 //
 // The instances that lack the least always remain. A broker outweighs all other targets.
+//
+// # Terms
+//
+// Services and the disk are probed all the time. Brokers and destinations are probed on demand,
+// which means only while the job has a problem.
+//
+// A result is steady if all probes of the target have failed, or all have succeeded, for
+// cluster.service_timeout. A steady failure is also called a lasting outage. After one, the target
+// is on probation until it has answered for long enough. That keeps subtasks from returning to an
+// instance whose connection comes and goes.
 package probe

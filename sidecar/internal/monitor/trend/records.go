@@ -7,6 +7,10 @@ import (
 	"github.com/weirstream/weir/internal/report/jobstatus"
 )
 
+// The job counts dropped and rejected records since the start of the attempt, but the verdict
+// depends only on those of the last few minutes. This file notes when each total has grown, and
+// adds up the recent increases.
+
 // burstLength is the period whose records share one entry, which bounds the entries of a counter.
 const burstLength = 10 * time.Second
 
@@ -23,6 +27,7 @@ type counter struct {
 	bursts []burst
 }
 
+// burst is the increase of a total between the samples at the times first and last.
 type burst struct {
 	first, last time.Time
 	count       int64

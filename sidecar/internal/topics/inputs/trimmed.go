@@ -7,8 +7,10 @@ import (
 	"github.com/weirstream/weir/internal/broker/kafka"
 )
 
-// Trimmed returns the partitions in which a source starts right after deleted offsets. logs has their
-// extents. at is a result of StartOf, and any that is no time stands for the beginning.
+// Trimmed returns the partitions in which Kafka may have deleted records that a source should start
+// with. The log of such a partition no longer begins at offset 0, and the source starts at its
+// first remaining offset. logs has the offsets of each log. The parameter at is the start of the
+// source, as StartOf returns it. A negative value is treated as the beginning of the log.
 func Trimmed(
 	ctx context.Context, brokers *kafka.Cluster, partitions []kafka.TopicPartition,
 	logs map[kafka.TopicPartition]kafka.Extent, at int64,

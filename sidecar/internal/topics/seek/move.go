@@ -65,8 +65,10 @@ func (s *Seeker) target(
 	return s.Reader.PositionsFrom(ctx, source, r.Time.UnixMilli())
 }
 
-// atGroup returns the positions of r.Group. A mirror translates no offset for a partition that is
-// empty or unread, so such a partition starts at its beginning.
+// atGroup returns the positions at the committed offsets of r.Group. A source can move in this way
+// to a copy of its topic, for which a tool such as MirrorMaker has translated the offsets of the
+// group. Such a tool writes no offset for a partition that is empty, or that the job has not read
+// yet, so that partition starts at its beginning. Any other missing offset is an error.
 func (s *Seeker) atGroup(
 	ctx context.Context, r Request, source *groupstart.Source, before stored,
 ) ([]record.Position, error) {

@@ -7,6 +7,10 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
+// Loading or compacting an index keeps a core busy for a long time, and HTTP reads would wait
+// behind that work. So such loops sleep briefly at intervals, and do so more often while reads are
+// arriving.
+
 const (
 	// A pacer reads the clock once in clockSteps steps.
 	clockSteps = 16
@@ -26,7 +30,8 @@ type pacing struct {
 type pacer struct {
 	shared *pacing
 	steps  int
-	// reads is shared.reads before the last pause. That pause took waited, and ended at resumed.
+	// reads is the value of shared.reads before the last pause. waited is the duration of that
+	// pause, and resumed is the time at which it ended.
 	reads   int64
 	waited  time.Duration
 	resumed time.Time
@@ -39,6 +44,9 @@ func (p *pacer) step() {
 	}
 }
 
+// pauseIfDue sleeps if the loop has used up its time slice. The slice is maxSlice if there has been
+// no read since the last pause began. Otherwise it is half as long as that pause, within the bounds
+// minSlice and maxSlice.
 func (p *pacer) pauseIfDue() {
 	now, reads, slice := time.Now(), p.shared.reads.Load(), maxSlice
 	if p.resumed.IsZero() {

@@ -11,6 +11,11 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/views/follow"
 )
 
+// A request can demand a minimum checkpoint, or the effect of an input record that its client has
+// produced. This file makes the request wait until the view has a version that meets those demands.
+// A client that fails over can ask another instance instead, so it is refused early if this one is
+// unlikely to catch up.
+
 // await returns the first version that satisfies a request. The caller releases its rows.
 func (s *Server) await(q *request) (answer, error) {
 	s.start(q.view)
@@ -74,7 +79,14 @@ func (q *request) accept(state follow.State, last bool) (answer, error) {
 	return answer{}, refuse(timedOut, "view %s is at checkpoint %d, and has not reached %s", name, v.Checkpoint, lacks)
 }
 
-// compare returns what the request must still wait for, or else what the reply cannot promise.
+// compare checks version v against the demands of the request. lacks names what the request must
+// still wait for. If that is empty, incomplete tells why the rows may not be final, or is empty
+// too. last is true if the request cannot wait any longer.
+//
+// The job may have read a record whose results do not exist yet, as during a retry. The request
+// then waits for a settled checkpoint, whose results reflect that record. It is answered as
+// incomplete instead if its time is up, or if the pipeline delays such results anyway and no
+// records are in flight.
 func (q *request) compare(v *follow.Version, last bool) (lacks, incomplete string) {
 	for _, f := range q.floors {
 		if v.Checkpoint < f.Checkpoint && (f.Epoch == "" || f.Epoch == v.Epoch) {
