@@ -11,10 +11,12 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
-// restartsGroup returns why a record of an input topic may start an expired group again, or "".
+// restartsGroup returns why redriving a record of the topic input may start an expired group again,
+// or "". For example, the total of a customer is 500, and its state has expired. A redriven order
+// of 20 then starts a new total, and the result 20 overwrites the row with 500.
 //
-// A dead letter that is younger than the TTL is not safe. It has not renewed its group, whose last
-// record may be older.
+// That can happen even if the dead letter is younger than the TTL. The failed record did not renew
+// its group, whose last record may be older.
 func (r *run) restartsGroup(ctx context.Context, input string) string {
 	operator, ttl := r.flow.shortestTTL(input)
 	if ttl == 0 || !r.hasInputBefore(ctx, time.Now().Add(-ttl)) {
@@ -26,7 +28,8 @@ func (r *run) restartsGroup(ctx context.Context, input string) string {
 		r.flow.subject(operator), duration.Format(ttl))
 }
 
-// hasInputBefore reports whether the job may have read a record from before a time.
+// hasInputBefore reports whether the job may have read a record that is older than the given time.
+// It reports true if the brokers cannot tell.
 func (r *run) hasInputBefore(ctx context.Context, at time.Time) bool {
 	if at.UnixMilli() <= 0 {
 		return false
@@ -46,7 +49,8 @@ func (r *run) hasInputBefore(ctx context.Context, at time.Time) bool {
 	return false
 }
 
-// shortestTTL returns the group or ranking behind a topic whose keys expire first. ttl is 0 if none do.
+// shortestTTL returns the operator with the shortest TTL among the groups and rankings that the
+// records of topic reach. ttl is 0 if none of them has a TTL.
 func (f *flow) shortestTTL(topic string) (operator string, ttl time.Duration) {
 	copies := f.walk(topic, nil, nil).copies
 	reached := map[topology.Owner]bool{}

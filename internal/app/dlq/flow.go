@@ -11,6 +11,12 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// A redrive sends the whole input record again, although only one of its results may have failed.
+// For example, a source feeds both a count and a sink, and the sink rejects a record. The count
+// already includes that record, and a redrive would count it twice. This file finds such risks by
+// following the record through the plan of the pipeline; see walk.go. A node is a step, an edge or
+// an output of that plan.
+
 // flow tells from the plan of a pipeline what an input record has done before it failed. It
 // assumes the worst of every step that it does not know.
 type flow struct {
@@ -134,6 +140,10 @@ const maxReadings = 64
 
 // processed returns why a record of topic may have had an effect in spite of its failures. It
 // returns "" if the record has had none.
+//
+// A dead letter only has the name of the node that failed, and that name can fit several nodes. A
+// reading is one choice of a node for each failure. It maps those nodes to whether the record left
+// no trace there. The record counts as unprocessed only if it has had no effect under any reading.
 func (f *flow) processed(topic string, failures []failure) string {
 	readings := []map[topology.Target]bool{{}}
 	for _, fail := range failures {
@@ -166,8 +176,10 @@ func (f *flow) processed(topic string, failures []failure) string {
 	return ""
 }
 
-// failsAlike returns the other copy of a step that runs twice, which rejects the same records without
-// a dead letter. It returns none for an operator with state, whose errors may depend on the order.
+// failsAlike returns the twin of a step that the plan runs twice: once as records arrive, and once
+// on sorted records. A record that one of them rejects also fails in the other, although there is
+// only one dead letter. failsAlike finds no twin for an operator with state, whose errors may
+// depend on the order of the records.
 func (f *flow) failsAlike(node topology.Target) (other topology.Target, found bool) {
 	if node.Kind != topology.ToStep {
 		return other, false
@@ -200,8 +212,9 @@ func (f *flow) stops(node topology.Target, reason deadletter.Reason) bool {
 	return false
 }
 
-// notChosen returns the branches of routes that a record cannot have taken, because it has failed
-// behind another branch.
+// notChosen returns the branches that a record cannot have taken. A route sends each record to only
+// one of its branches. If a node in failed can only be reached through one branch, the record has
+// taken that branch and none of the others.
 func (f *flow) notChosen(topic string, failed map[topology.Target]bool) (closed []topology.Target) {
 	copies := f.walk(topic, nil, nil).copies
 	for i, t := range f.traits {

@@ -56,8 +56,9 @@ func (w *walk) send(targets []topology.Target, n int, changed bool) {
 	}
 }
 
-// passing returns how many copies leave a node at which some arrive. A failure accounts for one
-// copy, so it says nothing about many.
+// passing returns how many copies of the record leave node t, given how many arrive. If a single
+// copy arrives and t has rejected it without a trace, none leaves. If many arrive, the dead letter
+// stands for only one of them, so the others may have passed.
 func (w *walk) passing(t topology.Target, arriving int) int {
 	switch {
 	case arriving == 0, arriving == 1 && w.failed[t]:
@@ -68,6 +69,8 @@ func (w *walk) passing(t topology.Target, arriving int) int {
 	return arriving
 }
 
+// pass notes the lasting effect that a record has at node t, if there is one, and sends n more
+// copies to the nodes that follow.
 func (w *walk) pass(t topology.Target, n int) {
 	switch t.Kind {
 	case topology.ToEdge:

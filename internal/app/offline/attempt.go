@@ -29,15 +29,21 @@ type attempt struct {
 	expired record.CheckpointID
 	// replaying counts the subtasks that have restored in-flight records left.
 	replaying int
-	// settling is true if the last checkpoint has task.Report.AsksToSettle. paused is true once a barrier has
-	// paused the sources for that.
+	// Some rows and errors may be written only at a checkpoint for which the sources pause, so that
+	// the work in progress can finish. settling is true if a subtask has asked for such a
+	// checkpoint in the last one (task.Report.AsksToSettle). paused is true once a barrier has
+	// paused the sources for that purpose.
 	settling, paused bool
-	// full and stalls are what all states report during the current turn.
+	// full and stalls simulate backpressure from the state. During the current turn, every state
+	// reports them as the results of its methods Full and Stalls.
 	full, stalls bool
 	// waker is shared by all subtasks.
 	waker task.Waker
 }
 
+// newAttempt plans the pipeline, restores the last checkpoint of j into that plan, and creates the
+// subtasks. counts has the number of partitions of each topic. With a random schedule, the capacity
+// of the channels is random too.
 func newAttempt(j *Job, counts topology.Partitions) (*attempt, error) {
 	o := &j.opts
 	graph := topology.GraphFor(o.Graph, j.last.storedPlan())
@@ -128,8 +134,9 @@ func (a *attempt) turn(ctx context.Context, i int) (worked bool, err error) {
 	return worked || a.sinks[i].full || a.full, err
 }
 
-// expire ends the alignment timeout of the open checkpoint in all subtasks. One whose barrier has become
-// unaligned waits for that in the others. expire reports whether it was still to do.
+// expire makes the alignment timeout of the open checkpoint run out in all subtasks. A subtask
+// whose barrier has become unaligned waits until the others have timed out too. expire reports
+// false if no checkpoint is open, or if it has been called for this one before.
 func (a *attempt) expire() bool {
 	if a.open == nil || a.expired == a.next {
 		return false
@@ -183,6 +190,9 @@ func (a *attempt) resume() {
 	}
 }
 
+// report takes the report of a subtask, as the coordinator of a real job does. Once all subtasks
+// have acknowledged the open checkpoint, report commits it: the results before its barrier become
+// visible, and the next restart restores it.
 func (a *attempt) report(_ context.Context, r task.Report) error {
 	if r.Replayed {
 		a.replaying--

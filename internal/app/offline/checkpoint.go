@@ -23,9 +23,10 @@ import (
 type checkpoint struct {
 	// starting has the watermarks of added sources. It is set by restore.
 	starting map[string]int64
-	// transitions is set by restore.
+	// transitions tell what becomes of the stored state under the new plan. They are set by
+	// restore.
 	transitions []topology.Transition
-	// blueprint is the stored form, so that a restore decodes it as a real one does.
+	// blueprint is the plan in its stored form, so that a restore decodes it as a real one does.
 	blueprint string
 	groups    int
 	taken     time.Time
@@ -35,9 +36,10 @@ type checkpoint struct {
 	inFlight []InFlight
 	// reports counts the subtasks that have acknowledged the checkpoint.
 	reports int
-	// behind and asksToSettle are true if they are in one of the reports.
+	// behind and asksToSettle are true if any subtask has set the field of that name in its
+	// task.Report.
 	behind, asksToSettle bool
-	// handles are the states in their reports.
+	// handles are the state handles that the subtasks have reported.
 	handles []record.StateHandle
 }
 

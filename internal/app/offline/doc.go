@@ -4,4 +4,7 @@
 // and a checkpoint is a copy of both. The caller appends records, moves the clock, takes checkpoints
 // and crashes the job. With Options.Random, the order of the subtasks' turns, the sizes of batches
 // and backpressure vary, and a seed repeats a run exactly, unless the pipeline calls a service.
+//
+// A turn is one round of the loop of one subtask. A real job runs its subtasks in parallel, whereas
+// this package lets them take turns.
 package offline

@@ -6,6 +6,10 @@ import (
 	"slices"
 )
 
+// An edit can add or change an operator that reads a table. That operator needs the rows that the
+// table has stored already, so the job scans them and passes them on. This is called a backfill,
+// and the new or changed operators are the readers.
+
 // WaitBackfill means that new or changed readers are being computed from a stored table.
 const WaitBackfill WaitReason = "backfill"
 

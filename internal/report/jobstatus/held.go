@@ -15,7 +15,9 @@ const (
 	WaitService WaitReason = "service"
 )
 
-// heldWithin returns nil unless waiting records keep the watermark of o below that of its sources.
+// heldWithin explains why the watermark of o is behind ofSources, the watermark of its sources. It
+// looks in o and upstream of it for records that wait for a retry or for an unavailable service. It
+// returns nil if it finds none, or if the watermark is not behind.
 func heldWithin(s *Status, o *Operator, ofSources Watermark) *Wait {
 	if o.Watermark.compare(ofSources) >= 0 {
 		return nil

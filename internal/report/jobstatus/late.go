@@ -13,8 +13,14 @@ import (
 	"github.com/weirstream/weir/internal/report/notice"
 )
 
-// A suggested disorder covers all but one in lateShare of the records. minLate is the number of delays
-// from which idleness is blamed where the causes are unknown.
+// This file words the advice about late records. A record is delayed if it arrives behind the
+// watermark of its partition, which the source counts by cause. It is late only if an operator can
+// no longer use it, as when its window has closed. The disorder of a source is the setting that
+// tells how far its watermark stays behind the greatest event time.
+
+// A suggested disorder covers all but one in lateShare of the records. An earlier release does not
+// report the causes of delays. The advice then blames idleness once that has delayed minLate
+// records.
 const minLate, lateShare = 10, 1000
 
 // received returns the number of records that were sent to an operator. Its own RecordsIn counts a
@@ -49,7 +55,8 @@ func (s *Status) lateDroppedText(o Operator) string {
 	return ""
 }
 
-// explainDelay returns "" for delays that have done no harm, as within an open window.
+// explainDelay returns the text of a notice about delayed records. It returns "" if the delays have
+// done no harm, as when the records arrived while their window was still open.
 func (s *Status) explainDelay(n Notice, cause notice.Cause) string {
 	c := s.clock(n.Node)
 	if c == nil || c.Time == nil || !c.ReadAsOf && s.LateBehind(c.Source) == 0 {
@@ -119,7 +126,9 @@ func (s *Status) delayText(c *SourceClock, n Notice, cause notice.Cause) string 
 // wrongTime is a disorder that no job can wait for.
 const wrongTime = 365 * 24 * time.Hour
 
-// disorderRemedy suggests a disorder. A fast clock distorts the histogram, which is then not used.
+// disorderRemedy suggests a value for the disorder of a source. It takes the value from the
+// histogram of the delays. It uses mostSeconds, the longest delay, if the histogram suggests no
+// increase, or if a producer with a fast clock has distorted it.
 func (s *Status) disorderRemedy(c *SourceClock, mostSeconds float64) string {
 	enough, share := c.Behind.covering(), "99.9% of"
 	if enough <= c.Time.DisorderSeconds || s.notice(c.Source, notice.FastClock).Count > 0 {
@@ -136,8 +145,8 @@ func (s *Status) disorderRemedy(c *SourceClock, mostSeconds float64) string {
 		c.timeKey(), duration.Format(exactly(enough)), duration.Format(exactly(c.Time.DisorderSeconds)), share, c.Source)
 }
 
-// lateAdvice returns SourceClock.Advice. A stream has advice only if it feeds an operator with late
-// records.
+// lateAdvice returns the advice that the status shows for a source, or "". A stream gets advice
+// only if it feeds an operator with late records.
 func (s *Status) lateAdvice(c *SourceClock) string {
 	if c.Time == nil {
 		return ""
@@ -157,8 +166,8 @@ func (s *Status) lateAdvice(c *SourceClock) string {
 	return s.lateShareText(o, o.Late) + s.lateDroppedText(o) + ". " + causes
 }
 
-// delayTexts explains the delays of a source, the most frequent cause first. An instance of an earlier
-// release counts no causes, so its clock has to do.
+// delayTexts explains the delays of a source, the most frequent cause first. An instance of an
+// earlier release counts no causes, so they are then inferred from the counters in c.
 func (s *Status) delayTexts(c *SourceClock) (texts []string) {
 	byCount := func(a, b Notice) int { return cmp.Compare(b.Count, a.Count) }
 	for _, n := range slices.SortedStableFunc(slices.Values(s.Notices), byCount) {

@@ -71,6 +71,7 @@ func (s *Status) ExplainedNotices(ended bool) []Notice {
 	return all
 }
 
+// explainNotice returns the Text of a notice, or "" if its count needs no attention.
 func (s *Status) explainNotice(n Notice, cause notice.Cause, ended bool) string {
 	if cause.IsDelay() {
 		return s.explainDelay(n, cause)

@@ -6,6 +6,11 @@ import (
 	"time"
 )
 
+// A watermark can keep moving and still fall behind, for example by advancing 40 seconds in each
+// minute. Results then come ever later, although nothing is stalled. This file divides time into
+// periods, and reports a drift if the watermark has lost ground in several periods in a row. A
+// period is as long as a healthy watermark can stay unchanged.
+
 const (
 	// driftPeriods is the number of successive periods in which a watermark must lose ground. A single
 	// pause or burst affects at most two.
@@ -83,8 +88,11 @@ func distanceOf(s *Status, o Operator, in timedInput) distance {
 	return d
 }
 
-// exceeds reports whether the watermark has lost ground. The delay alone also grows if the input is
-// quiet, and the skew alone while the job works off a backlog.
+// exceeds reports whether the watermark has lost ground since the earlier period. It must be
+// further behind the wall clock, but that also happens if the input is quiet. So one of two causes
+// must show too: the backlog grows, or the watermark waits for a producer that falls behind the
+// others. A growing skew alone proves nothing, because it also occurs while the job works off a
+// backlog.
 func (d distance) exceeds(earlier distance) bool {
 	backlogGrows := d.lag-earlier.lag >= driftOffsets
 	producerTrails := d.starved && d.skew > earlier.skew
@@ -93,12 +101,16 @@ func (d distance) exceeds(earlier distance) bool {
 
 // trail follows the distance of one watermark from period to period.
 type trail struct {
+	// current has the least distances of the running period, and previous those of the one before.
 	current, previous distance
-	// losses counts the periods since first. Each of them has exceeded the one before.
+	// first is the last period in which the watermark lost no ground. losses counts the periods
+	// since then.
 	first  distance
 	losses int
 }
 
+// add takes a new sample. Within the running period, it keeps the least value of each distance. A
+// later sample closes that period, compares it with the previous one, and begins the next.
 func (t *trail) add(now distance, period time.Duration) {
 	if c := &t.current; now.at.Sub(c.at) < period {
 		c.delay = min(c.delay, now.delay)
