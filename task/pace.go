@@ -13,9 +13,10 @@ import (
 const (
 	// firstBatch is the number of records that a subtask reads at once while their cost is unknown.
 	firstBatch = 16
-	// batchParts is the number of parts that one batch should become. Chain 0 cannot stop between them.
+	// batchParts is the number of parts that the results of one batch should fill. A part is about
+	// partBytes of results; see parts.go. Chain 0 cannot stop between the parts of a batch.
 	batchParts = 4
-	// mostUnnested is what a batch may become if each of its records is the worst for UNNEST.
+	// mostUnnested limits the bytes that UNNEST could make of one batch in the worst case.
 	mostUnnested = 8 << 20
 )
 
@@ -68,8 +69,8 @@ func safeToUnnest(records iter.Seq[*record.Record], most int) (n int) {
 	return n
 }
 
-// begin precedes the processing of a batch. Its records count from then, so that a slow batch has
-// aged when it ends.
+// begin precedes the processing of a batch. Its records count as read from now on. If the batch
+// takes longer than twice lately.Period, they no longer count at its end, and the next batch is small.
 func (p *pace) begin(records int) {
 	p.parts = 0
 	p.read.Add(p.now(), int64(records))

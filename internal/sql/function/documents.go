@@ -49,7 +49,10 @@ func documents() Group {
 	}}}
 }
 
-// jsonPath converts the values for ON EMPTY and ON ERROR to the type of the result.
+// jsonPath gives the result type of JSON_PATH, which generated.go declares. The parser writes that
+// function for the SQL syntax of JSON_VALUE, JSON_QUERY and JSON_EXISTS. Its arguments begin with the
+// document, the path, the kind of result, and the values for ON EMPTY and ON ERROR. jsonPath checks
+// the kind, and converts those two values to the type of the result.
 func jsonPath(args []Arg) (types.Type, error) {
 	result := types.Of(types.String)
 	switch args[2].Text {

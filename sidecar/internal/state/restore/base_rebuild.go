@@ -65,6 +65,8 @@ func (b rebuilder) planner() rebuildPlanner {
 // nil if the job must pause first.
 func (b rebuilder) begin(ctx context.Context, request *checkpoint.Rebuild) (*draft, error) {
 	plan, err := b.planner().plan(ctx, request)
+	// The last checkpoint may hold results that are due and not yet written. The former pipeline
+	// writes them in a pause. If the pipeline is unchanged, that falls to this attempt.
 	if err == nil && plan.Unfinished && plan.Rebuilding.Unchanged && request.Pause {
 		return nil, nil
 	}
@@ -79,14 +81,18 @@ func (b rebuilder) begin(ctx context.Context, request *checkpoint.Rebuild) (*dra
 	}
 
 	plan.Rebuilding.Former = b.returnTo
-	if !b.last.Written.HasHistory() { // that release must be able to read the manifests if the rebuild is canceled
+	// A checkpoint without a history is from an earlier release. If the rebuild is canceled, that
+	// release must be able to read the manifests, and it does not know the counts of table rows.
+	if !b.last.Written.HasHistory() {
 		plan.Counted = nil
 	}
 	head, err := b.findHeadStart(ctx, request, plan)
 	if err != nil {
 		return nil, fmt.Errorf("reading the state that weir rebuild has computed: %w", err)
 	}
-	if head == nil && request.Scope != nil && !b.load.isDryRun() { // Kafka may have deleted more since the request
+	// The request's scope says which rows the input sufficed to correct at that time. Kafka may have
+	// deleted more since, so a job that replays the input itself decides that again.
+	if head == nil && request.Scope != nil && !b.load.isDryRun() {
 		undecided := *request
 		undecided.Scope, undecided.HeadStart = nil, false
 		return b.begin(ctx, &undecided)

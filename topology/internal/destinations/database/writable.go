@@ -41,6 +41,8 @@ func (d dialect) checkCreatedTypes(c *verb.Compiler, fields verb.Arg, t *sqltabl
 	}
 }
 
+// fitsCreatedColumn reports whether any value of a kind could go into the column that the sink creates
+// for a type. A number could go into a time, for example, but a boolean never could.
 func (d dialect) fitsCreatedColumn(value schema.Kind, column *schema.Type) bool {
 	asJSON := []schema.Kind{schema.Any, schema.Record, schema.Map}
 	switch to := column.Kind; {
@@ -55,8 +57,10 @@ func (d dialect) fitsCreatedColumn(value schema.Kind, column *schema.Type) bool 
 	return value != schema.Bool && value != schema.List && !slices.Contains(asJSON, value)
 }
 
-// checkSingleKeyColumn reports a key of several parts whose only column also takes a field that is
-// never equal to a list.
+// checkSingleKeyColumn reports a sink that names one key column, although its input has a key of
+// several parts, such as (shop, day). The column then gets that key as a list. If the records also
+// have a field of that name, such as the number shop, the two could never be equal. A text field may
+// hold the whole key, unless the sink has set the key itself.
 func checkSingleKeyColumn(c *verb.Compiler, key verb.Arg, written []schema.Field, sink *kind.Sink) {
 	if len(key.Items) != 1 {
 		return
