@@ -184,6 +184,8 @@ func (c *Catalog) LastAttempt(ctx context.Context) (last record.Attempt, err err
 	return last, nil
 }
 
+// refs returns the manifests among the file names of a listing, newest first. A name counts only if
+// location gives exactly that name for its checkpoint number and run.
 func (c *Catalog) refs(names []string) []Ref {
 	var refs []Ref
 	for _, name := range names {

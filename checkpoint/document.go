@@ -16,8 +16,9 @@ const documentVersion = 1
 // RepairRecordVersion adds horizons, kept outputs and rewrites to rebuild requests and outcomes.
 const RepairRecordVersion = 2
 
-// SelectiveRecordVersion adds the choice of queries and of stored tables to those records, and to
-// rollback requests. The next version must be 5, because jobs report 4 for another ability.
+// SelectiveRecordVersion adds the choice of queries and of stored tables to rebuild requests, their
+// outcomes and rollback requests. The next version must be 5, because jobs report 4 for another
+// ability.
 const SelectiveRecordVersion = 3
 
 // repairRecord is a document with several versions.
@@ -34,7 +35,8 @@ func versionsOf(d document) (needed, latest int) {
 	return documentVersion, documentVersion
 }
 
-// maxDocument bounds such a file in bytes. A replay record has about 150 bytes per partition.
+// maxDocument bounds the file of a document, in bytes. A replay record has about 150 bytes per
+// partition.
 const maxDocument = 64 << 20
 
 // document is the content of a small file in the store.
@@ -63,6 +65,9 @@ func encodeDocument(d document) ([]byte, error) {
 		version, digest.Of(body), body), nil
 }
 
+// decodeDocument checks the version and the digest of a stored document, and decodes it into d. It
+// reads the version alone first, so that a file of a later release fails with ErrVersion and not
+// with an unknown field.
 func decodeDocument(content []byte, d document) error {
 	var version struct{ Version int }
 	if err := json.Unmarshal(content, &version); err != nil {

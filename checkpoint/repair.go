@@ -37,23 +37,28 @@ type Repair struct {
 	// Kept are the topics whose queries continue from KeptState. KeptSteps have their state.
 	Kept      []string `json:"kept,omitempty"`
 	KeptSteps []string `json:"kept_steps,omitempty"`
-	// KeptFrom is the last manifest before a rollback with kept topics. It needs version 3.
+	// KeptFrom is the last manifest before a rollback with kept topics. It needs
+	// SelectiveRecordVersion.
 	KeptFrom record.Blob `json:"kept_from,omitzero"`
 	// JobRows has the job's number of rows at the cut for each table that the replay reads from its
-	// topic. It is nil once the rows of the replay are counted too, and needs version 3.
+	// topic. It is nil once the rows of the replay are counted too, and needs
+	// SelectiveRecordVersion.
 	JobRows map[string]int64 `json:"job_rows,omitempty"`
 	// Starts has the positions at which the replay began.
 	Starts []record.Position `json:"starts,omitempty"`
 	// Cut has the offsets at which the sources stop, and the watermarks that they then have. The watermark
 	// record.EndOfTime marks an idle partition, which follows the others.
 	Cut []record.Position `json:"cut,omitempty"`
-	// Active is the part of Cut whose partitions must not count as quiet. Only a head start has it.
+	// Active lists the partitions of Cut that have recent or unread records, and so must not count
+	// as quiet. Only a head start has it; see head_start.go.
 	Active []record.Position `json:"active,omitempty"`
-	// Exact is true if appended records depend on the cut.
+	// Exact is true if the replay must end exactly where the former pipeline stopped, because
+	// appended records or kept queries continue from there.
 	Exact bool `json:"exact,omitempty"`
 	// Remaining is the number of input offsets before the cut.
 	Remaining int64 `json:"remaining,omitempty"`
-	// Doubts need version 2.
+	// Doubts are signs that the replay has not read the input as the job did. They need at least
+	// RepairRecordVersion.
 	Doubts Doubts `json:"doubts,omitzero"`
 	// Silent are the topics to which the replay writes nothing.
 	Silent []string `json:"silent,omitempty"`
@@ -87,7 +92,8 @@ type Rebuilding struct {
 	Unchanged bool   `json:"unchanged,omitempty"`
 	// Appends is true if the replay writes a new append topic.
 	Appends bool `json:"appends,omitempty"`
-	// Basis is a digest of the job's course and outputs. A head start is valid while it stays the same.
+	// Basis is a digest of the job's revision, restored savepoint, seeks and outputs. A head start
+	// is valid while the digest stays the same.
 	Basis string `json:"basis,omitempty"`
 	// Former is the last manifest before the rebuild. It is kept until the replay ends.
 	Former record.Blob `json:"former"`

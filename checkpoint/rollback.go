@@ -28,7 +28,7 @@ type Rollback struct {
 	// Origin is the savepoint from which the job had been restored when the request was made, or
 	// nil.
 	Origin *Origin `json:"origin,omitempty"`
-	// Keep is nil unless some queries keep their state and rows. It needs version 3.
+	// Keep is nil unless some queries keep their state and rows. It needs SelectiveRecordVersion.
 	Keep *KeptQueries `json:"keep,omitempty"`
 }
 
@@ -109,6 +109,7 @@ func (c *Catalog) replayFile(n record.CheckpointID) string {
 
 // RecordReplay stores the positions of last, the checkpoint that a rollback is about to leave.
 func (c *Catalog) RecordReplay(ctx context.Context, last *Manifest) error {
+	// Earlier releases must be able to read the record, and they do not know Clock.Ahead.
 	positions, _ := cutAhead(last.Positions)
 	err := c.writeDocument(ctx, c.replayFile(last.Checkpoint), &Replay{last.Checkpoint, positions})
 	if errors.Is(err, ErrExists) {

@@ -164,7 +164,9 @@ func (c *Catalog) ownSavepoint(ctx context.Context, name string) (*Saved, error)
 	return ReadSavepoint(ctx, c.store, c.savepointsFolder()+"/"+name)
 }
 
-// Savepoints returns the names of the job's savepoints, sorted.
+// Savepoints returns the names of the job's savepoints, sorted. They include the scheduled
+// savepoints in the second store. Those are listed even if the Kafka topic of the catalog's own
+// store is gone.
 func (c *Catalog) Savepoints(ctx context.Context) ([]string, error) {
 	files, err := c.store.List(ctx, c.savepointsFolder())
 	onlyBackups := c.second != nil && lacksTopic(err)
@@ -253,6 +255,7 @@ func (w *SavepointWriter) Publish(ctx context.Context, s Savepoint) (*Saved, err
 func (w *SavepointWriter) Abandon(ctx context.Context) error {
 	if w.tried && len(w.files) > 0 {
 		s, err := w.catalog.ownSavepoint(ctx, w.name)
+		// The files stay if the stored savepoint is this writer's, or if it cannot be read.
 		if err == nil && s.has(w.pin.token) || err != nil && !errors.Is(err, ErrNotFound) {
 			return err
 		}
@@ -301,6 +304,8 @@ func (c *Catalog) sweepSavepoints(
 	held := c.pinsAmong(readers, now)
 	for _, name := range files {
 		parts := partsOf(name)
+		// A file stays if its writer still has a pin, or if its savepoint needs it or cannot be
+		// read.
 		if len(parts) != 3 || !named[parts[0]] || held.tokens[parts[1]] || needed[name] || unknown[parts[0]] {
 			continue
 		}

@@ -11,7 +11,8 @@ import (
 // such as "no order before offset 9,000 is later than noon on March 2". It also notes where the
 // event times were far out of order, because a record from there tells little about earlier ones.
 
-// TimeMark says that no record of a partition before Offset has an event time after Greatest.
+// TimeMark says that no record of a partition before Offset has an event time after Greatest. The
+// job takes a mark before each long gap in event time. Event times are in Unix milliseconds.
 type TimeMark struct {
 	Topic     string         `json:"topic"`
 	TopicID   record.TopicID `json:"topic_id"`
@@ -20,7 +21,7 @@ type TimeMark struct {
 	From     string `json:"from"`
 	Offset   int64  `json:"offset"`
 	Greatest int64  `json:"greatest"`
-	// Next is the greatest event time after the next records.
+	// Next is the greatest event time once the records after the gap were read.
 	Next int64 `json:"next"`
 }
 
@@ -34,11 +35,11 @@ func (c *Catalog) UpdateTimeMarks(ctx context.Context, update func([]TimeMark) [
 	return updateList(ctx, c.Notes(timeMarkNotes), update)
 }
 
-// UnsortedRange says that records of a partition were far behind its greatest event time. Offset
-// follows the last of them, and Next is not used.
+// UnsortedRange describes records of a partition that were far behind its greatest event time.
+// Offset follows the last such record, and Next is not used.
 type UnsortedRange struct {
 	TimeMark
-	// First is the offset of the first of those Records.
+	// First is the offset of the first such record, and Records is their number.
 	First   int64 `json:"first"`
 	Records int64 `json:"records"`
 	// Lag is the most milliseconds by which one of them was behind.
