@@ -14,7 +14,9 @@ import (
 // An administrator may accept data loss in a source. Its invalid positions are then discarded as
 // far as needed to continue, and each is logged. No other record is skipped or read again.
 
-// restored returns the positions of a source's partitions in the checkpoint, and where partitions without one start.
+// restored returns the positions of a source's partitions in the checkpoint, and where partitions
+// without one start. start has the form of Source.Start. A stored position that does not fit the
+// topic is an error, unless the source accepts the loss.
 func (c *Consumer) restored(s Source, id record.TopicID, partitions int) (
 	found map[int32]record.Position, start int64, err error,
 ) {

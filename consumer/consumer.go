@@ -56,7 +56,8 @@ type partition struct {
 	// held and distrustedUntil belong to that goroutine too. The latter is a Kafka timestamp; see dating.go.
 	held            heldFetches
 	distrustedUntil int64
-	// goal is the offset to which the last round reads a table.
+	// goal is the offset up to which a table must be read before the waiting records of a stream
+	// are looked up in it; see table_ends.go.
 	goal atomic.Int64
 
 	at     record.SourcePartition
@@ -70,7 +71,9 @@ type partition struct {
 	// progress and flow are shared between the holder and the subtask.
 	progress progress
 	flow     flow
-	// The holder, a fetcher, owns the following; nobody else touches them while it holds the partition.
+	// The holder, a fetcher, owns the following; nobody else touches them while it holds the
+	// partition. next is the offset to fetch, epoch is the leader epoch of the record before it,
+	// and maxBytes is the partition's limit in the next fetch.
 	next     int64
 	epoch    int32
 	maxBytes int32
@@ -91,7 +94,8 @@ type partition struct {
 	// first is true if the partition starts at its earliest offset, and no fetch has yet returned
 	// records or reached its end.
 	first bool
-	// deposed says that the metadata has another leader since, or that the follower is out of sync.
+	// deposed is true if the metadata shows a leader change since the holder got the partition, or
+	// if the follower that serves it is out of sync.
 	deposed atomic.Bool
 	// proved is the last leader epoch whose log has passed the truncation check; see prove.
 	proved int32
@@ -173,7 +177,8 @@ func (c *Consumer) position(at record.SourcePartition) record.Position {
 	return c.mu.byAt[at].start
 }
 
-// addSource finds the start of each partition of a source.
+// addSource adds the partitions of a source that this consumer reads. Each starts at its restored
+// position, or else at an offset that the brokers are asked for.
 func (c *Consumer) addSource(ctx context.Context, source int32) error {
 	s := c.opts.Sources[source]
 	topic, err := c.cluster.Topic(ctx, s.Topic)
@@ -252,6 +257,7 @@ func (c *Consumer) starts(ctx context.Context, s Source, partitions []int32, at 
 	return offsets, err
 }
 
+// add creates a partition that begins at start, in the lane of the subtask that owns it.
 func (c *Consumer) add(source int32, start record.Position) *partition {
 	at := record.SourcePartition{Source: source, Partition: start.Partition}
 	p := &partition{

@@ -33,7 +33,7 @@ type fetched struct {
 	epoch      int32
 	// fromEpoch is the leader epoch of the record before from.
 	fromEpoch int32
-	// proven has the timestamps that agree with the time of the fetch.
+	// proven has the Kafka timestamps that agree with the time of the fetch; see dating.go.
 	proven period
 	// rewound is how often the partition had been rewound at the time of the fetch.
 	rewound int
@@ -115,7 +115,8 @@ func (p *partition) split(all []byte, d *wire.Decompressor) (f *fetched, err err
 	return f, err
 }
 
-// add takes in a record batch.
+// add decompresses a record batch if necessary, appends it to f, and counts the memory that it
+// retains.
 func (f *fetched) add(b *wire.Batch, d *wire.Decompressor) error {
 	records, err := b.Records(d)
 	if err == nil {
@@ -163,7 +164,9 @@ func (l *Lane) isFull(b *record.Batch) bool {
 	return len(b.Records) >= l.batchLimit() || b.Bytes >= max(wideBatch, wideRecord*len(b.Records))
 }
 
-// readSome appends records of the first record batch, as many as there is room for.
+// readSome decodes records of the first record batch into out, as many as there is room for. It
+// leaves out those before f.from and those beyond the partition's bound, and advances f.from. After
+// an error, out has only the records that it had before.
 func (f *fetched) readSome(out *record.Batch) (err error) {
 	b, rs, had := f.batches[0].batch, &f.batches[0].records, len(out.Records)
 	template := record.Record{Partition: f.partition.at.Partition, Source: f.partition.at.Source, Group: record.NoGroup}
@@ -204,7 +207,8 @@ func (f *fetched) dropRead(out *record.Batch, at int) {
 	}
 }
 
-// noteProducer calls Options.NewProducer if b, which is read from offset on, begins a run.
+// noteProducer calls Options.NewProducer if b has another producer ID or epoch than the records
+// that were polled before. offset is that of the first record that is read from b.
 func (p *partition) noteProducer(b *wire.Batch, offset int64) {
 	notify := p.lane.consumer.opts.NewProducer
 	producer := wire.Producer{ID: b.ProducerID, Epoch: b.ProducerEpoch}

@@ -12,26 +12,29 @@ import (
 // and before the response that brought it. A record whose timestamp agrees with that is record.Record.Dated.
 
 const (
-	// datingSlack is how far a timestamp may precede those times. A record needs some time to get from its
-	// producer into the log.
+	// datingSlack is how far a timestamp may precede the last fetch that found the end of the
+	// partition. A record needs some time to get from its producer into the log.
 	datingSlack = 50 * time.Millisecond
-	// clockSlack is how far a timestamp may follow them. Synchronized clocks differ by less.
+	// clockSlack is how far a timestamp may follow the response that brought its record.
+	// Synchronized clocks differ by less.
 	clockSlack = 20 * time.Millisecond
 	// distrust is for how long no timestamp of a table's partition counts after one from the future.
 	distrust = time.Minute
 	// oldestDated is the greatest age of a record at its fetch. A broker responds as soon as it has a record,
 	// so only the pause between two fetches can delay one.
 	oldestDated = 200 * time.Millisecond
-	// longestDating is the longest time between the two fetches that can still expose a wrong clock. It
-	// leaves room for two waits of an idle job, and for the pause between them.
+	// longestDating is the longest time between the fetch that found the end and the one that
+	// brings a record, for which the comparison can still expose a wrong clock. It leaves room for
+	// two waits of an idle job, and for the pause between them.
 	longestDating = 3 * idleWait
 )
 
 // period is a range of Kafka timestamps that excludes both ends. The zero value is empty.
 type period struct{ after, before int64 }
 
-// noteReadable remembers that a response had all readable records. A broker that has none to return looks
-// once more at the end of its wait.
+// noteReadable remembers when a response had all readable records. sent is the time of the request,
+// maxWait is how long the broker could wait, and took is the time until the response. A broker
+// without records looks once more at the end of its wait, so that later time counts.
 func (p *partition) noteReadable(got *wire.Fetched, sent time.Time, maxWait, took time.Duration) {
 	if got == nil || got.LastStable < 0 || p.next < got.LastStable {
 		return
@@ -75,8 +78,9 @@ func (p *partition) date(records []record.Record, proven period) {
 	}
 }
 
-// noteClockAhead takes a change whose timestamp is later than its fetch. No delay explains that, and the
-// same error would go unnoticed in a change that waits longer for its fetch.
+// noteClockAhead handles a table's record whose timestamp is later than its fetch. No delay
+// explains that, so the producer's clock is ahead. The same error would go unnoticed in a record
+// that waits longer for its fetch, so no timestamp of the partition is trusted for a while.
 func (p *partition) noteClockAhead(r *record.Record, proven period) {
 	c := p.lane.consumer
 	if p.distrustedUntil == 0 {

@@ -24,7 +24,8 @@ type fetcher struct {
 	lost    chan<- struct{}
 	addr    string
 	wake    chan struct{}
-	// hurry ends the linger if a partition needs a fetch for its goal.
+	// hurry ends the delay between two fetches if a lookup waits for records of a table; see
+	// table_ends.go.
 	hurry  chan struct{}
 	fails  seldom.Log
 	unread seldom.Log
@@ -102,6 +103,7 @@ func (f *fetcher) run(ctx context.Context) error {
 			continue
 		}
 		maxWait := f.consumer.maxWait(time.Now())
+		// A partition that is left out of this fetch must not wait long for the next one.
 		if paused || len(parts) < asked {
 			maxWait = min(f.consumer.opts.MaxWait, f.consumer.opts.PausedWait)
 		}
@@ -186,7 +188,9 @@ func inTurns(parts []*partition, shared map[string]bool) []*partition {
 // retryPause is the backoff after a retriable error.
 const retryPause = 20 * time.Millisecond
 
-// fetch makes one request and hands on what comes. Only errors that end the consumer are returned.
+// fetch makes one request and queues the records of the response. It gives up the partitions that
+// must move to another broker, and then waits until the next request is due. It returns only errors
+// that end the consumer.
 func (f *fetcher) fetch(ctx context.Context, parts []*partition, maxWait time.Duration) error {
 	sent := time.Now()
 	noteDue(parts, new(sent.Add(maxWait)))
@@ -242,8 +246,8 @@ func (f *fetcher) fetch(ctx context.Context, parts []*partition, maxWait time.Du
 	return f.lingerFor(ctx, linger)
 }
 
-// batchSlack is the inverse of the share by which the full batches of a producer may differ in
-// size.
+// batchSlack gives a raised limit a margin of one sixteenth, because the full batches of a producer
+// differ in size.
 const batchSlack = 16
 
 // fitLimits raises the next limit of all partitions of a topic that has returned a record batch
@@ -296,7 +300,9 @@ func (f *fetcher) request(ctx context.Context, parts []*partition, maxWait time.
 		func(c *kafka.Conn) (*wire.FetchResponse, error) { return c.Fetch(req) })
 }
 
-// failed gives all partitions up after an error of the connection.
+// failed handles the error of a whole request. It gives the partitions up, so that the manager
+// assigns them again. It returns an error only if a retry cannot help. An error at a follower
+// usually is not final, because the leader may still serve the partition.
 func (f *fetcher) failed(ctx context.Context, parts []*partition, err error) error {
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
@@ -332,7 +338,9 @@ func (f *fetcher) failed(ctx context.Context, parts []*partition, err error) err
 // corrupted in transit.
 const undecodableTries = 3
 
-// take handles the response for one partition, and returns its error class.
+// take handles the response for one partition, and returns its error class. It queues the records.
+// If the first record batch is damaged, it is fetched again a few times. If that batch is
+// incomplete, the partition's byte limit is doubled.
 func (f *fetcher) take(ctx context.Context, p *partition, got *wire.Fetched) (kafka.Class, error) {
 	if got == nil { // the response was full before its turn came
 		return kafka.OK, nil

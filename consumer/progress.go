@@ -186,7 +186,10 @@ func (p *partition) noteEnd(got *wire.Fetched) {
 }
 
 // noteProgress stores whether a response had a clear view of the partition and has reached its end,
-// after its records are pushed. An open transaction keeps the fetch offset below the high watermark.
+// after its records are pushed. An open transaction keeps the fetch offset below the high
+// watermark. sent is the time of the request. For a follower, the end and the time come from the
+// last request to the leader. The partition is out of sight if the response has an abort after an
+// open transaction has hidden the end.
 func (p *partition) noteProgress(got *wire.Fetched, sent time.Time) {
 	p.progress.atFollower.Store(p.replica.following)
 	p.progress.blocked.Store(nil)

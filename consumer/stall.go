@@ -26,7 +26,9 @@ func (p *partition) noteFailure(err error) {
 }
 
 // noteResponse updates the stall after a response without an error. moved is true if the response
-// has advanced the position.
+// has advanced the position. A response without progress is a stall if the partition has more:
+// records behind an open transaction (hidden), or committed records that the broker did not return
+// (unserved).
 func (p *partition) noteResponse(got *wire.Fetched, moved bool) {
 	hidden := !moved && 0 <= got.LastStable && got.LastStable <= p.next && p.next < got.HighWatermark
 	unserved := !moved && p.next < got.LastStable

@@ -20,7 +20,8 @@ import (
 const unproved = -2
 
 // prove checks the partitions with a new leader for truncation, and returns those that may be
-// fetched.
+// fetched. It gives up the partitions that the broker does not lead, and leaves those with a
+// retriable error for the next call. A broker that does not support the request is trusted.
 func (f *fetcher) prove(ctx context.Context, parts []*partition) ([]*partition, error) {
 	var q wire.EpochsRequest
 	var proved, asked []*partition
