@@ -70,10 +70,13 @@ func report(w io.Writer, err error, args []string) {
 	if len(args) > 0 {
 		command = args[0]
 	}
+	// An edit that does not fit the state can be made by a rebuild. That advice does not help a
+	// command that repairs the job already.
 	if command != "rollback" && command != "rebuild" && refusesEdit(err) {
 		text += "\nweir: to compute the state from the input again and correct the outputs: weir rebuild FILE"
 	}
 	if option := override(command, err); option != "" {
+		// A new job name is the override for a lost checkpoint; see anew.
 		if strings.HasPrefix(option, "--job=") {
 			text += "\nweir: to restore a backup: " + continueHint(args, "--from-savepoint=NAME") +
 				"\nweir: without a backup, the next command starts a new job with empty state. " +

@@ -180,7 +180,9 @@ func (f devFlags) loadPipeline(verbs *topology.Registry) (*config.Local, error) 
 	return config.LoadLocalWith(f.file, verbs)
 }
 
-// readInputs reads the input of each source topic. The path - stands for stdin.
+// readInputs reads the input of each source topic. The path - stands for stdin. A topic without a
+// file gets the rows that the job itself would write to it (Graph.Fills), or stays empty. Except in
+// the playground, a datagen table without a file gets generated rows.
 func (f devFlags) readInputs(
 	cmd *cobra.Command, c *config.Config, schemas *trialschema.Schemas,
 ) (map[string]*dev.Input, error) {

@@ -46,6 +46,7 @@ func namesTopic(s *topology.SinkSpec, topic string) bool {
 	return s.Topic == topic || listed || pattern.Matches(topic)
 }
 
+// attributesOf returns the attributes that any sink of a topic sets.
 func attributesOf(spec topology.Spec, topic string) (a attributes) {
 	for _, s := range spec.Sinks {
 		if !namesTopic(&s, topic) {
@@ -92,6 +93,8 @@ func (a attributes) column(r *embedded.Record) string {
 	return b.String()
 }
 
+// writeResults writes one line for each record of the given topics. output is the value of
+// --output.
 func writeResults(
 	w io.Writer, spec topology.Spec, topics []string, results map[string][]embedded.Record, output string,
 ) error {

@@ -36,7 +36,9 @@ func initScript(cmd *cobra.Command, t *scaffold.Table, c scaffold.Connection, fi
 	return err
 }
 
-// writeScript returns the file that other commands take. After an error it leaves no file behind.
+// writeScript writes the SQL script to file. If the topic cannot be decoded by SQL alone, it also
+// writes a pipeline file beside it. It returns the file that other commands take, which is then the
+// pipeline file. After an error it leaves no file behind.
 func writeScript(t *scaffold.Table, c scaffold.Connection, file string) (job string, err error) {
 	job, text := file, t.Script(c)
 	if err := writeNew(file, text); err != nil {

@@ -25,7 +25,9 @@ type refusalAheadError struct {
 	job []string
 }
 
-// Error names the command that would continue, unless a table would lose its rows by it.
+// Error lists the reasons for the refusal, and the weir run command with the options that override
+// them. If that command would drop a table's rows that the job does not read again, it advises a
+// rebuild instead.
 func (e *refusalAheadError) Error() string {
 	command := append([]string{"weir", "run"}, e.job...)
 	if e.savepoint != "" {

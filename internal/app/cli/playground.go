@@ -164,6 +164,8 @@ func (p *playgroundCommand) runEmpty(cmd *cobra.Command) (err error) {
 	})
 }
 
+// runJob starts the job on the broker b, feeds it, and prints its results until the job or ctx
+// ends.
 func (p *playgroundCommand) runJob(
 	ctx context.Context, cmd *cobra.Command, b *embedded.Broker, local *config.Local, o dev.Options,
 ) error {

@@ -31,6 +31,8 @@ type namedGenerator struct {
 	name string
 }
 
+// newFeed chooses a generator for each input topic without records. A datagen table keeps its own
+// rate, up to maxRate. Other topics get rate records per second, unless the job itself writes them.
 func newFeed(c *config.Config, o dev.Options, rate int, messages io.Writer) *generatedFeed {
 	f := &generatedFeed{map[string]namedGenerator{}, map[string]*datagen.Table{}, rate, o.Partitions, messages}
 	tables := datagenTables(c, time.Now())

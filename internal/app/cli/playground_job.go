@@ -57,6 +57,8 @@ func startLiveJob(
 	return j, nil
 }
 
+// start runs the job in the background. It returns once the HTTP server listens, or the job has
+// ended. A job that reports a hang counts as ended, because supervise may never return then.
 func (j *liveJob) start(ctx context.Context, c *config.Config, o dev.Options) error {
 	settings, err := trialSettings(ctx, c, o, newLogger(config.Log{Level: "info"}, j.log))
 	if err != nil {

@@ -16,7 +16,8 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
-// rebuildCommand is one run of weir rebuild.
+// rebuildCommand is one run of weir rebuild. The roll is the restart of the instances with the new
+// pipeline; see rollCommand.
 type rebuildCommand struct {
 	rollCommand
 	options     upgrade.RebuildOptions
@@ -63,6 +64,9 @@ The job keeps a savepoint of its former state, to which weir rollback returns.`,
 	return c.bind(cmd, c.run)
 }
 
+// run shows the plan of the rebuild, stores the request, and follows the job until its outputs are
+// corrected. A dry run ends after it has counted the differences, and --request-only before the
+// roll.
 func (c *rebuildCommand) run(ctx context.Context) (any, error) {
 	if err := c.checkRequestOnly(); err != nil {
 		return nil, err
@@ -101,6 +105,8 @@ func (c *rebuildCommand) run(ctx context.Context) (any, error) {
 	return r, errors.Join(render.Corrected(c.text, r.Corrected), upgrade.CheckCorrected(r.Corrected))
 }
 
+// plan checks the flags and plans the rebuild. A replay that calls a service or uses schemas needs
+// the pipeline as weir run loads it, with its secrets and its registry.
 func (c *rebuildCommand) plan(ctx context.Context) (*upgrade.Rebuild, error) {
 	if err := c.readOptions(); err != nil {
 		return nil, usageError{err}
@@ -144,6 +150,9 @@ func (c *rebuildCommand) confirm(ctx context.Context, r *upgrade.Rebuild, questi
 	return confirmByName(ctx, c.cmd.InOrStdin(), c.text, question+" Type the name of the job", r.Job)
 }
 
+// request asks for confirmation, replays the history beside the job, and stores the request, which
+// an interrupted rebuild has done already. It asks again if the job must now do the replay itself,
+// or if the results will pause until the user starts the roll by hand.
 func (c *rebuildCommand) request(ctx context.Context, r *upgrade.Rebuild) error {
 	if r.Resumed {
 		return nil

@@ -38,8 +38,9 @@ func (c *rebuildCommand) leaveRoll(ctx context.Context, r *upgrade.Rebuild) erro
 	return nil
 }
 
-// unfinished adds the next steps to an error after the request. If that error means that no roll
-// follows, it first ends the job's pause.
+// unfinished adds the next steps to an error that occurs after the request is stored. No roll
+// follows such an error with --request-only, or if the user's roll command has failed. It then
+// first ends the job's pause, so that the job does not wait for that roll without writing results.
 func (c *rebuildCommand) unfinished(ctx context.Context, r *upgrade.Rebuild, cause error) error {
 	meanwhile := "the job may write no results meanwhile"
 	if c.requestOnly || c.rollFailed {

@@ -11,7 +11,8 @@ import (
 	"github.com/weirstream/weir/sidecar/upgrade"
 )
 
-// safeWays describes the commands that do without a loss what r cannot. r may be nil.
+// safeWays describes the alternatives to a rebuild that would lose history or be refused: a rebuild
+// with other flags, such as from a savepoint, or an ordinary edit. r may be nil.
 func (c *rebuildCommand) safeWays(r *upgrade.Rebuild) (ways []string) {
 	if r == nil {
 		return nil
@@ -68,6 +69,7 @@ func (r *rollCommand) describeRemedy(remedy *upgrade.Remedy) string {
 	return text + ": " + r.commandFor("rebuild", words...)
 }
 
+// effectOf says which topics a remedy corrects, and from which time on.
 func effectOf(remedy *upgrade.Remedy) string {
 	topics := strings.Join(remedy.Topics, " and ")
 	switch {

@@ -53,6 +53,8 @@ same command again.`,
 	return c.bind(cmd, c.run)
 }
 
+// run shows what the rollback would do, or how far an earlier run of the command has got. It then
+// carries the rollback out, unless the job would refuse the savepoint or this is a dry run.
 func (c *rollbackCommand) run(ctx context.Context) (any, error) {
 	if c.cancel {
 		return c.withdraw(ctx)
@@ -105,6 +107,8 @@ func (c *rollbackCommand) plan(ctx context.Context) (_ *upgrade.Rollback, err er
 	return c.job.PlanRollbackWith(ctx, c.options)
 }
 
+// carryOut stores the request unless an earlier run has, and waits for the roll and the
+// corrections. It refuses a manual rollback, whose steps the user must follow by hand.
 func (c *rollbackCommand) carryOut(ctx context.Context, r *upgrade.Rollback) error {
 	if r.Stage == upgrade.Manual {
 		return &upgrade.RefusedError{Reason: "nothing is changed: follow the steps above"}
@@ -138,7 +142,8 @@ func (c *rollbackCommand) carryOut(ctx context.Context, r *upgrade.Rollback) err
 	return c.awaitCorrections(ctx, r)
 }
 
-// awaitCorrections takes its timeout for no error, because the rollback itself is complete.
+// awaitCorrections waits until the upsert topics are corrected, and reports the outcome. A timeout
+// is not an error, because the rollback itself is complete.
 func (c *rollbackCommand) awaitCorrections(ctx context.Context, r *upgrade.Rollback) error {
 	ctx, cancel := context.WithTimeout(ctx, c.timeout)
 	defer cancel()

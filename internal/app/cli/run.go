@@ -73,7 +73,8 @@ With --checkpoint-store kafka://TOPIC, the job needs only Kafka.`,
 	return cmd
 }
 
-// knownLosses checks that each name is one of a source, SOURCE/TOPIC, an output topic or the ledger.
+// knownLosses checks the values of --accept-loss. Each must name a source, SOURCE/TOPIC, an output
+// topic, the ledger, the in-flight records or the checkpoints.
 func knownLosses(c *config.Config, names []string) error {
 	known := c.Graph.Outputs(names)
 	known = append(known, c.LedgerTopic())
@@ -142,8 +143,9 @@ func runJob(ctx context.Context, c *config.Config, settings sidecar.Settings) er
 // hurriedWait is how long the end may take after a second signal.
 const hurriedWait = time.Second
 
-// supervise runs a job with what is around it. HTTP answers before Kafka does. listening gets
-// the address of the HTTP server.
+// supervise runs a job, its HTTP server and the handler of stop signals. The server starts first,
+// so it responds while the job waits for Kafka. listening gets its address. The result is
+// errStopped if the job has ended without an error.
 func supervise(ctx context.Context, c *config.Config, job *sidecar.Job, stop *stopper, listening func(string)) error {
 	defer job.Close()
 	if err := job.Claim(); err != nil {

@@ -250,6 +250,9 @@ newest upgrade, edit or rebuild.`,
 	})
 }
 
+// remove deletes a savepoint, unless a rollback or an upgrade needs it. An unreadable savepoint can
+// be deleted too, but only by its plain name in this job. Its files are unknown, so the sweep at
+// the end removes them.
 func (s *savepointCommand) remove(ctx context.Context, name string) error {
 	switch found, err := s.removeAutomatic(ctx, name); {
 	case err != nil:

@@ -92,6 +92,7 @@ func (c *sqlCommand) run(cmd *cobra.Command, args []string) (err error) {
 		return err
 	}
 	defer o.Close()
+	// Views are read once, so without brokers there are no changes to follow.
 	o.Final = o.Final || o.Job != nil && o.Cluster == nil
 	err = runSQL(cmd, o)
 	if errors.As(err, new(query.InputError)) {
@@ -111,6 +112,7 @@ func runSQL(cmd *cobra.Command, o query.Options) error {
 	if o.Parts == nil {
 		return shell.New(o).Pipe(ctx, "stdin", cmd.InOrStdin())
 	}
+	// A single command of the shell, such as SHOW TOPICS, is not a query.
 	if command, bad := syntax.ParseCommand(o.Parts[0].Text); command != nil && bad == nil && len(o.Parts) == 1 {
 		return shell.New(o).Pipe(ctx, o.Parts[0].Name, strings.NewReader(string(o.Parts[0].Text)))
 	}
@@ -155,6 +157,8 @@ func openSQLCluster(cmd *cobra.Command) (*query.Cluster, error) {
 	}, nil
 }
 
+// parts returns the pieces of the script: the file of -f, and then the query in args. It returns
+// nil if neither is given, which selects the shell.
 func (c *sqlCommand) parts(args []string) (parts []query.Part, err error) {
 	if c.file != "" {
 		text, err := syntax.ReadFile(c.file)
@@ -172,6 +176,7 @@ func (c *sqlCommand) parts(args []string) (parts []query.Part, err error) {
 	return append(parts, query.Part{Name: "query", Text: syntax.Source(args[0])}), nil
 }
 
+// files reads the file of each --input, by the name of its table.
 func (c *sqlCommand) files(stdin io.Reader, warn func(string)) (files map[string]*query.Input, err error) {
 	files = map[string]*query.Input{}
 	for _, input := range c.inputs {

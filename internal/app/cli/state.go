@@ -88,6 +88,7 @@ func (s *stateCommand) bind(cmd *cobra.Command, look func(context.Context, *view
 	return cmd
 }
 
+// whose checks the flags that select the checkpoint or the savepoint to read.
 func (s *stateCommand) whose() error {
 	switch {
 	case s.cmd.Flags().Changed("checkpoint") && s.of.Checkpoint < 1:
@@ -206,6 +207,9 @@ The state of one subtask at a time is put together in state.dir, or in the direc
 	})
 }
 
+// dump prints a line for each row of the operators. A read may begin again with a newer checkpoint
+// after some errors. Once rows are printed, dump hides the type of the error, so that none is
+// repeated.
 func (s *stateCommand) dump(ctx context.Context, v *view.View, operators []string) error {
 	out := bufio.NewWriterSize(stdout{s.cmd.OutOrStdout()}, 64<<10)
 	p := render.NewProgress(s.cmd.ErrOrStderr())

@@ -92,6 +92,7 @@ func checkFormats(formats ...string) error {
 	return nil
 }
 
+// check validates the flags, and derives t.last and t.since from them.
 func (t *tailCommand) check(cmd *cobra.Command) error {
 	if err := checkFormats(t.format, t.keyFormat); err != nil {
 		return err
@@ -147,6 +148,8 @@ func (t *tailCommand) run(cmd *cobra.Command, args []string) error {
 	stream, unknown := tail.OfTopic(name), error(nil)
 	if file != "" {
 		stream, unknown = tail.Named(&c.Spec, c.Graph, name)
+		// A name that the pipeline does not have may still be a topic. It is reported only if the
+		// brokers lack that topic too.
 		if unknown != nil && !errors.As(unknown, new(*tail.UnknownError)) {
 			return usageError{unknown}
 		}

@@ -74,6 +74,8 @@ func findTarget(cmd *cobra.Command, args []string) (*target, error) {
 	return newTarget(cmd, c.Job, h)
 }
 
+// targetFromEnvironment returns the target that the flags and the WEIR__ variables give. --address
+// may name an instance of any job, so WEIR__JOB applies only without it.
 func targetFromEnvironment(cmd *cobra.Command) (*target, error) {
 	job := stringFlag(cmd, "job")
 	h := config.HTTP{Listen: stringFlag(cmd, "address"), TLS: config.HTTPTLS{

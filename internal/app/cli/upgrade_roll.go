@@ -18,7 +18,8 @@ import (
 	"github.com/weirstream/weir/sidecar/upgrade"
 )
 
-// rollCommand is what weir upgrade, weir rollback and weir rebuild share.
+// rollCommand is what weir upgrade, weir rollback and weir rebuild share. Each waits for a roll, in
+// which the user restarts the instances with another release: a pipeline together with a binary.
 type rollCommand struct {
 	cmd  *cobra.Command
 	conf *config.Config

@@ -69,9 +69,11 @@ func (t *Table) appendNullable(dst []byte, f *connector.Generated) []byte {
 	return t.appendValue(dst, f)
 }
 
-// longestInterval is in milliseconds or in months.
+// longestInterval bounds a generated INTERVAL, in the unit of its type: milliseconds or months.
 const longestInterval = 10_000
 
+// appendValue appends a value of f for the next row as JSON. Timestamps are Unix milliseconds, at
+// most f.MaxPast before the time of the row.
 func (t *Table) appendValue(dst []byte, f *connector.Generated) []byte {
 	switch kind := f.Type.Kind; {
 	case f.Sequence && kind == types.String:
@@ -102,6 +104,8 @@ func (t *Table) appendValue(dst []byte, f *connector.Generated) []byte {
 	return lazyjson.AppendQuoted(dst, t.text(f))
 }
 
+// number returns a random decimal with f.Scale digits after the point. f.Low and f.High are its
+// inclusive bounds in units of the last digit, such as 150 for 1.50.
 func (t *Table) number(f *connector.Generated) string {
 	count := new(big.Int).Sub(f.High, f.Low)
 	count.Add(count, big.NewInt(1))
@@ -138,6 +142,8 @@ func (t *Table) appendArray(dst []byte, f *connector.Generated) []byte {
 	return append(dst, ']')
 }
 
+// appendMap appends a MAP as a JSON object. f.Parts describes the key and then the value. A key
+// that is drawn twice is left out, so the object may have fewer than f.Length members.
 func (t *Table) appendMap(dst []byte, f *connector.Generated) []byte {
 	dst = append(dst, '{')
 	taken := map[string]bool{}

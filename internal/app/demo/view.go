@@ -23,7 +23,8 @@ type view struct {
 	effects []sample
 }
 
-// sample is how many effects were seen at a moment.
+// sample is the number of effects that were seen at a moment. An effect is the result of one page
+// view in one output of the pipeline; see package verify.
 type sample struct {
 	at      time.Time
 	effects int64

@@ -20,7 +20,8 @@ import (
 )
 
 // envelopeMembers maps each member of an envelope to the part of the record that it sets. The
-// members payload and ts, and those that set nothing, are what `kcat -J` writes.
+// members payload and ts, and those that set nothing, are what `kcat -J` writes. An envelope is a
+// JSON object that describes a whole record, such as {"key":"k","value":{"a":1}}.
 var envelopeMembers = map[string]string{
 	"key": "key", "key_base64": "key", "value": "value", "value_base64": "value", "payload": "value",
 	"timestamp": "timestamp", "ts": "timestamp", "headers": "headers", "headers_base64": "headers",
@@ -92,6 +93,7 @@ func rawParts(members []member) (raw trialschema.Raw) {
 	return raw
 }
 
+// setPart sets the part of r that a member of an envelope describes. A null leaves that part unset.
 func setPart(r *embedded.Record, m member) (err error) {
 	if string(m.value) == "null" {
 		return nil

@@ -90,6 +90,8 @@ func (f File) read() ([]byte, error) {
 	return textfile.Read(f.Path, maxFile)
 }
 
+// parse splits the content of a file into records. A .tsv file has a key and a value on each line.
+// JSON values and envelopes may span lines. Any other file has one value on each line.
 func parse(f File, data []byte, partitions int32) (*Input, error) {
 	text, err := textfile.Decode(data)
 	if err != nil {
@@ -171,6 +173,8 @@ type given struct {
 	partition bool
 }
 
+// add encodes a record, checks its size, and appends it. line is where it starts in the file. With
+// File.ByKey, the encoded key decides the partition, unless the file has given one.
 func (in *Input) add(line int, r embedded.Record, final given) error {
 	if len(in.sample) < sampleSize {
 		in.sample = append(in.sample, r.Value)

@@ -51,8 +51,9 @@ func encodeEntry(positions []Position) ([]byte, error) {
 // maxWords limits the memory of progress to about 300 MiB. A word holds up to 64 positions.
 const maxWords = 8 << 20
 
-// progress is the positions of the input records that have been redriven. It also has the
-// positions of dead letters without a topic ID, whose origins are known only after a comparison.
+// progress holds the positions of the input records that have been redriven. A dead letter may not
+// name the ID of its input topic, so that its offset could belong to an earlier topic of that name.
+// For such a dead letter, progress holds the position of the dead letter itself.
 type progress struct {
 	// bits has a sparse bitmap for each partition, which is a Position with offset 0.
 	bits  map[Position]map[int64]uint64
@@ -87,7 +88,8 @@ func (g *progress) add(p Position) {
 	g.bits[partition][word] |= bit
 }
 
-// covers reports whether the input record of a dead letter has been redriven.
+// covers reports whether the input record of a dead letter has been redriven. at is the position of
+// the dead letter, and origin is that of its input record.
 func (g *progress) covers(at, origin Position) bool {
 	if origin.TopicID.IsZero() {
 		return g.has(at)
@@ -111,6 +113,8 @@ func (g *progress) read(ctx context.Context, c *scan.Client, t *scan.Topic, end 
 	return nil
 }
 
+// apply adds the entry in one record of the progress topic. It fails if an earlier entry is
+// missing, or if the positions exceed maxWords.
 func (g *progress) apply(r *scan.Record) error {
 	var e entry
 	switch err := json.Unmarshal(r.Value, &e); {

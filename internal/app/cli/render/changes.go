@@ -32,7 +32,9 @@ func stepChanges(w io.Writer, changes []topology.Change) error {
 // undecided is the fate of a step whose state depends on the loss of another.
 const undecided = "-"
 
-// listed returns the changes without the warnings. It shows collateral losses once the others are accepted.
+// listed returns the changes without the warnings. A collateral loss is that of a step which loses
+// its state only because a table that it reads does. It is shown as undecided until the user has
+// accepted the other losses.
 func listed(changes []topology.Change) (list []topology.Change) {
 	hasCause := slices.ContainsFunc(changes, func(c topology.Change) bool { return c.Loses && !c.Collateral })
 	for _, c := range changes {
@@ -47,7 +49,8 @@ func listed(changes []topology.Change) (list []topology.Change) {
 	return list
 }
 
-// fate marks the changes that need a flag.
+// fate returns the fate of a change, in red if the start needs a flag for it and otherwise in
+// green.
 func fate(s Screen, c topology.Change) string {
 	if needsFlag(c) {
 		return s.Paint(Red, string(c.Fate))
@@ -55,6 +58,8 @@ func fate(s Screen, c topology.Change) string {
 	return s.Paint(Green, string(c.Fate))
 }
 
+// needsFlag reports whether a start needs the user's consent to a change: to lost state, or to
+// nulls in stored rows.
 func needsFlag(c topology.Change) bool { return c.Loses || c.Nulls }
 
 // viewChanges prints a line for each view or table of a script that changes.
@@ -90,8 +95,9 @@ func viewChanges(w io.Writer, changes []topology.Change, names *scriptnames.Name
 	return err
 }
 
-// summarize returns one change for those of a view. It has the reasons of the gravest step, and every
-// reason for a flag.
+// summarize merges the changes of a view's steps into one. The result is the change with the
+// highest gravity. It has all reasons of that step, and those of every change that needs a flag. If
+// that step has no state, the view counts as new or dropped only if all its steps are.
 func summarize(changes []topology.Change, names *scriptnames.Names) topology.Change {
 	changes = withinKeptView(changes)
 	gravest := slices.MaxFunc(changes, func(a, b topology.Change) int { return cmp.Compare(gravity(a), gravity(b)) })
@@ -159,6 +165,8 @@ func gravity(c topology.Change) int {
 	return -slices.Index(levels, true)
 }
 
+// inScript returns the reason for a change, after the name that the script has for the changed
+// part.
 func inScript(c topology.Change, names *scriptnames.Names) string {
 	if part := names.Part(c.Operator, cmp.Or(c.Column, c.Field)); part != "" {
 		return part + ": " + c.Reason

@@ -29,6 +29,8 @@ func decisions(w io.Writer, r *upgrade.Rebuild) error {
 	return err
 }
 
+// resultsAfter says what the rebuild does to the rows of one topic. A horizon is the time before
+// which it leaves them alone.
 func resultsAfter(r *upgrade.Rebuild, d *upgrade.Decision) (text string) {
 	horizon := d.Horizon.Format(time.RFC3339Nano)
 	switch added := slices.Contains(r.Added, d.Topic); {

@@ -85,6 +85,8 @@ func (p *page) write(w io.Writer) error {
 	return err
 }
 
+// summaryTables returns the tables of the short status, each with the total that can replace it.
+// before is an earlier status for rates, or nil.
 func summaryTables(s jobstatus.Status, before *jobstatus.Status) []shrinkingTable {
 	var read, lag, written, delivered, undelivered, stored int64
 	for _, p := range s.Sources {

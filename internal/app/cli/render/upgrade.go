@@ -73,6 +73,8 @@ func RollbackPlan(w io.Writer, r *upgrade.Rollback) error {
 	return nil
 }
 
+// repeatedInputRows lists the offsets of each partition that a rollback reads again. With
+// retention, a last column says whether Kafka still has them.
 func repeatedInputRows(r *upgrade.Rollback, retention bool) [][]string {
 	rows := [][]string{{"SOURCE", "PARTITION", "FROM", "UP TO", "OFFSETS", "RETAINED"}}
 	for _, in := range r.Inputs {
