@@ -33,12 +33,16 @@ type sender struct {
 	missed []pending
 
 	// The contents of the next transaction.
-	records        []*scan.Record
+	records []*scan.Record
+	// marks are the positions that the transaction records as written. letters counts its dead
+	// letters, and bytes is the size of its records.
 	marks          []Position
 	letters, bytes int
 }
 
-// send writes the input records of the pending dead letters, in the order of their offsets.
+// send writes the input records of the pending dead letters, in the order of their offsets. If
+// retention has removed an input record, its dead letter is sent as a copy instead. Those copies go
+// first, and the copies for records that a fetch did not find go last.
 func (r *run) send(ctx context.Context) (err error) {
 	s := &sender{run: r, sent: r.done, limits: map[string]int{}}
 	if r.Again {
@@ -158,7 +162,8 @@ func (s *sender) addOriginal(p *pending, r *scan.Record) {
 }
 
 // stemsFrom reports whether r, which is at the origin of p in the topic with the given ID, is the
-// input record. Without topic IDs, only the contents can show that the topic was recreated.
+// input record. Without topic IDs, only the contents can show that the topic was recreated. A dead
+// letter that is no copy of its input record may have other contents, so its timestamp suffices.
 func (p *pending) stemsFrom(r *scan.Record, id record.TopicID) bool {
 	if !id.IsZero() && id == p.origin.TopicID {
 		return true
@@ -166,7 +171,9 @@ func (p *pending) stemsFrom(r *scan.Record, id record.TopicID) bool {
 	return contentHash(r) == p.hash || !p.isCopy && r.Timestamp.UnixMilli() == p.timestamp
 }
 
-// add puts the input record of p into the next transaction, unless it has been written before.
+// add puts the input record of p into the next transaction, unless it has been written before. It
+// marks the origin as written. If the dead letter has no topic ID, its origin is ambiguous once the
+// topic is recreated, so the position of the dead letter is marked too.
 func (s *sender) add(p *pending, origin Position, original *scan.Record) {
 	if !s.sent.has(origin) && !s.sent.has(p.at) {
 		out := s.outgoing(p, original)

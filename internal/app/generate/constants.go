@@ -51,11 +51,13 @@ func constantsOf(spec *topology.Spec) constants {
 
 func (c constants) add(expression string) {
 	for _, m := range comparison.FindAllStringSubmatch(expression, -1) {
+		// The groups are the field, the operator and the operand.
 		c.addLiterals(m[1], m[2], m[3])
 	}
 }
 
-// addLiterals notes the strings and the numbers in the operand of a comparison.
+// addLiterals notes the strings and the numbers in the operand of a comparison. For an inequality
+// it notes numbers a little beyond the bound, which satisfy the comparison.
 func (c constants) addLiterals(field, operator, operand string) {
 	for _, text := range literal.FindAllString(operand, -1) {
 		switch n, err := strconv.ParseFloat(text, 64); {

@@ -122,7 +122,8 @@ func (s *Source) fill(r *embedded.Record) (err error) {
 	return dev.Encode(s.encoder, r, trialschema.Raw{Key: true})
 }
 
-// fillKey sets the encoded key. Keys take turns, so that a table soon has a row for each word.
+// fillKey sets the encoded key. Keys take turns, so that a table soon has a row for each word. The
+// words are those of values.go. If the source has key columns, the key is built from them.
 func (s *Source) fillKey(r *embedded.Record, value any) (err error) {
 	if len(s.columns.key) > 0 {
 		row, _ := value.(map[string]any)

@@ -52,7 +52,8 @@ func appendTexts(texts []string, args []verb.Arg) []string {
 }
 
 // statedTypes returns the SQL types as which a pipeline reads the fields of a source, and the named
-// parts of its key.
+// parts of its key. It looks at the source's event time, and at the operators that read the source
+// directly or through filters, because any other operator may change the fields.
 func statedTypes(spec *topology.Spec, source *topology.SourceSpec) (fields, key map[string]types.Type) {
 	texts := []string{source.Time.Get("from").Text}
 	unchanged := map[string]bool{source.Name: true}
@@ -87,7 +88,8 @@ func parseType(text string) types.Type {
 	return e.Type
 }
 
-// addSQL notes what the SQL in an expression expects of fields.
+// addSQL notes what the SQL in an expression expects of fields. That is the literals with which a
+// field is compared, the type to which it is converted, and its unit if it counts time since 1970.
 func (c constants) addSQL(expression string) {
 	for _, e := range sqlParts(expression) {
 		if len(e.Args) == 0 {
@@ -120,6 +122,7 @@ func (c constants) addSQL(expression string) {
 				break
 			}
 			c.epochUnits[field] = "ms"
+			// The last argument is the precision, and 0 stands for seconds.
 			if e.Args[len(e.Args)-1].Text == "0" {
 				c.epochUnits[field] = "s"
 			}

@@ -56,6 +56,9 @@ func (s *source) log(at record.SourcePartition) (records []record.Record, reacha
 
 const batchRecords = 2048
 
+// Poll returns a batch from the first partition with readable records, or nil. With Options.Random,
+// the first partition to try and the size of the batch vary. The batch is a copy, because Release
+// overwrites it.
 func (s *source) Poll() *record.Batch {
 	first, most := 0, batchRecords
 	if random := s.job.opts.Random; random != nil {
@@ -91,6 +94,9 @@ func (s *source) Release(b *record.Batch) {
 	b.Reset()
 }
 
+// CaughtUp returns the job's clock if the partition is read to its end, and otherwise the zero
+// time. A partition is not at its end while a transaction on it is open, or while the job itself
+// may still write to its topic after the input has ended.
 func (s *source) CaughtUp(at record.SourcePartition) time.Time {
 	if log, reachable := s.log(at); !reachable || s.next[at] < int64(len(log)) {
 		return time.Time{}

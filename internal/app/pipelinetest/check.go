@@ -50,10 +50,12 @@ func (f *File) Run(ctx context.Context, o Options) (results []Result, err error)
 	return results, nil
 }
 
-// first runs a test in the mode that its expectations describe. If the job is to fail, the results
-// of all records before the failure are committed.
+// first makes the first run of a test, which has no crashes. If the test expects the job to fail,
+// each record gets a checkpoint, so that the results before the failure are committed.
 //
-// Where sinks hold rows or tombstones by default, a test may list net changes or every update.
+// Some sinks write only the net change of a key by default, and a test may list either those
+// changes or every update. So the variants from otherForms are tried first, and one that passes is
+// returned.
 func (f *File) first(ctx context.Context, t *test) (*trial, *outcome, error) {
 	timeline, err := newTimeline(ctx, f.pipeline, t)
 	if err != nil {
@@ -72,6 +74,8 @@ func (f *File) first(ctx context.Context, t *test) (*trial, *outcome, error) {
 	return tr, out, err
 }
 
+// check runs a test and puts its failures into r. It compares the outputs and then the views. If
+// crash is true and all of them match, it repeats the test with crashes.
 func (f *File) check(ctx context.Context, t *test, crash bool, r *Result) error {
 	tr, out, err := f.first(ctx, t)
 	if err != nil {
@@ -147,6 +151,8 @@ func (t *trial) checkCrashes(ctx context.Context, want *outcome) (failures []str
 	if serial := t.compareRuns(want, crashed, false); len(serial) > 0 {
 		return serial, "", nil
 	}
+	// Crashes alone change nothing, so the rescaling has caused the difference. It is accepted if the
+	// pipeline depends on the order of subtasks, or if only the order of the records differs.
 	sameFailure := t.checkFailure(rescaled) == ""
 	if sameFailure && t.pipeline.dependsOnSchedule() || len(t.compareRuns(want, rescaled, true)) == 0 {
 		return nil, "the order of records depends on the parallelism; the output was compared at parallelism 1", nil

@@ -14,7 +14,8 @@ import (
 // defaultStart is 2026-01-01T00:00:00Z. It is the start of a test whose records have no times.
 const defaultStart int64 = 1767225600000
 
-// timeline holds the times of a test that the file leaves open.
+// timeline holds the times of a test that the file leaves open. All are in milliseconds since the
+// epoch.
 type timeline struct {
 	start int64
 	// eventTimes has the result of time.from for the inputs without a timestamp.
@@ -61,6 +62,8 @@ func (t *test) inputs() (all []*input) {
 }
 
 // stamp returns the Kafka timestamp of a record, and the clock at which the job reads the record.
+// now is the clock before the record. The clock moves forward to the time of the record, unless
+// manual is true.
 func (l *timeline) stamp(in *input, now int64, manual bool) (timestamp, clock int64) {
 	timestamp = now
 	if at, found := l.eventTimes[in]; found && !manual {
@@ -74,8 +77,10 @@ func (l *timeline) stamp(in *input, now int64, manual bool) (timestamp, clock in
 	return timestamp, max(now, timestamp)
 }
 
-// readEventTimes evaluates time.from by running the source alone. The records have the greatest
-// Kafka timestamp, so that none is ahead. An event time close to that timestamp is derived from it.
+// readEventTimes fills l.eventTimes for the source s, by running that source alone. The records get
+// the greatest Kafka timestamp, so that no event time lies ahead of it. An event time within half a
+// year of that timestamp must be derived from it and not from the record's content, so it is left
+// out.
 func (l *timeline) readEventTimes(ctx context.Context, p *pipeline, s topology.SourceSpec, t *test) error {
 	const year = 365 * 24 * 3600 * 1000
 	inputs := slices.DeleteFunc(t.inputs(), func(in *input) bool {

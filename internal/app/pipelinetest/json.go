@@ -86,6 +86,8 @@ func readNode(decoder *json.Decoder, depth int) *yaml.Node {
 	return plainNode("null")
 }
 
+// readCollection reads an object or a list after its opening bracket. It returns nil if a member's
+// name repeats, which a test file cannot express.
 func readCollection(decoder *json.Decoder, object bool, depth int) *yaml.Node {
 	n, seen := &yaml.Node{Kind: yaml.SequenceNode, Style: yaml.FlowStyle}, map[string]bool{}
 	if object {
@@ -156,6 +158,8 @@ func canonicalNumber(text string) string {
 	if m == nil {
 		return text
 	}
+	// m[1] is the sign, m[2] and m[3] are the digits before and after the point, and m[4] is the
+	// exponent.
 	all := strings.TrimLeft(m[2]+m[3], "0")
 	digits := strings.TrimRight(all, "0")
 	if digits == "" {

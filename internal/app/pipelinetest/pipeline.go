@@ -127,6 +127,7 @@ func (p *pipeline) decode(ctx context.Context, topic string, records []record.Re
 // dependsOnSchedule reports whether a keyed operator without event time can get several records for
 // one input record, by way of different subtasks. Their order then depends on the parallelism.
 func (p *pipeline) dependsOnSchedule() bool {
+	// multiplies is true for an operator that can emit several records for one record of a source.
 	multiplies := map[string]bool{}
 	for _, o := range p.graph.Operators {
 		several := len(o.Inputs()) > 1 || slices.ContainsFunc(o.From, func(name string) bool { return multiplies[name] })

@@ -62,6 +62,8 @@ var recordKeys = []string{
 	"key", "value", "timestamp", "headers", "partition", "key_base64", "value_text", "value_base64", "headers_base64",
 }
 
+// parseInput reads a record for a source, and encodes it as a producer of the topic would. Without
+// a partition, the key chooses one. The forms such as key_base64 and value_text bypass the encoder.
 func (p *parser) parseInput(n *yaml.Node, source *topology.SourceNode) input {
 	fields := p.fields(n, "a record", recordKeys...)
 	in := input{line: n.Line, source: source, timestamp: p.parseTime(fields["timestamp"])}
@@ -149,6 +151,8 @@ func (p *parser) base64(e entry) []byte {
 	return decoded
 }
 
+// parseValue returns the value of a record in each of the formats that can hold it. A tombstone,
+// value_text and value_base64 have only one encoding.
 func (p *parser) parseValue(n *yaml.Node, fields map[string]entry, formats []format.Format) (values []value) {
 	e := p.oneOf(fields, "value", "value_text", "value_base64")
 	switch {

@@ -53,6 +53,10 @@ func bytesNode(b []byte) (suffix string, n *yaml.Node) {
 	return "_base64", stringNode(base64.StdEncoding.EncodeToString(b))
 }
 
+// valueNode returns a value as a test file lists it, and the suffix of the key value for that form.
+// formats are those that the topic may have. Among several formats, eight bytes count as an int64
+// only if the first is zero, which is unlikely in text. Text gets the suffix _text where a plain
+// value would be read back as JSON or as a number.
 func valueNode(b []byte, formats []format.Format) (suffix string, n *yaml.Node) {
 	isJSON := slices.Contains(formats, format.JSON)
 	if n := jsonNode(b); isJSON && n != nil && canonical(n) != "null" {
@@ -69,6 +73,8 @@ func valueNode(b []byte, formats []format.Format) (suffix string, n *yaml.Node) 
 	return suffix, n
 }
 
+// timeNode returns a time, given in milliseconds since the epoch, as a test file lists it. With
+// relative, a time near start becomes an offset such as +5s.
 func timeNode(ms int64, relative bool, start int64) *yaml.Node {
 	offset := ms - start
 	switch near := max(offset, -offset) < maxWait.Milliseconds(); {

@@ -17,7 +17,8 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
-// place tells where an expect step is in the file, or where an implied one would be.
+// place tells where an expect step is in the file, or where an implied one would be. A step is
+// implied if the test does not end with expect, and so expects no further records.
 type place struct {
 	// entry is the key expect. For an implied step it is the key inputs or steps.
 	entry   entry
@@ -166,7 +167,9 @@ func withoutFootComments(n *yaml.Node) *yaml.Node {
 	return &own
 }
 
-// rewrite returns the edit that gives the expect step at p the value n.
+// rewrite returns the edit that gives the expect step at p the value n. An implied step is added
+// after p.entry, and a written one is replaced. Comment lines that n lacks are kept below the new
+// lines.
 func (f *File) rewrite(p place, n *yaml.Node) (edit, error) {
 	if !p.editable {
 		return edit{}, errors.New("--update cannot rewrite a test or step that is in braces or comes from an alias; " +

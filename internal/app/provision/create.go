@@ -46,6 +46,7 @@ func (t *Topic) create(ctx context.Context, cluster *kafka.Cluster, o Options) e
 	default:
 		t.Warnings, err = createWithFallback(ctx, cluster, topic, o.Config)
 	}
+	// Another process may have created the topic since Plan. It then counts as existing.
 	raced := errors.Is(err, kafka.ErrTopicExists)
 	if err != nil && !raced {
 		t.State = Failed

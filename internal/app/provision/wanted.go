@@ -113,7 +113,8 @@ func takesLateRecords(g *topology.Graph, topic string) bool {
 }
 
 // holdsOnlyTables reports whether compaction cannot remove a record that the pipeline needs. A sink
-// that delivers needs every change, because it reads its topic back.
+// that delivers to another system reads its topic back, so it needs every change, unless it upserts
+// into a database table. Dead letters and late records are never compacted.
 func holdsOnlyTables(g *topology.Graph, topic string, upserts []string) bool {
 	for _, s := range g.Sources {
 		if s.Reads(topic) && !s.Shape.Table {

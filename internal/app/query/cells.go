@@ -154,7 +154,11 @@ func (n *notation) warnOfMarks(column, cell string, mark byte) {
 	n.warn(column, "is read with %s, so %.40q is %.40s; to keep the text, declare it as STRING", marks, cell, number)
 }
 
-// decide returns the type of a column. plain is the type that its cells have as they are.
+// decide returns the type of a column. plain is the type that its cells have as they are. A column
+// of strings becomes numeric if one decimal mark fits all its cells, apart from placeholders such
+// as N/A. If both marks fit with different results, as for 1,200, the mark of the other columns
+// decides. Each such guess adds a warning, and so does a STRING column in which at least half the
+// cells look like numbers.
 func (n *notation) decide(name string, c *cells, plain types.Type) types.Type {
 	mark := c.provenMark()
 	switch {

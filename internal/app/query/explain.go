@@ -81,6 +81,8 @@ func (s *session) inKeyOrder(written *lower.Pipeline) (*lower.Pipeline, *config.
 		return nil, nil
 	}
 
+	// A lookup to which the rule key_lookup does not apply stays a broadcast. The new form is used
+	// only if no such lookup is left.
 	broadcasts := slices.Clone(p.LookupsToOrder)
 	for _, note := range c.Graph.Explain().Rules {
 		broadcasts = slices.DeleteFunc(broadcasts, func(name string) bool {
@@ -116,6 +118,8 @@ func (s *session) reordered(
 		return nil, nil
 	}
 	form := topology.ScriptForm{Written: ofWritten.Spec, Other: c.Spec}
+	// The other order is not used if it changes the topics, or if only the written order has
+	// compiled.
 	if !form.KeepsTopics() || c.Graph == nil && ofWritten.Graph != nil {
 		return nil, nil
 	}
@@ -132,7 +136,9 @@ var plainKeys = []string{
 	"files.path", "files.format", "files.roll.every", "files.roll.size", "files.on_refused",
 }
 
-// mayBeSecret reports false only for the keys that are known to hold no secret.
+// mayBeSecret reports false only for the keys that are known to hold no secret. path is a key of
+// the pipeline file, such as operators.NAME.lookup.postgres.url. So parts[1] names a source, an
+// operator or a sink, and parts[2] is its key or verb.
 func mayBeSecret(path, value string) bool {
 	parts := strings.Split(path, ".")
 	switch {

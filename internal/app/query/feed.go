@@ -11,14 +11,16 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
-// unknownShare is the share of an input whose size is unknown.
+// unknownShare stands for the fraction that has been read of an input whose size is unknown.
 const unknownShare = -1
 
-// reader delivers the records of a source.
+// reader delivers the records of a source. It has a lane for each partition, which is a queue of
+// records for the job; see lane.go.
 type reader interface {
 	// lanes returns the same lane for each partition at every call.
 	lanes() []*lane
-	// fill queues a bounded number of records in the hungry lanes. It does not wait for new ones.
+	// fill queues a bounded number of records in the hungry lanes, which are those whose next batch
+	// may still grow. It does not wait for new records.
 	fill(ctx context.Context, now time.Time) error
 	// place tells where a record comes from.
 	place(partition int32, offset int64) string
@@ -188,8 +190,8 @@ func (f *feed) CaughtUp(at record.SourcePartition) time.Time {
 	}
 }
 
-// Seen returns the time that counts towards the idleness of a partition, as consumer.Lane.Seen does.
-// An input that has ended is always in sight.
+// Seen returns the time that counts towards the idleness of a partition, as consumer.Lane.Seen
+// does. For an input that has ended, all time counts, because no record can be waiting.
 func (f *feed) Seen(at record.SourcePartition) time.Duration {
 	if l := f.lane(at); !l.ended {
 		return l.sight.Seen()

@@ -30,6 +30,9 @@ type result interface {
 // inPlace reports whether the result is a table that updates in place.
 func (e *execution) inPlace() bool { return e.Screen != nil && e.feed.live && !e.JSON }
 
+// newResult chooses how the result is printed. With Final, rows are held until the end if they can
+// change or need sorting, or if the query may run again because of an empty aggregate; see
+// session.answer.
 func (e *execution) newResult() result {
 	out := e.script.Last[0]
 	var names []string
@@ -37,6 +40,7 @@ func (e *execution) newResult() result {
 		names = append(names, c.Field)
 	}
 	if out.Order != nil {
+		// The last column has the values of ORDER BY, and is not shown.
 		names = names[:len(names)-1]
 	}
 	p := printed{display.NewPrinter(e.status.Before(e.Out), names, e.JSON)}
@@ -103,6 +107,7 @@ func (r *remaining) add(key, object []byte) {
 		r.byKey[string(key)] = append(r.byKey[string(key)][:0], object...)
 	default:
 		r.list = append(r.list, bytes.Clone(object))
+		// Pruning sorts the list, so it waits until there are more than twice the needed rows.
 		if r.Order != nil && (len(r.list)-chunkRows)/2 > r.needed() {
 			r.prune()
 		}

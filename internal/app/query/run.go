@@ -45,7 +45,8 @@ var ErrInterrupted = errors.New("the query was interrupted before the end of its
 // answer runs the query and prints its result.
 //
 // An aggregate writes nothing for an empty input, where SQL has a row if there is no GROUP BY. With
-// Final, the query then runs again with that row in place of the aggregate.
+// Final, the query then runs again with that row in place of the aggregate. A probe finds such an
+// aggregate: it is a further output that gets the aggregate's changes.
 func (s *session) answer(ctx context.Context) error {
 	local := &lower.Local{Empty: map[*relation.Group]bool{}}
 	for {
@@ -174,6 +175,8 @@ func (e *execution) process(ctx context.Context) error {
 		if !loading && !e.feed.endless {
 			e.job.End()
 		}
+		// A LIMIT may complete the result early. With Final, a query with probes still reads on,
+		// because only the whole input shows whether an aggregate is empty.
 		for !e.feed.done(loading) && (e.Final && e.pipeline.Probes != nil || !e.result.complete()) {
 			if err := e.step(ctx, loading); err != nil {
 				return err
@@ -214,7 +217,9 @@ func (e *execution) step(ctx context.Context, loading bool) error {
 	return nil
 }
 
-// round lets the job process the lanes. due is true if the output is refreshed next.
+// round lets the job process the lanes. due is true if the output is refreshed next. It takes a
+// checkpoint after checkpointRecords. A live query also takes one before a refresh, because some
+// steps emit only at checkpoints.
 func (e *execution) round(ctx context.Context, due bool) error {
 	e.job.SetClock(e.feed.now)
 	if err := e.job.Settle(ctx); err != nil {

@@ -116,6 +116,8 @@ func (s *seen) typeOf(exact bool) string {
 var likeData = regexp.MustCompile(`.@.|([0-9][^0-9]*){5}`)
 
 // mayBeData reports whether the name must stay out of a file. objects is the size of the sample.
+// Some objects use data as names, as in {"ann@example.com": 3}, and a generated file must not
+// reveal that data.
 func (s *seen) mayBeData(objects int) bool {
 	return likeData.MatchString(s.name) || s.records == 1 && objects >= enoughRecords
 }

@@ -109,13 +109,15 @@ func (c column) changes() (list []string) {
 
 func (c column) isOnlyDecimalText() bool { return c.forms == decimalAsText && !c.Type.IsNested() }
 
-// writesT reports whether the copy has a T between the date and the hour.
+// writesT reports whether the generated job, which copies the topic, writes a T between the date
+// and the hour.
 func (t *Table) writesT() bool {
 	return slices.ContainsFunc(t.columns, func(c column) bool { return c.forms.has(timeWithT) })
 }
 
-// inSampledForm returns the expression that writes c as the sample has it, or "" if c itself does. The
-// forms in the rows of a database are only Debezium's encodings.
+// inSampledForm returns the expression that writes c as the sample has it, or "" if c needs no
+// conversion. The rows of a database are never converted, because their forms are only Debezium's
+// encodings.
 func (t *Table) inSampledForm(c column) string {
 	switch name := syntax.QuoteName(c.Name); {
 	case t.isOfDatabase():

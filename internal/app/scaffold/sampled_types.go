@@ -124,6 +124,7 @@ func timeType(values [][]byte) types.Type {
 		if parts == nil || !ok || at.UTC().Year() < 1 || len(parts[1]) > 9 || kind != types.Invalid && kind != found {
 			return types.Of(types.String)
 		}
+		// parts[1] is the fraction of a second. Its length is rounded up to 3, 6 or 9 digits.
 		kind, digits = found, max(digits, (len(parts[1])+2)/3*3)
 	}
 
@@ -153,8 +154,9 @@ func (s *seen) nestedType(depth int) types.Type {
 	return types.ArrayOf(elements.sqlType(depth))
 }
 
-// objectType returns a ROW if the script can list all names. Otherwise it returns a MAP, unless the objects
-// are records whose members would lose their types in one. Their ROW lacks the other names.
+// objectType returns a ROW if the script can list the names of all members, and otherwise a MAP.
+// But a MAP has one type for all values, and may turn some into text. If it would, and a listable
+// name occurs in most objects, the result is a ROW of the listable names alone.
 func (s *seen) objectType(depth int) types.Type {
 	all := observe(s.values)
 	isUnlisted := func(m *seen) bool { return m.mayBeData(len(s.values)) || !isColumnName(m.name) }

@@ -186,6 +186,9 @@ func unwrap(kind string, wrapped []sampledRow) (rows []sampledRow, err error) {
 	return rows, nil
 }
 
+// findColumns sets t.columns from the best source of types: the registry's schema, a Kafka Connect
+// schema inside the newest value, or else the sampled values. Values that are no objects get a
+// single column.
 func (t *Table) findColumns(rows []sampledRow) {
 	var objects [][]byte
 	var latest []byte
@@ -237,7 +240,9 @@ func (t *Table) completeTime(rows []sampledRow) string {
 	return times[0].Name
 }
 
-// NeedsPipeline reports whether only the source of a pipeline file can decode the topic.
+// NeedsPipeline reports whether only the source of a pipeline file can decode the topic. CREATE
+// TABLE cannot express a schema format other than Avro, subjects for several record types, or
+// change events whose keys have another format than their values.
 func (t *Table) NeedsPipeline() bool {
 	isBeyondSQL := func(o serde.Options) bool {
 		return o.Format != "" && o.Format != serde.Avro || o.Strategy != "" && len(o.Records) > 1

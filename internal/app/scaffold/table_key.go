@@ -20,7 +20,9 @@ type tableKey struct {
 	prefix     string
 }
 
-// findKey sets t.key. A key that the values do not repeat gets columns of its own.
+// findKey sets t.key. A key that the values do not repeat gets columns of its own. A key that is an
+// object may be repeated in columns with the names of its members, and a plain key in exactly one
+// column. The keys are not read if a sampled record has none.
 func (t *Table) findKey(rows []sampledRow) {
 	if slices.ContainsFunc(rows, func(r sampledRow) bool { return r.key.Form == tail.Null }) {
 		return

@@ -130,6 +130,8 @@ func (s *Source) dropUnusable() {
 	s.Omitted += all - len(s.Fields)
 }
 
+// usable reports whether a pipeline file can name a field. An unusual name is tested by parsing a
+// small pipeline that has it.
 func usable(field string) bool {
 	if len(field) > maxNameBytes {
 		return false

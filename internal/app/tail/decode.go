@@ -104,7 +104,8 @@ func (d *Decoder) use(reader *serde.Reader) {
 }
 
 // Framed reports whether the key, or else the value, of r seems to have a schema ID. Registries do
-// not use the ID 0, which is how a small int64 begins.
+// not use the ID 0, which is how a small int64 begins. The ID is either in a header, or in the four
+// bytes that follow a leading zero byte.
 func Framed(r *scan.Record, key bool) bool {
 	data := dataOf(r, key)
 	if len(data) >= 5 && data[0] == 0 && binary.BigEndian.Uint32(data[1:]) != 0 &&
@@ -187,6 +188,8 @@ func (d *Decoder) Decode(r *scan.Record) Datum {
 	return d.plain(data)
 }
 
+// plain classifies data without a schema as binary, JSON or text. The format Auto tries JSON only
+// for a value with a brace or a bracket.
 func (d *Decoder) plain(data []byte) Datum {
 	if !utf8.Valid(data) || bytes.IndexByte(data, 0) >= 0 {
 		return Datum{Form: Binary, Bytes: data}

@@ -18,7 +18,8 @@ type Stream struct{ Keys, Values serde.Options }
 // OfTopic returns a stream whose formats are recognized in each record.
 func OfTopic(topic string) Stream { return newStream(topic, "", nil) }
 
-// Named returns the stream of a source, of a sink, or else of a topic of a pipeline.
+// Named returns the stream of a source, of a sink, or else of a topic of a pipeline. A source with
+// a topic pattern is named as SOURCE/TOPIC, and a sink with topic_from by one of its topics.
 func Named(spec *topology.Spec, g *topology.Graph, name string) (Stream, error) {
 	var names []string
 	var streams []Stream

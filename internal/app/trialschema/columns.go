@@ -9,8 +9,9 @@ import (
 	"github.com/weirstream/weir/internal/sql/types"
 )
 
-// deriveFromColumns registers a schema for each source whose SQL table lists its columns. It returns
-// the other parts.
+// deriveFromColumns registers a schema for each source whose SQL table lists its columns. It
+// returns the other parts. A part is the keys or the values of a source or a sink; see part.go.
+// Columns cannot stand in for the schema of change events, or for a given version.
 func (s *Schemas) deriveFromColumns(ctx context.Context, parts []part) (rest []part, _ error) {
 	for _, p := range parts {
 		table := s.local.Config.ScriptTable(strings.TrimSuffix(p.name, ".key"))

@@ -14,8 +14,10 @@ import (
 	"github.com/weirstream/weir/internal/formats/schema/serde"
 )
 
-// fill gives the embedded registry the subjects that the pipeline expects. Copies come first,
-// because they keep their IDs.
+// fill gives the embedded registry the subjects that the pipeline expects. Each part, which is the
+// keys or the values of a source or a sink, gets its schemas from o.Files, from the columns of its
+// SQL table, or as a copy from the configured registry. Copies come before files, because they keep
+// their IDs.
 func (s *Schemas) fill(ctx context.Context, parts []part, o Options) error {
 	parts = slices.DeleteFunc(slices.Clone(parts), func(p part) bool { return !p.registered() })
 	copied := slices.DeleteFunc(slices.Clone(parts), func(p part) bool { return len(o.Files[p.name]) > 0 })

@@ -36,6 +36,7 @@ func (s *Schemas) producer(ctx context.Context, o serde.Options) (p *producer, r
 	if r, err = s.jobs.Reader(ctx, o); err != nil {
 		return nil, nil, err
 	}
+	// The catalogs differ if the job has no registry. Its records then have no schema IDs by default.
 	if s.jobs != s.producers {
 		o.Framing = cmp.Or(o.Framing, serde.NoFraming)
 	}
@@ -54,7 +55,8 @@ func (s *Schemas) producer(ctx context.Context, o serde.Options) (p *producer, r
 	return p, r, nil
 }
 
-// writer returns the writer of one event type of a source.
+// writer returns the writer of one event type of a source. Unless o names a local schema or a
+// version, it uses the newest version of the subject that suits o, such as one that has the record.
 func (s *Schemas) writer(ctx context.Context, o serde.Options, record string) (w *serde.Writer, err error) {
 	subject, err := o.SubjectOf(record)
 	if err != nil {

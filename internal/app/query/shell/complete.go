@@ -52,6 +52,8 @@ func (c *completer) complete(
 		return head, matchingNames(word, slices.Collect(maps.Keys(c.kinds)))
 	}
 	words = matchingNames(word, c.columnNames(ctx, s, (earlier+syntax.Source(head+" "+after)).Words()))
+	// Keywords are offered too, except after a dot. They are also left out if the columns match only
+	// in another case, unless the word is typed in capitals.
 	if !member && (words == nil || strings.HasPrefix(words[0], word) || word == strings.ToUpper(word)) {
 		if keywords := matchingKeywords(word); keywords != nil { // the common prefix must include word
 			words = append(keywords, slices.DeleteFunc(words, func(w string) bool { return !strings.HasPrefix(w, word) })...)
