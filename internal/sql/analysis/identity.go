@@ -62,7 +62,9 @@ func (known readSet) identifies(r *relation.Relation) bool {
 }
 
 // identifiesPairs reports whether no two current rows of a join agree in all known values. It is
-// false unless that is an inner or a left join.
+// false unless that is an inner or a left join. An equality of the join makes one of its values
+// known from the other. In a left join that works only from left to right, because the right value
+// may be a filled-in null.
 func (known readSet) identifiesPairs(j *relation.Join) bool {
 	if j.Type != syntax.Inner && j.Type != syntax.Left {
 		return false

@@ -30,6 +30,9 @@ func boolLiteral(text string) *expr.Expr {
 	return expr.New(expr.Literal, text, types.Of(types.Boolean))
 }
 
+// bindArrayQuery checks a syntax.ArrayQuery. It builds an array of the subquery's rows, and then
+// uses that array as e.Text asks: whole, for EXISTS, as a scalar, or in a comparison. e.Args[0] is
+// the array that UNNEST reads, and e.Args[1] is the operand of a comparison.
 func bindArrayQuery(b *Binder, names Resolver, e *syntax.Expr) *expr.Expr {
 	q := openArrayQuery(b, names, e)
 	if q == nil {
@@ -100,8 +103,9 @@ func (q *arrayQuery) valuesOf(value *expr.Expr) *expr.Expr {
 	return q.scope.selected(q.Binder, q.at, q.where, value)
 }
 
-// item returns the only column of the SELECT list. EXISTS takes several, and reads none that leaves the
-// number of rows as it is.
+// item returns the only column of the SELECT list. EXISTS needs only the number of rows, so it
+// accepts several columns and gets TRUE in their place. The columns matter to EXISTS only with an
+// aggregate, or with DISTINCT before a clause such as OFFSET.
 func (q *arrayQuery) item(exists bool) *expr.Expr {
 	var values []*expr.Expr
 	for _, item := range q.query.Items {
@@ -132,6 +136,7 @@ func (q *arrayQuery) rows(value *expr.Expr) *expr.Expr {
 	if rows.Has(expr.HasError) {
 		return rows
 	}
+	// none is an empty array of the value's type.
 	none := q.apply("ARRAY_SLICE", q.apply("ARRAY", expr.CastTo(expr.Null(), value.Type)), expr.IntLiteral(2))
 	if order != nil && order.By != nil {
 		rows = q.apply("COALESCE", q.sorted(value), none)

@@ -44,7 +44,8 @@ type Binder struct {
 	Zone   expr.Zone
 	// Around has the columns of the queries that enclose the current subquery.
 	Around []OuterNames
-	// SuppliesValues is true once an expression has needed a value from supplied.
+	// SuppliesValues is true once an expression has needed a value that an operator supplies, such as
+	// the seed of RAND(); see expr.IsSupplied.
 	SuppliesValues bool
 	// Digits is nil outside a script, where a cast has the very type that it states.
 	Digits *syntax.Digits
@@ -153,6 +154,8 @@ func (b *Binder) Storable(e *expr.Expr) *expr.Expr {
 	return e
 }
 
+// explicitCast checks the cast e, whose checked operand is arg, and applies the session's zone. e
+// may also spell out a conversion that an earlier check has added; see package implied.
 func (b *Binder) explicitCast(e *syntax.Expr, arg *expr.Expr) *expr.Expr {
 	WarnOfLostFraction(b, arg, e.Type)
 	if b.Digits != nil {

@@ -107,6 +107,7 @@ func formatsNestedInstant(from, to types.Type) bool {
 
 // comparesArgument reports whether a call with count arguments tests argument i for equality.
 func comparesArgument(name string, i, count int) bool {
+	// The arguments are the operand, pairs of a WHEN value and its result, and the ELSE result.
 	if name == "CASE OF" {
 		return i == 0 || i%2 == 1 && i < count-1
 	}

@@ -155,6 +155,7 @@ func (o *overBinder) neighbour() *expr.Expr {
 	if len(args) < 1 || len(args) > 3 {
 		return o.Fail(o.e.Pos, "expected %s(value [, offset [, default]])", o.e.Text)
 	}
+	// The arguments are the value, the offset in rows, and the default.
 	value, offset := o.value(args[0]), int64(1)
 	if len(args) > 1 {
 		offset = o.rows(args[1])
@@ -224,6 +225,8 @@ func (o *overBinder) aggregate() *expr.Expr {
 	}
 }
 
+// count returns the number of rows in the frame for which arg is not null. A literal such as that
+// of COUNT(*) needs no test, if the frame ends at the current row.
 func (o *overBinder) count(t types.Type, arg *expr.Expr) *expr.Expr {
 	if arg.Op == expr.Literal && arg.Type.Kind != types.Null && o.following == 0 {
 		return o.over("count", t)

@@ -74,7 +74,8 @@ func (b *Binder) dateTrunc(names Resolver, e *syntax.Expr) *expr.Expr {
 	return b.Zone.Cast(addDays(1, sunday), checked.Type)
 }
 
-// caseIn turns each WHEN of a syntax.CaseIn into a test with IN.
+// caseIn turns each WHEN of a syntax.CaseIn into a test with IN. The arguments are the operand,
+// pairs of a WHEN list and its result, and the ELSE result.
 func (b *Binder) caseIn(names Resolver, e *syntax.Expr) *expr.Expr {
 	operand, rest := b.Bind(names, e.Args[0]), e.Args[1:]
 	var args []*expr.Expr

@@ -14,7 +14,10 @@ var localParts = []string{
 	"EXTRACT", "YEAR", "QUARTER", "MONTH", "WEEK", "DAYOFYEAR", "DAYOFMONTH", "DAYOFWEEK", "HOUR", "MINUTE", "SECOND",
 }
 
-// inZone returns the form of a checked call that respects the session's zone.
+// inZone returns the form of a checked call that respects the session's zone. Its instants are
+// converted to local times where the function reads their date or hour. The arguments are (unit,
+// time) for EXTRACT, (unit, from, to) for TIMESTAMPDIFF, and (time, unit) for FLOOR and CEIL.
+// TIMESTAMPDIFF needs the zone only between an instant and a local time.
 func (b *Binder) inZone(call *expr.Expr) *expr.Expr {
 	z, args, at := b.Zone, slices.Clone(call.Args), call.Pos
 	if z == "" || call.Op != expr.Call || len(args) == 0 {

@@ -22,6 +22,8 @@ func (s *subquery) call(name string, args ...*syntax.Expr) *syntax.Expr {
 func (s *subquery) null() *syntax.Expr { return syntax.LiteralAt(s.expr.Pos, types.Null, "NULL") }
 
 // value joins what the result of s needs, and returns the expression that computes the result.
+// s.present is set for an aggregate without GROUP BY, whose single row is joined already. It is the
+// condition under which that row exists.
 func (s *subquery) value() *syntax.Expr {
 	switch kind := s.expr.Text; {
 	case s.present != nil && kind == syntax.Scalar:
@@ -165,6 +167,8 @@ func (s *subquery) anyRow() *syntax.Expr {
 			"convert the column of the subquery with CAST")
 	}
 
+	// An inequality holds for some row if it holds for the greatest or the least value, and <> needs
+	// both. So results has nulls, followed by MAX, MIN or both.
 	calls, value := []*syntax.Expr{nulls}, s.comparedAs(s.rows, value, operand)
 	if strings.Contains(op, "<") {
 		calls = append(calls, s.call("MAX", value))

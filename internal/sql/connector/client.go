@@ -39,7 +39,7 @@ func withPrefix(prefix, names string) (keys []string) {
 	return keys
 }
 
-// builtInClasses has, by property, the Java classes whose work Weir does itself.
+// builtInClasses has pairs of a property and the Java class whose work Weir does itself.
 var builtInClasses = [][]string{
 	{"sasl.client.callback.handler.class", "IAMClientCallbackHandler"},
 	{"sasl.login.callback.handler.class", "OAuthBearerLoginCallbackHandler"},

@@ -241,6 +241,9 @@ func (t *Table) csv(o *options, prefix string) {
 	}
 }
 
+// start takes the options that tell where reading begins. A table with a consumer group begins at
+// the group's offsets by default, unless it is an upsert table, which needs all its rows. With
+// auto.offset.reset, the group may lack offsets.
 func (t *Table) start(o *options) {
 	set := func(value string, path ...string) { t.Source = append(t.Source, Setting{o.at, path, value}) }
 	byDefault := ""

@@ -19,7 +19,7 @@ func IsDatabase(key string) bool { return key == Postgres || key == MySQL }
 // databases has the section for each scheme of a URL.
 var databases = map[string]string{"postgresql": Postgres, "postgres": Postgres, "mysql": MySQL, "mariadb": MySQL}
 
-// urlScheme matches a URL up to its scheme.
+// urlScheme matches a URL up to its scheme. Its groups are the optional jdbc: and the scheme.
 var urlScheme = regexp.MustCompile(`^\s*(jdbc:)?(\w+):`)
 
 // database returns the section for a jdbc table. The URL decides. A plan or a test may lack the

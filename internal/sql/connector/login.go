@@ -52,6 +52,7 @@ func parseJAAS(at syntax.Pos, text string) (settings []Setting, err error) {
 	rest := text[len(module[0]):]
 	for m := jaasOption.FindStringSubmatch(rest); m != nil; m = jaasOption.FindStringSubmatch(rest) {
 		rest = rest[len(m[0]):]
+		// The value is in double quotes, in single quotes or bare, so only one of its groups is set.
 		name, value := m[1], jaasEscape.ReplaceAllString(m[2]+m[3]+m[4], "$1")
 
 		switch extension, isExtension := strings.CutPrefix(name, "extension_"); {

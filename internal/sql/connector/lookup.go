@@ -40,6 +40,8 @@ func lookupOptions(o *options) []Setting {
 	return cache
 }
 
+// partialCache takes the options of 'lookup.cache' = 'PARTIAL', which needs a limit on its rows or
+// on their age.
 func partialCache(o *options) (cache []Setting) {
 	const prefix = "lookup.partial-cache."
 	if rows, ok := o.take(prefix + "max-rows"); ok {
@@ -86,7 +88,9 @@ func legacyCache(o *options) []Setting {
 	return completeCache([]Setting{setting(rows, "cache.rows")}, ttl, missing)
 }
 
-// completeCache adds two keys to cache. It returns nil if a limit is zero.
+// completeCache adds the keys cache.ttl and cache.missing to cache. missing tells whether a key
+// without a row is cached. It returns nil, for no cache, if a limit is zero. Duration spells a zero
+// time as Forever.
 func completeCache(cache []Setting, ttl syntax.Option, missing bool) []Setting {
 	cache = append(cache, setting(ttl, "cache.ttl"))
 	isZero := func(s Setting) bool { return s.expanded() == "0" || s.Value == Forever }

@@ -49,6 +49,8 @@ func literalText(value string, t types.Type) string {
 	return value
 }
 
+// callText returns the SQL text of a call. Operators get parentheses, and args are in their written
+// order. LIKE and its relatives may have a third argument, the escape character.
 func callText(name string, args []string) string {
 	switch name {
 	case "+", "-", "*", "/", "%", "=", "<>", "<", "<=", ">", ">=", "->>", "AND", "OR", "IS DISTINCT FROM",
@@ -88,7 +90,8 @@ func branchesText(args []string) string {
 	return b.String() + " ELSE " + args[0] + " END"
 }
 
-// documentText returns the SQL text of a call of JSON_OBJECT or JSON_ARRAY.
+// documentText returns the SQL text of a call of JSON_OBJECT or JSON_ARRAY. args[0] tells whether
+// nulls are kept. The rest are the elements, or keys and values in turn.
 func documentText(name string, args []string) string {
 	nulls, parts := " ABSENT ON NULL)", args[1:]
 	if args[0] == "TRUE" {

@@ -38,7 +38,8 @@ func MillisOf(e *Expr) (int64, bool) {
 	return n, err == nil && e.Op == Literal && e.Type.Kind == types.Millis
 }
 
-// ShiftOf splits a time plus or minus a literal interval. It returns nil for other expressions.
+// ShiftOf splits a time plus or minus a literal interval. It returns nil for other expressions. by
+// is in milliseconds. It also recognizes TIMESTAMPADD(unit, count, time) with a literal count.
 func ShiftOf(e *Expr) (moved *Expr, by int64) {
 	switch {
 	case e.Op != Call || len(e.Args) < 2:
@@ -57,5 +58,6 @@ func ShiftOf(e *Expr) (moved *Expr, by int64) {
 	return nil, 0
 }
 
-// MaxShift limits the intervals that count as time bounds, so that their sums cannot overflow.
+// MaxShift limits the intervals that count as time bounds, so that their sums cannot overflow. It
+// is about 100 years, in milliseconds.
 const MaxShift = 36_500 * types.Day

@@ -23,6 +23,8 @@ func Finish(
 		b.Project(r, slices.Concat(in.Names.Columns, in.Times))
 	}
 	requireWindowGroup(b, r, in.Window)
+	// The query has read the bounds of its window without grouping by them. Ask the next check of the
+	// statement to copy each row into its windows.
 	if b.MissingBounds > missing && in.Window != nil {
 		b.Forms.Expanded[in.Window.Call] = true
 	}

@@ -35,7 +35,8 @@ func Check(b *clause.Builder, s *syntax.Insert, t *tabledef.Table, r *relation.R
 	}))
 }
 
-// write replaces the columns of r by the fields of t.
+// write replaces the columns of r by the fields of t. Each value gets the type of its column, and
+// the form that the table's format needs. key computes the key of the record.
 func write(
 	b *clause.Builder, at syntax.Pos, t *tabledef.Table, r *relation.Relation, assigned []relation.Column, key *expr.Expr,
 ) *relation.Output {

@@ -31,6 +31,8 @@ func withOwnKey(
 	if !r.Updating || !slices.ContainsFunc(key, func(c relation.Column) bool { return c.FromKey == nil }) {
 		return nil
 	}
+	// The key must identify the ranked rows, so it must include the key of a ranked table. A stream
+	// has no key to compare with, and is accepted with a warning for RANK and DENSE_RANK.
 	switch k, candidates := rankedColumns(r, key); {
 	case k == nil:
 		return nil

@@ -52,7 +52,8 @@ func addBound(b *bind.Binder, s *relation.Side, last *expr.Expr) {
 	}
 }
 
-// lastTime returns the greatest event time of a row of s for which own <= limit, or nil if it has none.
+// lastTime returns the greatest event time of a row of s for which own <= limit, or nil if it has
+// none. own is a value of that row, and limit is a value of the other side.
 func lastTime(b *bind.Binder, s *relation.Side, own, limit *expr.Expr) *expr.Expr {
 	if own.Type.IsInteger() && limit.Type.IsInteger() {
 		return lastEpoch(b, s, own, expr.CastTo(limit, types.Of(types.BigInt)))
@@ -89,7 +90,9 @@ func lastEpoch(b *bind.Binder, s *relation.Side, own, limit *expr.Expr) *expr.Ex
 	}
 }
 
-// epochUnit returns n if the event time of each record of r is n times e, and otherwise 0.
+// epochUnit returns n if the event time of each record of r is n times e, and otherwise 0. It
+// recognizes TO_TIMESTAMP_LTZ(e, precision), where precision 3 or none means milliseconds, and 0
+// means seconds.
 func epochUnit(r *relation.Relation, e *expr.Expr) int {
 	for ; r.Query != nil && r.Query.Group == nil; r = r.Query.Input {
 		i := slices.IndexFunc(r.Columns, func(c relation.Column) bool { return expr.SameText(c.Read, e) })

@@ -52,8 +52,10 @@ func lookUpAt(b *bind.Binder, s *relation.Side, asOf *syntax.Expr) (conditions [
 	return conditions
 }
 
-// sharesSource reports whether a lookup reads a table with a WATERMARK from the source that its other
-// readers have. A job of release 23b9540 has a second source, whose offsets it must continue from.
+// sharesSource reports whether a lookup reads a table with a WATERMARK from the source that its
+// other readers have. A job of release 23b9540 has a second source, whose offsets it must continue
+// from. The source is shared only if each WATERMARK counts (Session.DeclaredTime), the script runs
+// as a job, and neither the session nor the table asks for the order of time.
 func sharesSource(b *clause.Builder, table *relation.Relation) bool {
 	session, t := b.Session, table.Table
 	if t == nil || !session.DeclaredTime || session.InTimeOrder || b.RunsOnce {

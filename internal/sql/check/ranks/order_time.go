@@ -20,6 +20,7 @@ func inTimeOrder(b *clause.Builder, ordered *relation.Relation) *relation.Relati
 
 	numbered := *ordered
 	numbered.Numbering, numbered.Columns = &n, ordered.Numbering.Candidates.Columns
+	// A rank without a limit takes only the time as its order. breakTies adds the other entries.
 	if len(n.By) > 1 && b.Forms.FallBack() {
 		n.By, n.SortColumns = n.By[:1], n.SortColumns[:1]
 	}

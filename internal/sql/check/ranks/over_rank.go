@@ -14,7 +14,9 @@ import (
 // top-N. Otherwise the verb over numbers every row as the watermark passes it. This file chooses
 // between the two, and builds the second.
 
-// NeedsOverVerb reports whether the window functions of s are more than a possible top-N.
+// NeedsOverVerb reports whether the window functions of s are more than a possible top-N. A top-N
+// has a single rank, which is a whole item of the SELECT list or is in QUALIFY, and has no
+// DISTINCT.
 func NeedsOverVerb(s *syntax.Select) bool {
 	calls := s.WindowCalls
 	if len(calls) != 1 {
@@ -27,7 +29,9 @@ func NeedsOverVerb(s *syntax.Select) bool {
 
 func hasFrame(e *syntax.Expr) bool { return e.Frame != nil || slices.ContainsFunc(e.Args, hasFrame) }
 
-// CountsByTime reports whether the rank e is computed with the other window functions of s.
+// CountsByTime reports whether the rank e is computed with the other window functions of s. That
+// needs an ascending order by one time: a window bound, PROCTIME(), or a column with a known
+// timing. An inferred timing counts only in the statement's second form.
 func CountsByTime(b *clause.Builder, names *clause.Scope, s *syntax.Select, e *syntax.Expr) bool {
 	if by := e.Over.By; len(by) != 1 || by[0].Descending || b.Exhausted() || !NeedsOverVerb(s) {
 		return false

@@ -50,6 +50,7 @@ func windowRows(
 		columns[i].IsProcTime, columns[i].FromKey = false, nil
 	}
 
+	// The bounds are window_start, window_end and window_time.
 	bounds := relation.WindowColumns(w, true)
 	from, to := expr.Stored(w.Start, expr.Field, "window_start"), expr.Stored(w.End, expr.Field, "window_end")
 	bounds[0].Read, bounds[1].Read, bounds[2].Read = w.FromInstants(from, to)
