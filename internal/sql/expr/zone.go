@@ -27,7 +27,8 @@ func (z Zone) FromLocal(e *Expr) *Expr {
 	return New(Call, "FROM_LOCAL", e.Type.As(types.TimestampLTZ), e, z.Literal())
 }
 
-// Towards prepares e for a cast, which may turn an instant into a local time or the reverse.
+// Towards prepares e for a cast, which may turn an instant into a local time or the reverse. It
+// converts e between UTC and the zone if that is needed. The caller adds the cast itself.
 func (z Zone) Towards(e *Expr, to types.Type) *Expr {
 	moved := e
 	switch {

@@ -65,6 +65,8 @@ func derivedAggregates() []Function {
 	}}
 }
 
+// firstByOrder is the type rule of MAX_BY(value, order) and MIN_BY. The result has the type of the
+// value, and the order must be sortable.
 func firstByOrder(args []Arg) (types.Type, error) {
 	_, err := sortKey(args[1:])
 	return args[0].Type, err

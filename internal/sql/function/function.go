@@ -16,13 +16,16 @@ import (
 // Function is an operator, a function or an aggregate.
 type Function struct {
 	Name string
-	// Params lists the keys of classes, separated by commas. [int] is optional, and any... repeats.
+	// Params lists the parameters, separated by commas. Each is a key of the map classes. Brackets
+	// mark an optional one, as in [int], and dots one that repeats, as in "any...".
 	Params string
 	// Example is a constant expression, and Gives is its result as a string.
 	Doc, Example, Gives string
-	// Aggregate is the function of the verb aggregate that computes an aggregate.
+	// Aggregate is set for an SQL aggregate. It names the function of the verb aggregate that
+	// computes it, such as "first" for FIRST_VALUE.
 	Aggregate string
-	// ReadsTimes, if set, is the cast of package implied for a string that stands for a time.
+	// ReadsTimes is set if the function reads a string argument as a time, as in ts = '2026-01-31'.
+	// It names the cast of package implied that converts the string.
 	ReadsTimes string
 
 	result rule

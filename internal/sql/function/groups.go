@@ -98,6 +98,9 @@ func groupFunctions() []Function {
 	}}
 }
 
+// sortedValues is the type rule of SORTED_VALUES(rows, count, directions). directions has one
+// letter for each sort field. Those are the last fields of a row, and must not be nested. The
+// result is an array of the first field.
 func sortedValues(args []Arg) (types.Type, error) {
 	list := args[0].Type
 	if list.Kind != types.Array || list.Element().Kind != types.Struct {
@@ -132,6 +135,8 @@ func summedValues(args []Arg) (types.Type, error) {
 
 func rowCopies([]Arg) (types.Type, error) { return types.ArrayOf(types.Of(types.Int)), nil }
 
+// counts is the type rule of COLLECT. The values become the keys of a map, and so are converted to
+// strings.
 func counts(args []Arg) (types.Type, error) {
 	if args[0].Type.Kind == types.Bytes {
 		return types.Type{}, errors.New("COLLECT keeps its values as strings; write COLLECT(TO_BASE64(x))")

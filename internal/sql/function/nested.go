@@ -61,6 +61,8 @@ func valuesOf(args []Arg) (values []Arg, err error) {
 
 var errMapKey = errors.New("the key of a MAP cannot be an ARRAY, a MAP or a ROW; convert it with JSON_STRING")
 
+// mapping is the type rule of MAP[key, value, ...]. It converts all keys to one type, and all
+// values to another. If all keys are NULL, their type is STRING.
 func mapping(args []Arg) (types.Type, error) {
 	if len(args)%2 != 0 {
 		return types.Type{}, errors.New("expected pairs of a key and a value")
@@ -87,8 +89,9 @@ func mapping(args []Arg) (types.Type, error) {
 	return types.MapOf(key, list.Element()), err
 }
 
-// valueOfKey returns the type of map[key]. It converts the keys and the second argument to their
-// common type.
+// valueOfKey returns the type of map[key], whose arguments are the map and the key. It converts the
+// map's keys and that key to their common type, unless it is an integer type. It fails if the
+// conversion would round the key.
 func valueOfKey(args []Arg) (types.Type, error) {
 	of, by := args[0].Type, args[1].Type
 	key, ok := types.Common(of.Key(), by)
@@ -101,6 +104,7 @@ func valueOfKey(args []Arg) (types.Type, error) {
 	return of.Element(), nil
 }
 
+// namedRow is the type rule of NAMED_ROW('name', value, ...).
 func namedRow(args []Arg) (types.Type, error) {
 	values, err := valuesOf(args)
 	var fields []types.Member
@@ -117,6 +121,8 @@ func namedRow(args []Arg) (types.Type, error) {
 	return types.Nest(types.Struct, fields...), err
 }
 
+// item is the type rule of array[number], map[key] and row.field. The first argument is the
+// container, and the second selects its part.
 func item(args []Arg) (types.Type, error) {
 	of, by := args[0].Type, args[1].Type
 	if of.Kind == types.Map {
@@ -133,6 +139,8 @@ func item(args []Arg) (types.Type, error) {
 	return of, errors.New("expected array[number], map['key'] or row.field; for JSON in a STRING, use JSON_VALUE")
 }
 
+// contains is the type rule of ARRAY_CONTAINS(array, value). It converts the elements and the value
+// to their common type.
 func contains(args []Arg) (types.Type, error) {
 	common, ok := types.Common(args[0].Type.Element(), args[1].Type)
 	if !ok || args[0].Type.Kind != types.Array {
@@ -142,6 +150,8 @@ func contains(args []Arg) (types.Type, error) {
 	return types.Of(types.Boolean), nil
 }
 
+// jsonObject is the type rule of JSON_OBJECT. The first argument tells whether nulls are written,
+// and pairs of a name and a value follow.
 func jsonObject(args []Arg) (types.Type, error) {
 	_, err := valuesOf(args[1:])
 	return types.Of(types.String), err

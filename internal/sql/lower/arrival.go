@@ -14,6 +14,7 @@ import (
 //
 // This file finds such parts of a script, and follows their key upstream to see whether that holds.
 // If it does not, the script gets a warning, or with 'weir.order' = 'time' the records are sorted.
+// In the code, parts are the expressions that hold the values of that key in one relation.
 
 // arrivalUse is a part of a script whose results follow the order in which the records of a key arrive.
 type arrivalUse struct {
@@ -54,7 +55,9 @@ func arrivalUseOf(r *relation.Relation) *arrivalUse {
 	return nil
 }
 
-// arrivalUseOfOutput returns nil unless the records of a stream replace each other in a table.
+// arrivalUseOfOutput returns nil unless the records of a stream replace each other in a table. It
+// also returns nil if a step of the job, such as a rank, sends all records of a key through one
+// subtask and only queries follow it.
 func arrivalUseOfOutput(out *relation.Output) *arrivalUse {
 	r, t := out.Relation, out.Target
 	if out.Key == nil || r.Updating || !t.Upsert {
@@ -236,8 +239,8 @@ func (l *lowering) warnOfArrival(u *arrivalUse) {
 }
 
 // orderFor handles the order of s for the use u, which may be nil. It warns if that order is
-// undefined. If the script asks for the order of time, it adds an operator that sorts. That is for
-// a step of r that could not sort by itself without dropping late records.
+// undefined. If the script asks for the order of time, it adds an operator that sorts s before the
+// step of r. That step could not sort by itself without dropping late records.
 func (l *lowering) orderFor(s *stream, r *relation.Relation, role string, u *arrivalUse) {
 	l.warnOfArrival(u)
 	if u == nil || !l.Script.Session.InTimeOrder || !l.timed[u.input] {

@@ -19,7 +19,8 @@ func declareParquetColumns(files section, t *tabledef.Table) {
 	}
 }
 
-// fieldType returns t as a type of files.fields or schema.fields. timestamp is that of a TIMESTAMP.
+// fieldType returns t as a type of files.fields or schema.fields. The parameter timestamp is the
+// name to write for a TIMESTAMP without a zone.
 func fieldType(t types.Type, timestamp string) string {
 	switch t.Kind {
 	case types.Decimal:
@@ -43,7 +44,8 @@ func fieldType(t types.Type, timestamp string) string {
 	}
 }
 
-// withDigits completes the name of a timestamp's type in a pipeline file.
+// withDigits adds the digits of a second to the name of a timestamp type, as in timestamp(6), if t
+// keeps more than milliseconds.
 func withDigits(name string, t types.Type) string {
 	if !t.Fine {
 		return name

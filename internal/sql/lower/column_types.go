@@ -45,7 +45,8 @@ var plainColumnTypes = map[types.Kind]string{
 	types.Bytes: "bytes", types.Date: "date", types.Millis: "interval", types.Months: "months",
 }
 
-// write leaves out a MAP, because Debezium's maps have only strings.
+// write adds the entry for the value at path, or one for each field of a ROW. The elements of an
+// ARRAY have the path of the array. It leaves out a MAP, because Debezium's maps have only strings.
 func (w *columnTypeWriter) write(path string, t types.Type) {
 	name := plainColumnTypes[t.Kind]
 	switch {
@@ -70,6 +71,8 @@ func (w *columnTypeWriter) write(path string, t types.Type) {
 	}
 }
 
+// nextTime returns the type of the column's next TIME, with the precision that the script declares
+// for it, if any.
 func (w *columnTypeWriter) nextTime() string {
 	digits := -1
 	if len(w.timeDigits) > 0 {

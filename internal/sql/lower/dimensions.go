@@ -15,6 +15,7 @@ import (
 //
 // This file finds the joins that can move to a dimension, and dimensions_write.go writes that form.
 // The decision depends only on the joins and their inputs, so an edit of a reader keeps the form.
+// A written join is a join as the script has it, before any move.
 
 // joinChain is a series of joins by primary keys. Each is the left input of the next, and has no
 // other reader.
@@ -56,8 +57,8 @@ func (l *lowering) chainTo(r *relation.Relation) (chain joinChain) {
 	return chain
 }
 
-// isPlainKeyJoin reports whether r is a join by a primary key that cannot fail. In another order, other
-// rows reach its expressions.
+// isPlainKeyJoin reports whether r is a join by a primary key that cannot fail. Only such a join
+// may move, because other rows then reach its expressions and could cause new errors.
 func isPlainKeyJoin(r *relation.Relation) bool {
 	j := r.Join
 	return j != nil && j.Kind == relation.Tables && !j.CountsChangingRows &&

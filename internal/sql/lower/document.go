@@ -128,6 +128,7 @@ func (s section) setDefault(name, value string) bool {
 	return absent
 }
 
+// setExpr sets a key to an SQL expression. formula.go explains guards.
 func (s section) setExpr(name string, e *expr.Expr, guards ...*expr.Expr) {
 	written := s.at(e.Pos).put(name, scalar(expression(e.FullText(), guards...)))
 	s.doc.expressions[written.path] = e
@@ -157,6 +158,8 @@ func (s section) setMap(columns []relation.Column) {
 	}
 }
 
+// apply writes the values of the script's options at their paths below s, and records them in
+// Document.Given.
 func (s section) apply(settings []connector.Setting) {
 	for _, setting := range settings {
 		parent, last := s.at(setting.Pos), len(setting.Path)-1

@@ -15,7 +15,9 @@ import (
 // Its source gets the section fill, with which the job loads those rows once. This file writes that
 // section.
 
-// fill writes the section with which a source gets all rows of a filesystem or a jdbc table.
+// fill writes the section with which a source gets all rows of a filesystem or a jdbc table. It
+// lists the columns only for a database and for CSV files. The columns of partition_by are left
+// out, because the names of the directories hold their values.
 func (l *lowering) fill(s section, t *tabledef.Table) {
 	l.checkFill(t)
 	l.requireKnownDatabase(t)
@@ -58,6 +60,8 @@ func sourceName(r *relation.Relation) string {
 	return itemName(r.Name)
 }
 
+// checkFill refuses to read Parquet. In a job, which loads the rows only once, it also refuses a
+// watched directory and a table that the script inserts into.
 func (l *lowering) checkFill(t *tabledef.Table) {
 	writesTable := func(out *relation.Output) bool { return out.Target != nil && out.Target.Origin == t.Origin }
 	switch {

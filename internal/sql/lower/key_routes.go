@@ -27,7 +27,9 @@ type keyRoute struct {
 
 func (u *arrivalUse) routes() []keyRoute { return keyRoute{}.follow(u.input, copiedBy(u.key)) }
 
-// follow completes a route that has reached the given values of r.
+// follow continues a route upstream from r, in which the expressions parts hold the key. It returns
+// a route for each table that it reaches, so a union can give several. It drops a route that meets
+// changing rows, or a rank or an OVER that is partitioned by the key.
 func (route keyRoute) follow(r *relation.Relation, parts []*expr.Expr) (routes []keyRoute) {
 	r, parts = throughQueries(r, parts)
 	switch side := streamSide(r); {

@@ -13,7 +13,8 @@ import (
 	"github.com/weirstream/weir/internal/sql/types"
 )
 
-// matchesField holds the results of a changing row that may have several.
+// matchesField holds the list of results when a changing row can match several rows of the
+// database. A further operator makes one row of each element.
 const matchesField = "found"
 
 // Lookup is an operator that reads a jdbc table.
@@ -63,8 +64,12 @@ func (l *lowering) lookup(r *relation.Relation) stream {
 	return s
 }
 
-// lookupPrefilter returns the conditions on the table alone in the WHERE that follows the lookup r,
-// or nil. Stored results get none, so that WHERE can be edited. A single row is not worth one.
+// lookupPrefilter returns the conditions of the WHERE after the lookup r that read only the table's
+// columns, so that the lookup can drop those rows early. It returns nil for:
+//   - a LEFT JOIN, which would write nulls in place of a dropped row;
+//   - a lookup with another reader or an output, which needs all rows;
+//   - changing rows, whose results are stored and must survive an edit of that WHERE;
+//   - a lookup by primary key, whose single row is not worth a filter.
 func (l *lowering) lookupPrefilter(r *relation.Relation) (all *expr.Expr) {
 	k, readers := r.Unnest.Lookup, l.demand.readers[r]
 	if k.Outer || k.Unique || r.Updating || l.demand.outputs[r] != nil || len(readers) != 1 || readers[0].Query == nil {

@@ -16,8 +16,9 @@ func (l *lowering) batches(r *relation.Relation) bool {
 	return l.Script.Session.MiniBatch && l.Local == nil && isStream(r.Query.Input) && !slices.Contains(l.unbatched, r)
 }
 
-// readStepByStep returns the relations whose intermediate rows can change a final table. The rows of a
-// mini-batch have no event time, and no order among their keys.
+// readStepByStep returns the relations that must not use mini-batches, because their intermediate
+// rows can change a final table. The rows of a mini-batch have no event time, and no order among
+// their keys.
 func (l *lowering) readStepByStep() (list []*relation.Relation) {
 	for _, out := range l.Outputs {
 		if isOfPipeline(out.Target) && l.timed[out.Relation] {

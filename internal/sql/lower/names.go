@@ -15,8 +15,9 @@ import (
 // generated operators and fields. This file derives those words for each item of the pipeline file;
 // see package scriptnames.
 
-// Item describes a source, an operator or a sink in the words of the script. One of a pipeline file is its
-// own view. linesBefore is the number of lines that precede the script in its file.
+// Item describes a source, an operator or a sink in the words of the script. An item that comes
+// from a pipeline file has its own name as its view. linesBefore is the number of lines that
+// precede the script in its file.
 func (p *Pipeline) Item(name string, linesBefore int) scriptnames.Item {
 	item := p.itemWithoutLines(name)
 	if line, inScript := p.Lines[name]; inScript {
@@ -27,6 +28,9 @@ func (p *Pipeline) Item(name string, linesBefore int) scriptnames.Item {
 	return item
 }
 
+// itemWithoutLines returns the view, the clause, the key columns and the column names of an item. A
+// ranking with several rows per partition gets no RowKey, because its key includes the row's slot
+// in the list.
 func (p *Pipeline) itemWithoutLines(name string) scriptnames.Item {
 	r, view := p.relations[name], cmp.Or(p.views[name], name)
 	if r == nil {

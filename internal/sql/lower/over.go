@@ -65,6 +65,8 @@ func passedOn(c relation.Column) string {
 	return expression(c.Value.FullText())
 }
 
+// overCall returns c as a field of the verb over, such as sum(sql("...")).rows(3). Unlike
+// PRECEDING, the number in rows includes the current row.
 func overCall(c relation.OverCall) string {
 	var args []string
 	if c.Argument != nil {

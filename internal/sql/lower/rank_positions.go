@@ -11,6 +11,7 @@ import (
 // If each row of a top 10 has its position as its key, a new leader changes ten rows. If nothing
 // reads the position, a row can keep its key while it is in the list, and a new leader changes one.
 // This file checks whether any reader downstream can observe the position.
+// In the code, the number is the result of ROW_NUMBER, RANK or DENSE_RANK.
 
 // showsPositions reports whether a result can depend on the position of a row in the top-N r. If none
 // can, each row keeps its key while it is in the list.
@@ -38,7 +39,8 @@ func (reads numberReads) has(e *expr.Expr) bool {
 func (reads numberReads) usedBy(e *expr.Expr) bool { return e.Contains(reads.has) }
 
 // shownBehind reports whether an output or a reader downstream of r can observe the position. reads
-// are the expressions by which they would read it from r.
+// are the expressions by which they would read it from r. The result of a SELECT and a sink of a
+// pipeline file show the keys of the rows, and so always observe it.
 func (p positions) shownBehind(r *relation.Relation, reads numberReads) bool {
 	if out := p.outputs[r]; out != nil {
 		showsKeys := out.Target == nil || isOfPipeline(out.Target)

@@ -67,8 +67,10 @@ func (l *lowering) matchWithin(r *relation.Relation) string {
 	return "forever"
 }
 
-// warnOfLastMatches warns about r before a step in event time, if the input ends and a match can wait
-// for that end. The matches of a pattern with a fixed length never wait.
+// warnOfLastMatches is for a MATCH_RECOGNIZE r whose results enter a step in event time. Without
+// WITHIN or a TTL, a pattern such as A B+ can wait for further rows until a bounded input ends. Its
+// match is then late for that step, so the script gets a warning. A pattern of fixed length never
+// waits.
 func (l *lowering) warnOfLastMatches(r *relation.Relation) {
 	k := r.Recognize
 	varies := slices.ContainsFunc(k.Pattern, func(s rowpattern.Step) bool { return s.Min != s.Max })
@@ -87,6 +89,8 @@ func sortTexts(terms []relation.Term) (texts []string) {
 	return texts
 }
 
+// matchValues writes values below a key of the verb match, each in the form
+// function(variable.expression, offset). It leaves out the parts that a value lacks.
 func matchValues(match section, key string, values map[string]relation.MatchValue) {
 	for _, field := range slices.Sorted(maps.Keys(values)) {
 		v := values[field]

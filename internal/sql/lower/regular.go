@@ -49,7 +49,9 @@ func (l *lowering) regularBound(r *relation.Relation) string {
 	return fmt.Sprintf("left rows %s, and right rows %s", l.sideBound(r, r.Join.Left), l.sideBound(r, r.Join.Right))
 }
 
-// regular completes the operator o of a regular join.
+// regular completes the operator o of a regular join with its key, and with the TTLs and time
+// bounds that limit its state. If the join's rows become final, it sets the option final only when
+// neither input has final rows already.
 func (l *lowering) regular(o section, r *relation.Relation) {
 	j, verb := r.Join, o.sub("join")
 	if !j.Broadcast {

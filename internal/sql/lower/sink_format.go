@@ -11,7 +11,8 @@ import (
 	"github.com/weirstream/weir/internal/sql/types"
 )
 
-// writeMetadata moves the METADATA columns of an INSERT from the value to the Kafka record.
+// writeMetadata moves the METADATA columns of an INSERT from the value to the Kafka record. They
+// set its topic, its headers or its timestamp. Headers with BYTES reach the sink as Base64.
 func writeMetadata(sink section, out *relation.Output) {
 	var fields []string
 	for _, def := range out.Metadata {

@@ -41,7 +41,9 @@ func (l *lowering) stamped(r *relation.Relation) stream {
 	return s
 }
 
-// stampsGroups reports whether the query r has PROCTIME() beside its aggregates, and those are a table.
+// stampsGroups reports whether the query r has PROCTIME() beside its aggregates, and those are a
+// table. It reports false if the group stores no copy of its results, or if a local run has
+// replaced it by constants.
 func (l *lowering) stampsGroups(r *relation.Relation) bool {
 	g := r.Query.Group
 	if g == nil || !r.Updating || l.expiry.omitsTable(r) || l.Local != nil && l.Local.Empty[g] {
@@ -51,6 +53,7 @@ func (l *lowering) stampsGroups(r *relation.Relation) bool {
 }
 
 // storesClock reports whether the query r selects the wall clock for rows that may be taken back.
+// It reports false if a step upstream has a TTL and stores no copy of its results.
 func (l *lowering) storesClock(r *relation.Relation) bool {
 	if !r.Updating || !slices.ContainsFunc(l.demand.columns(r), relation.Column.ReadsClock) {
 		return false

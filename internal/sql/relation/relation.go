@@ -10,8 +10,9 @@ import (
 	"github.com/weirstream/weir/internal/sql/tabledef"
 )
 
-// Relation is a table or the result of a query. It has one of Table, Query, Union, Join, Rank and
-// Unnest, or none for the single row that a query without FROM reads.
+// Relation is a table or the result of a query. It has one of Table, Query, Union, Join, Rank,
+// Over, Unnest, Recognize and WindowRows, or none for the single row that a query without FROM
+// reads.
 type Relation struct {
 	// Name is that of the source, or the beginning of the names of the operators.
 	Name    string
@@ -23,9 +24,9 @@ type Relation struct {
 	// Hidden are further fields of a Query, which SQL cannot name; see positionsOf in package ranks.
 	Hidden []Column
 
-	// Recognize is set in place of those below for MATCH_RECOGNIZE.
+	// Recognize is set for MATCH_RECOGNIZE.
 	Recognize *Recognize
-	// WindowRows is set in their place for the single rows of a SESSION, or of a window over a table.
+	// WindowRows is set for the single rows of a SESSION, or of a window over a table.
 	WindowRows *WindowRows
 
 	Table  *tabledef.Table
@@ -36,7 +37,8 @@ type Relation struct {
 	Over   *Over
 	Unnest *Unnest
 
-	// Numbering is set in place of all those while the relation waits for its limit.
+	// Numbering is set in place of all those for a query with ROW_NUMBER or ORDER BY. A reader's
+	// limit, such as WHERE rn <= 3, later makes a Rank of it.
 	Numbering *Numbering
 	// Pending is the input of a Query whose window waits for GROUP BY.
 	Pending *PendingWindow

@@ -24,11 +24,12 @@ type Side struct {
 
 	// Alias names the side in a message.
 	Alias string
-	// Columns read the carried fields, and Used has those that an expression has named.
+	// Columns read the fields that the side can carry. Used has, by field, those that an expression
+	// has named. Fields has the names by which Has recognizes the side's columns.
 	Columns []Column
 	Used    map[string]Column
 	Fields  FieldSet
-	// BeforeJoin has the columns with the timings that a regular join takes from them.
+	// BeforeJoin is a copy of Columns from before a regular join removed their timings.
 	BeforeJoin []Column
 }
 

@@ -79,6 +79,8 @@ func (p *parser) afterCall(e *Expr) *Expr {
 	return e
 }
 
+// arguments reads the arguments of a call, up to its closing parenthesis. Some functions take
+// keywords in place of commas, as in SUBSTRING(s FROM 2 FOR 3).
 func (p *parser) arguments(function string) (args []*Expr) {
 	if function == "COUNT" || p.is("*") {
 		if star := p.star(); star != nil {

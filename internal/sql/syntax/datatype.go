@@ -19,6 +19,8 @@ var typeNames = map[string]types.Kind{
 	"TIME": types.Time, "BYTES": types.Bytes, "BINARY": types.Bytes, "VARBINARY": types.Bytes,
 }
 
+// scalarType reads a type other than ARRAY, MAP and ROW. The result keeps neither the length of a
+// string nor more than three digits of a TIME, so those go to p.lengths and p.timeDigits.
 func (p *parser) scalarType() types.Type {
 	p.refuse(unsupportedTypes)
 	if p.accept("INTERVAL") {

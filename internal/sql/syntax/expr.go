@@ -51,6 +51,8 @@ func (p *parser) above(level int) *Expr {
 	}
 }
 
+// call returns the call of a function or an operator. It fails if the tree gets too high, which a
+// chain such as a + b + c can cause without any recursion of the parser.
 func (p *parser) call(at Pos, name string, args ...*Expr) *Expr {
 	e := &Expr{Kind: Call, Pos: at, Text: name, Args: args}
 	for _, arg := range args {
@@ -83,6 +85,7 @@ func (p *parser) prefixed() *Expr {
 	return p.operand()
 }
 
+// operator reads the operator after the operand left, and its further operands.
 func (p *parser) operator(left *Expr) *Expr {
 	if p.level() == predicateLevel {
 		return p.negatable(left, p.predicate)
@@ -104,6 +107,7 @@ func (p *parser) operator(left *Expr) *Expr {
 	return p.call(t.pos, t.key, left, p.above(levels[t.key]))
 }
 
+// negatable reads an optional NOT, as in IS NOT NULL or NOT IN, and then calls rest.
 func (p *parser) negatable(left *Expr, rest func(left *Expr) *Expr) *Expr {
 	if at := p.pos(); p.accept("NOT") {
 		return p.call(at, "NOT", rest(left))
@@ -127,6 +131,7 @@ func (p *parser) test(left *Expr) *Expr {
 	return left
 }
 
+// predicate reads IN, BETWEEN, LIKE, ILIKE or SIMILAR TO after the operand left.
 func (p *parser) predicate(left *Expr) *Expr {
 	t, args := p.peek(0), []*Expr{left}
 	switch {

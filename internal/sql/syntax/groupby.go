@@ -22,6 +22,8 @@ func (p *parser) groupBy(s *Select) {
 	}
 }
 
+// element reads one entry of GROUP BY, and returns its grouping sets. ROLLUP (a, b) gives (), (a)
+// and (a, b). CUBE gives every subset, and plain columns give one set.
 func (g groupParser) element() (sets [][]int) {
 	g.enter()
 	defer g.leave()

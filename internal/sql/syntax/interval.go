@@ -10,6 +10,7 @@ import (
 )
 
 var (
+	// intervalText captures the sign, the numbers and an optional unit, as in '-5 minutes'.
 	intervalText   = regexp.MustCompile(`^\s*([-+]?)((?:\d{1,19}[-: ]){0,3}\d{1,19}(?:\.\d{1,9})?)\s*([A-Za-z]*)\s*$`)
 	fieldSeparator = regexp.MustCompile(`[-: ]`)
 	// intervalFields are the sequences from which a range such as DAY TO SECOND takes its units.
@@ -20,7 +21,8 @@ func (p *parser) atSignedInterval() bool {
 	return (p.is("INTERVAL -") || p.is("INTERVAL +")) && p.peek(2).kind == stringToken
 }
 
-// interval reads '5' MINUTE, -'5' MINUTE, '5 minutes' or '1:30' HOUR TO MINUTE.
+// interval reads '5' MINUTE, -'5' MINUTE, '5 minutes' or '1:30' HOUR TO MINUTE. It returns a
+// literal that counts milliseconds or months.
 func (p *parser) interval(at Pos) *Expr {
 	const expected = "an INTERVAL takes one number for each unit, " +
 		"such as INTERVAL '90' MINUTE or INTERVAL '1:30' HOUR TO MINUTE"

@@ -16,8 +16,10 @@ func (p *parser) jsonTest(at Pos, text *Expr) *Expr {
 	return p.call(at, "IS JSON", text, constant(at, types.String, kind))
 }
 
-// pathCall reads the arguments of JSON_VALUE, JSON_QUERY or JSON_EXISTS. A call with a wrapper, with
-// ON EMPTY or with ON ERROR becomes a call of JSON_PATH.
+// pathCall reads the arguments of JSON_VALUE, JSON_QUERY or JSON_EXISTS. A call with a wrapper,
+// with ON EMPTY or with ON ERROR becomes a call of JSON_PATH. Its arguments are the text, the path,
+// the wanted form of the result, the values for ON EMPTY and ON ERROR, and the names of the cases
+// that must fail.
 func (p *parser) pathCall(name token) *Expr {
 	at := name.pos
 	e := p.call(at, name.key, p.arguments(name.key)...)

@@ -96,7 +96,8 @@ func optionsByPos(statements []Statement) map[Pos]Option {
 	return byPos
 }
 
-// shownStrings returns the indexes of the string tokens that hold no secret.
+// shownStrings returns the indexes of the string tokens that hold no secret. An option is the three
+// tokens 'key' = 'value', so its value is two tokens after its key.
 func shownStrings(tokens []token, options map[Pos]Option, isPlain func(Option) bool) map[int]bool {
 	shown := map[int]bool{}
 	for i, t := range tokens {

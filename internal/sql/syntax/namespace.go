@@ -98,7 +98,9 @@ func (p *parser) qualifier() string {
 	return strings.ToLower(p.peek(0).text)
 }
 
-// qualifiers reads the known catalog and database before the name of a table, and returns the table's database.
+// qualifiers reads the known catalog and database before the name of a table, and returns the
+// table's database. In a.t, the name a may be both a catalog and a database. It then means the
+// database, unless a third name follows.
 func (p *parser) qualifiers() database {
 	n := &p.namespace
 	d, first := n.current, p.qualifier()

@@ -52,7 +52,8 @@ func (p *parser) offset(o *Order) bool {
 	return true
 }
 
-// ordered reads ORDER BY and LIMIT after s. If s has an order of its own, it becomes a subquery.
+// ordered reads ORDER BY, OFFSET and LIMIT or FETCH after s. If s has an order of its own, a rank
+// or QUALIFY, it becomes the subquery of a SELECT * that takes those clauses.
 func (p *parser) ordered(s *Select) *Select {
 	o := &Order{Pos: p.pos(), Limit: NoLimit}
 	if p.accept("ORDER BY") {

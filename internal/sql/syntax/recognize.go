@@ -93,6 +93,8 @@ func (p *parser) skipStrategy() (strategy string, variable Name) {
 	return "to_last", p.name()
 }
 
+// rowPattern reads PATTERN (...). Package rowpattern parses the tokens, with the placeholder v for
+// each variable. The real names go to r.Variables.
 func (p *parser) rowPattern(r *Recognize) {
 	p.expect("PATTERN (")
 	var texts []string

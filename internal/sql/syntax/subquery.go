@@ -42,7 +42,9 @@ func (p *parser) atSubquery(ahead int) bool {
 	return true
 }
 
-// subqueryExpr reads a query in parentheses. A ROW stands for its values as the operands.
+// subqueryExpr reads a query in parentheses. A ROW stands for its values as the operands. text is
+// Scalar, Exists, AsArray or a comparison. The result is an ArrayQuery if the query reads only
+// UNNEST of a value of the row, or only UNNEST inside ARRAY(...).
 func (p *parser) subqueryExpr(at Pos, text string, operands ...*Expr) *Expr {
 	if len(operands) == 1 && operands[0].Kind == Call && operands[0].Text == "ROW" && text == "=" {
 		operands = operands[0].Args

@@ -40,8 +40,9 @@ func (t *Table) DeriveAvroSchemas(report *syntax.Report) {
 	}
 }
 
-// avroSchema returns the schema of a record with columns, whose names lose prefix. Its errors point to
-// options.
+// avroSchema returns the schema of a record with columns, whose names lose prefix. A column is
+// nullable unless it is NOT NULL or in the primary key of an upsert table. options names the table
+// options that give a schema, for the advice in an error.
 func (t *Table) avroSchema(report *syntax.Report, columns []syntax.ColumnDef, prefix, options string) string {
 	nameOne := "give the schema in " + options
 	if slices.ContainsFunc(columns, isUndeclared) {

@@ -62,8 +62,8 @@ func (t *Table) HasTextKey() bool {
 	return t.KeyFormat == connector.Raw && t.KeyEncoding() == "" && t.Destination == nil
 }
 
-// TypeOfKey sorts the members by name, so that their order in PRIMARY KEY may change. CSV has no names,
-// and needs that order.
+// TypeOfKey returns the text of the ROW type of the key. It sorts the members by name, so that
+// their order in PRIMARY KEY may change. A CSV key has no names, and so keeps the declared order.
 func (t *Table) TypeOfKey() string {
 	var members []types.Member
 	for _, column := range t.KeyColumns() {

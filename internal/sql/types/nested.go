@@ -83,8 +83,8 @@ func (t Type) nestedText() string {
 	return "ROW<" + strings.Join(fields, ", ") + ">"
 }
 
-// byMember reports whether a and b are of one kind, and each pair of their members fits. It ends
-// with the keys of two maps.
+// byMember reports whether a and b are of one kind, and each pair of their members fits. For two
+// maps, the types of the keys must fit too.
 func byMember(a, b Type, fits func(a, b Type) bool) bool {
 	return a.Kind == b.Kind &&
 		slices.EqualFunc(a.Members(), b.Members(), func(x, y Member) bool { return fits(x.Type, y.Type) }) &&

@@ -24,7 +24,9 @@ func (t Type) As(k Kind) Type {
 	return Of(k)
 }
 
-// Holding returns the form of t for values of type from. Milliseconds stay a number, which is faster.
+// Holding returns the type to use for t when its values are converted from the type from. A
+// timestamp stays Fine only if from can have digits below a millisecond, as a Fine timestamp or a
+// string can. Otherwise it is held as a number of milliseconds, which is faster.
 func (t Type) Holding(from Type) Type {
 	t.Fine = t.Fine && (from.Fine || from.Kind == String)
 	return t
