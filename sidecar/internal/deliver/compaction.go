@@ -33,7 +33,9 @@ func (r *reader) watchCompaction(ctx context.Context, cluster *kafka.Cluster) {
 	}
 }
 
-// checkCompaction finds out which records compaction can take from the destination.
+// checkCompaction reads the topic's settings. For a destination that keeps one row for each key, it
+// finds the offsets below which tombstones may be gone. For any other, it warns once when the topic
+// becomes compacted.
 func (r *reader) checkCompaction(ctx context.Context, cluster *kafka.Cluster) {
 	ctx, cancel := context.WithTimeout(ctx, compactionTimeout)
 	defer cancel()

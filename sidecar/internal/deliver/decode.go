@@ -95,7 +95,8 @@ func (d *decoder) record(r *record.Record) (out record.Record, err error) {
 	return out, nil
 }
 
-// keyText reverses the encoding of a key. An object with one member stands for that member.
+// keyText turns a key that was decoded to JSON back into its text. null gives nil, and a string
+// loses its quotes. An object with one member stands for that member.
 func keyText(key []byte) ([]byte, error) {
 	switch key[0] {
 	case 'n':

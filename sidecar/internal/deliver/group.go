@@ -24,8 +24,8 @@ import (
 )
 
 const (
-	// maxStopWait limits how long the final checkpoint waits for calls in flight. So does a fifth of
-	// the shutdown timeout.
+	// maxStopWait limits how long the final checkpoint waits for calls in flight. The wait is also
+	// at most a fifth of the shutdown timeout.
 	maxStopWait = 2 * time.Second
 	// endPoll is the time between two checks of AwaitEnd.
 	endPoll = 10 * time.Millisecond
@@ -51,8 +51,9 @@ type Group struct {
 	}
 }
 
-// Partitions returns the counts for NewGroup. A keyed destination derives the partition of a key from
-// the count, so it gets the width that the job writes in a grown topic.
+// Partitions returns the partition counts for NewGroup. all has the count of each topic. After a
+// topic has grown, the job may still write only its first partitions, and widths has their number.
+// A keyed destination derives the partition of a key from the count, so it gets that number.
 func Partitions(g *topology.Graph, all, widths topology.Partitions) topology.Partitions {
 	counts := maps.Clone(all)
 	for _, sink := range g.ReadingBack() {
@@ -64,7 +65,8 @@ func Partitions(g *topology.Graph, all, widths topology.Partitions) topology.Par
 }
 
 // NewGroup returns the readers of the local subtasks. cursors, partitions and subtasks are those of
-// the whole job. NewGroup does no I/O. catalog may be nil if partitions is.
+// the whole job. NewGroup does no I/O. catalog may be nil if partitions is. cursors covers only
+// services. Any other destination stores its own, so its partitions start with unknown cursors.
 func NewGroup(
 	s *settings.Settings, catalog *checkpoint.Catalog, cursors []record.Position, partitions topology.Partitions,
 	subtasks int, local []int,

@@ -25,7 +25,8 @@ const waitingPoll = 250 * time.Millisecond
 type partition struct {
 	reader *reader
 	number int32
-	// fetched has an element when the lane may have records.
+	// fetched has an element when the lane, the consumer's queue for this partition, may have
+	// records.
 	fetched chan struct{}
 	losses  losses
 	// halted belongs to the goroutine of the reader.

@@ -105,7 +105,9 @@ func (r *reader) prefetch() int {
 	return max(r.settings.Buffers.Prefetch/len(r.partitions), minPrefetch)
 }
 
-// run delivers until ctx ends. It then waits for the calls in flight, which only calls cancels.
+// run delivers until ctx ends, and reads again after each failure. It then waits for the requests
+// to the destination that are in flight. They use the context calls, so the end of ctx does not
+// cancel them.
 func (r *reader) run(ctx, calls context.Context) {
 	defer r.to.Close()
 	delay := backoff.Delay{Min: minRetry, Max: maxRetry, Jitter: true}
@@ -154,6 +156,8 @@ func (r *reader) read(ctx, calls context.Context) error {
 	return r.consume(ctx, calls, cluster)
 }
 
+// consume runs the consumer, a goroutine for each active partition, and the checks of lag and
+// compaction, until one of them fails or ctx ends.
 func (r *reader) consume(ctx, calls context.Context, cluster *kafka.Cluster) error {
 	starting, cancel := r.starting(ctx)
 	defer cancel()
@@ -186,7 +190,8 @@ func (r *reader) starting(ctx context.Context) (context.Context, context.CancelF
 
 func unreadable(cause error) error { return fmt.Errorf("the topic cannot be read: %w", cause) }
 
-// consumerOptions gives each partition its own lane, so that a blocked one holds back no other.
+// consumerOptions gives each partition its own lane, which is a queue of fetched records. A blocked
+// partition then holds back no other.
 func (r *reader) consumerOptions(active []*partition) consumer.Options {
 	s := r.settings
 	var cursors []record.Position

@@ -25,7 +25,9 @@ func unknownCursors(sink *topology.SinkNode, partitions int) (cursors []record.P
 	return cursors
 }
 
-// resume takes the cursors from a destination that stores them.
+// resume takes the cursors from a destination that stores them. If a cursor belongs to an earlier
+// topic of the same name, the partition halts. With --accept-loss it starts at its beginning
+// instead.
 func (r *reader) resume(ctx context.Context, cluster *kafka.Cluster) error {
 	if _, stores := r.partitions[0].writer.(destination.Resumer); !stores {
 		return nil

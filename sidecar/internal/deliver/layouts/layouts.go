@@ -1,7 +1,9 @@
-// Package layouts remembers which fields the records in the topic of a file sink were produced with.
+// Package layouts remembers which fields the records in the topic of a file sink were produced
+// with.
 //
-// The coordinator adds a period before an attempt with another layout writes its first result. The
-// sink can then write its backlog with the columns and directories that fit that backlog.
+// Those fields are the layout, and a period is a range of offsets with one layout. The coordinator
+// adds a period before an attempt with another layout writes its first result. The sink can then
+// write its backlog with the columns and directories that fit that backlog.
 package layouts
 
 import (

@@ -61,7 +61,8 @@ func (e *StateLossError) Rebuild() string {
 		"only for other operators that read it", strings.Join(e.resuming, " and "))
 }
 
-// what names the state that would be lost. It names collateral losses once the others are accepted.
+// what names the state that would be lost. A collateral loss is one that only follows from the loss
+// of another table. It is named only once the other losses are accepted.
 func (e *StateLossError) what() string {
 	hasCause := slices.ContainsFunc(e.Changes, func(c topology.Change) bool { return !c.Collateral })
 

@@ -34,6 +34,10 @@ func StateCache(c *config.Config, limit config.Size) config.Size {
 	return readHost(os.DirFS("/"), os.Getenv, cgroupLimit()).stateCache(c, limit)
 }
 
+// stateCache implements StateCache. It keeps the result of Config.CacheWithin if the user has set
+// the cache or the limit, if the process's own cgroup has a limit, if a pod may have a hidden
+// limit, or if the machine's memory is unknown. Under the limit of a parent cgroup it takes less.
+// Without any limit it takes a share of the machine.
 func (h host) stateCache(c *config.Config, limit config.Size) config.Size {
 	cache := c.CacheWithin(limit)
 	switch {

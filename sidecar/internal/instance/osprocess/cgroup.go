@@ -58,7 +58,9 @@ func memoryCgroupOf(root fs.FS) (own memoryCgroup) {
 }
 
 // limitFile returns the file with the cgroup's limit below the mount that a line of mountinfo
-// describes. It returns false if that mount does not show the cgroup.
+// describes. It returns false if that mount does not show the cgroup. In such a line, the fourth
+// field is the cgroup at the top of the mount, and the fifth is the mount point. The type of the
+// file system, its source and its options follow the dash.
 func (c memoryCgroup) limitFile(line string) (string, bool) {
 	before, after, _ := strings.Cut(strings.TrimSpace(line), " - ")
 	mount, system := strings.Split(before, " "), strings.Split(after, " ")

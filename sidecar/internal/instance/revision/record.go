@@ -17,7 +17,9 @@ type Record struct {
 	Previous string `json:"previous,omitempty"`
 }
 
-// With returns the record after a choice of the given revision.
+// With returns the record after a choice of the given revision. If Current is not proven yet and
+// the cluster goes back to Previous, that revision is proven at once, because it has made the last
+// checkpoint.
 func (r Record) With(chosen string) Record {
 	switch {
 	case chosen == r.Current:

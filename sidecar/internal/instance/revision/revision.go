@@ -49,7 +49,8 @@ func Digest(s *settings.Settings) (string, error) {
 	return digestWith(s, withNettedSinks(withProvisionalSinks(plans.Digest)))
 }
 
-// withProvisionalSinks adds to a digest the sinks whose tombstones are all provisional first.
+// withProvisionalSinks adds to a digest the database sinks that send every deletion twice: as a
+// provisional tombstone at once, and again if the row does not return. See package deletion.
 func withProvisionalSinks(ofPlan planDigest) planDigest {
 	return func(p *topology.Plan, g *topology.Graph) string {
 		sum := ofPlan(p, g)
@@ -65,8 +66,8 @@ func withProvisionalSinks(ofPlan planDigest) planDigest {
 // planDigest computes the digest of a plan as one plan version defines it.
 type planDigest func(*topology.Plan, *topology.Graph) string
 
-// withNettedSinks adds to a digest the sinks that hold their rows or all their tombstones, which the
-// basic plan does not show.
+// withNettedSinks adds to a digest the sinks that write net changes by default, which is only the
+// last row of each key in a checkpoint. The basic plan does not show that.
 func withNettedSinks(ofPlan planDigest) planDigest {
 	return func(p *topology.Plan, g *topology.Graph) string {
 		sum, netted := ofPlan(p, g), topology.NettedByDefault(topology.WithNettedCopies(g))
@@ -77,6 +78,9 @@ func withNettedSinks(ofPlan planDigest) planDigest {
 	}
 }
 
+// digestWith plans the pipeline with one partition per topic and one subtask, so that neither count
+// affects the digest. It then adds the bound of the job, the guarantee and the name of the ledger,
+// each only if it differs from the default.
 func digestWith(s *settings.Settings, ofPlan planDigest) (string, error) {
 	g := s.Graph
 	inputs, outputs := g.Topics()

@@ -34,7 +34,8 @@ type Settings struct {
 	Restore Restore
 	// TakeOver skips the check for another active instance at startup.
 	TakeOver bool
-	// Group is the consumer group that shows the job's offsets; Ledger the topic of the witness.
+	// Group is the consumer group that shows the job's offsets. Ledger is the topic that records
+	// which checkpoints are committed.
 	Group, Ledger string
 	// AllowUnverified permits exactly-once on brokers that do not verify transactional writes.
 	AllowUnverified bool
@@ -119,9 +120,9 @@ type SavepointSchedule struct {
 type State struct {
 	Backend statestore.Backend
 	Dir     string
-	// Cache is the memory for tables of the whole instance.
+	// Cache is the memory for tables of the whole instance, in bytes.
 	Cache int64
-	// ReadCache is the memory for lookups of committed state. 0 means 64 MiB.
+	// ReadCache is the memory for lookups of committed state, in bytes. 0 means 64 MiB.
 	ReadCache int64
 	// Synchronous pauses processing while a snapshot is written.
 	Synchronous bool
@@ -138,8 +139,8 @@ type Buffers struct {
 	// BatchRecords and BatchBytes bound a record batch that is written.
 	BatchRecords, BatchBytes int
 	Compression              wire.Codec
-	// ReadAhead is how much a partition may read beyond the job's lowest watermark before it pauses.
-	// Zero means task.DefaultReadAhead.
+	// ReadAhead is how many bytes a partition may read beyond the job's lowest watermark before it
+	// pauses. Zero means task.DefaultReadAhead.
 	ReadAhead int64
 }
 

@@ -80,6 +80,8 @@ func openLease(s *settings.Settings) (*Lease, error) {
 	return l, nil
 }
 
+// take locks the file, or returns an error that names the process that holds it. It keeps the ID of
+// the directory, and records this process and its start time.
 func (l *Lease) take(s *settings.Settings) error {
 	err := syscall.Flock(int(l.file.Fd()), syscall.LOCK_EX|syscall.LOCK_NB)
 	var content leaseContent

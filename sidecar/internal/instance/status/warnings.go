@@ -27,9 +27,10 @@ type warnings struct {
 
 type warning struct {
 	text string
-	// until is when the warning becomes past. It is zero for one that lasts.
+	// until is when the warning stops affecting the verdict, the job's health in the status. The
+	// status then lists it as past. It is zero for a warning that lasts.
 	until time.Time
-	// deferred is true for an event whose time begins when the instance runs. until is zero meanwhile.
+	// deferred is true if until will be set once the instance runs. It is zero meanwhile.
 	deferred bool
 	// topic is the output whose rows the warning is about, or "".
 	topic string
@@ -65,8 +66,9 @@ func (t *Tracker) WithdrawOfRows(topic string) {
 	t.warnings.remove(func(k warning) bool { return k.topic == topic })
 }
 
-// StopCoordinating turns each lasting warning about rows into an event. Only the coordinator learns
-// of the rebuild that corrects the rows, so the warning could otherwise outlast its cause.
+// StopCoordinating makes each lasting warning about rows expire after jobstatus.Recently. Only the
+// coordinator learns of the rebuild that corrects the rows, so the warning could otherwise outlast
+// its cause.
 func (t *Tracker) StopCoordinating() {
 	w := &t.warnings
 	w.mu.Lock()
@@ -78,6 +80,8 @@ func (t *Tracker) StopCoordinating() {
 	}
 }
 
+// add keeps and logs a new warning, unless maxWarnings are kept already. A warning with a known
+// text replaces the earlier one, and is not logged again.
 func (w *warnings) add(level slog.Level, added warning) {
 	w.mu.Lock()
 	i := slices.IndexFunc(w.kept, func(k warning) bool { return k.text == added.text })

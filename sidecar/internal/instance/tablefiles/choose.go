@@ -79,7 +79,9 @@ func Choose(ctx context.Context, o Options, stored []checkpoint.TableFile) (*Set
 	return s, nil
 }
 
-// choose returns the version for one source, and its content unless that is stored already.
+// choose returns the version for one source, and its content unless that is stored already. The
+// stored copy stays if the file is unreadable, is unchanged, or must not replace it (see
+// version.refuse).
 func (s *Set) choose(
 	ctx context.Context, f *topology.FileSource, stored []checkpoint.TableFile,
 ) (*version, []byte, error) {

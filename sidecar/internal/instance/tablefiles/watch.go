@@ -67,7 +67,9 @@ func (s *Set) Watch(ctx context.Context, problems *Problems, changed func(source
 	watchers.Wait()
 }
 
-// awaitReplacement reports false if ctx has ended.
+// awaitReplacement polls the file of v until it has a valid new content, and reports false if ctx
+// ends first. Meanwhile it keeps the reason for a refusal in problems. A refused content is read
+// only once, but a file that cannot be opened or is still being written is tried at every poll.
 func (s *Set) awaitReplacement(ctx context.Context, v *version, problems *Problems) bool {
 	var judged os.FileInfo
 	for sleep.For(ctx, pollInterval) == nil {

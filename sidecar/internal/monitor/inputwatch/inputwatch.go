@@ -102,6 +102,8 @@ func Start(ctx context.Context, o Options) (stop func()) {
 // checkTimeout bounds one retention check.
 const checkTimeout = 30 * time.Second
 
+// check compares the positions that a restore needs with the retention of their topics, and reports
+// the risks. The first need is that of the checkpoint, and the rest are those of savepoints.
 func (w *watcher) check(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, checkTimeout)
 	defer cancel()
@@ -130,6 +132,7 @@ func (w *watcher) check(ctx context.Context) error {
 	return nil
 }
 
+// isRoutine reports whether r concerns an old savepoint that Weir took by itself.
 func (w *watcher) isRoutine(r retention.Risk) bool {
 	return checkpoint.IsRoutine(r.Need, slices.Collect(maps.Keys(w.saved)))
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
-// A topic may have the name of another node.
+// deadLetterPrefix begins the ID of a dead-letter topic, whose name may equal that of another node.
 const deadLetterPrefix = "dead-letters/"
 
 // Describe returns the graph of a pipeline. It has no expressions and no addresses, because the

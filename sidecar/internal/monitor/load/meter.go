@@ -77,8 +77,9 @@ func (m *Meter) Run(ctx context.Context) {
 	}
 }
 
-// skipIfIdle counts all samples of a new period but the last as asleep, if the two periods before it
-// had no record, no work and no obstacle. It returns the number of those samples.
+// skipIfIdle saves wake-ups in an idle job. If the two periods before a new one had no record, no
+// work and no obstacle, it counts all samples of the new period but the last as asleep, without
+// taking them. It returns the number of skipped samples.
 func (m *Meter) skipIfIdle() int {
 	const idlePeriods = 2
 	m.mu.Lock()

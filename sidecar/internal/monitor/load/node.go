@@ -10,12 +10,15 @@ import (
 // node is a node of the graph with its parts in the plan.
 type node struct {
 	jobstatus.GraphNode
-	// steps are all its steps. in and out are those that count its records, or -1.
+	// steps has the indexes of all its steps in the plan. in and out are the steps that count its
+	// input and its output, or -1.
 	steps   []int
 	in, out int
-	// combiners count its input instead of in, which receives their partial results.
+	// combiners are the steps that aggregate before the exchange. They count the node's input,
+	// because the step at index in receives only their partial results.
 	combiners []int
-	// chains are those whose obstacles are the node's. The last one holds its results.
+	// chains are those whose obstacles count for the node; see tally.go. The last one holds its
+	// results.
 	chains []int
 	// calls is the chain of its asynchronous step, or 0.
 	calls int

@@ -113,7 +113,7 @@ var errStepDown = errors.New("two consecutive attempts failed on this coordinato
 
 // AttemptEnded updates the blocklist after an attempt of the given members. committed is true if
 // the attempt committed a checkpoint. AttemptEnded returns an error if this instance should step
-// down.
+// down. That happens after stepDownAfter failures in a row for which no other instance is to blame.
 func (c *Node) AttemptEnded(members []control.Member, committed bool, err error) error {
 	c.needsMajority.Store(false)
 	c.registry.announce()

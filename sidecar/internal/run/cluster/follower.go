@@ -106,6 +106,8 @@ func (f *follower) call(ctx context.Context, leader, address string) (*peer.Conn
 }
 
 // follow works for one coordinator until it is lost (nil), or this instance cannot work any more.
+// The protocol level of the coordinator decides which reports it gets, because an older release
+// does not know those on preloads or services.
 func (f *follower) follow(ctx context.Context, leader, address string) error {
 	raw, err := f.call(ctx, leader, address)
 	if err != nil {

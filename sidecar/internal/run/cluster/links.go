@@ -69,7 +69,8 @@ func newLinks(port *peer.Node, memberTimeout time.Duration) *links {
 }
 
 // offer hands an incoming connection to the Open call of its attempt. It waits for that call,
-// because the other side may have been faster.
+// because the other side may have been faster. It refuses a connection of an earlier attempt, one
+// that comes after Open has returned, and one whose attempt does not start here within linkWithin.
 func (l *links) offer(c *peer.Conn) {
 	over := make(chan struct{})
 	in := &call{c, sync.OnceFunc(func() { close(over) })}

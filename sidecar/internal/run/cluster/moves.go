@@ -15,7 +15,8 @@ import (
 // This file is the coordinator's side of planned moves and standbys. movePlanner has the
 // decisions, and preload.go has the side of each instance.
 
-// smallState is the size of a job's files up to which a restore is as quick as a preload.
+// smallState is the size of a job's files, in bytes, up to which a restore is as quick as a
+// preload.
 const smallState = 256 << 10
 
 // movePlanning is the state of the planning. The lock guards all fields.
@@ -85,7 +86,9 @@ func (c *Node) planMoves(team worker.Team, all []*remote) bool {
 	return plan.Rebalance
 }
 
-// describeForMoves returns the input of the planner. The caller holds c.moves.
+// describeForMoves returns the input of the planner. An instance may get subtasks if it has the
+// revision that will run next, and either owns subtasks already or is able to work. The caller
+// holds c.moves.
 func (c *Node) describeForMoves(team worker.Team, all []*remote) moveView {
 	view := moveView{Owners: c.opts.Status.Assignment(), Brokers: team.Brokers}
 
@@ -122,8 +125,9 @@ func (c *Node) sendOrders(all []*remote, orderOf func(instance string) control.P
 	}
 }
 
-// pickHolders sets team.Holdings. If moves are planned, it returns the instances that should get
-// subtasks, which may include this one. here describes others.
+// pickHolders sets team.Holdings, the state files that each instance has. If moves are planned, it
+// returns the instances that should get subtasks, which may include this one. here[i] is the status
+// of others[i].
 func (c *Node) pickHolders(team *worker.Team, others []*remote, here []memberStatus, selfEligible bool) []string {
 	view := moveView{Owners: c.opts.Status.Assignment()}
 	for i, m := range others {

@@ -58,7 +58,10 @@ func (f *follower) handle(
 	return nil
 }
 
-// ended handles the End message for the run t. It returns a gracefulStop if this instance may leave.
+// ended handles the End message for the run t. It returns a gracefulStop if this instance may
+// leave. An instance that is shutting down leaves at the end of any attempt. Its ending says that a
+// checkpoint is committed if it is settled, or if the coordinator is too old to tell whether the
+// attempt was drained. An instance that stays confirms a drain.
 func (f *follower) ended(conn *control.Conn, t *attemptRun, end *control.End) error {
 	switch {
 	case end.Job != nil:
