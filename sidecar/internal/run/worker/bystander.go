@@ -32,8 +32,9 @@ func (dep *Deployment) sinkOf(subtask int) task.Sink {
 	return dep.writer.Lane(subtask)
 }
 
-// activeAtCut returns, for a Bystander, the partitions that do not count as quiet when the input
-// ends.
+// activeAtCut returns the partitions that must not count as idle at the cut, the offsets at which
+// the replay ends. A replay beside the job ends while those partitions still get records. The
+// result is nil without a Bystander.
 func (dep *Deployment) activeAtCut() []record.Position {
 	if dep.env.Bystander != nil {
 		return dep.deploy.Repair.Active

@@ -18,6 +18,8 @@ type storedFiles struct {
 
 // replaceLostFiles uploads the files of the last snapshots again that the checkpoint store has lost.
 // Later checkpoints build on those files, and nothing else reads them before a restore.
+//
+// If a file cannot be uploaded from a local copy, it makes an idle job take another checkpoint.
 func (dep *Deployment) replaceLostFiles(ctx context.Context) (loss storeio.Loss, _ error) {
 	owners, checkpoint := dep.states.storedFiles()
 	lost, err := dep.env.Catalog.Missing(ctx, slices.Collect(maps.Keys(owners)))
@@ -45,7 +47,8 @@ func (dep *Deployment) replaceLostFiles(ctx context.Context) (loss storeio.Loss,
 	return loss, nil
 }
 
-// storedFiles returns a store for each file of the last snapshots, and the newest of their checkpoints.
+// storedFiles maps each file of the last snapshots to the operator state that it belongs to. It
+// also returns the newest checkpoint among those snapshots.
 func (s *states) storedFiles() (owners map[record.Blob]*operatorState, newest record.CheckpointID) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

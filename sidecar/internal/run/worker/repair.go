@@ -61,7 +61,8 @@ func (dep *Deployment) addCorrector(ctx context.Context, subtask int) (_ task.Co
 }
 
 // correctedOutput describes one topic for the corrector of a subtask, and opens the store in which
-// it keeps the topic's keys.
+// it keeps the topic's keys. index is that of the output in the plan. The store uses partitions as
+// its key groups, so the subtask owns the groups of the partitions that it writes.
 func (dep *Deployment) correctedOutput(
 	ctx context.Context, subtask, index int, c checkpoint.Correction,
 ) (o correct.Output, err error) {

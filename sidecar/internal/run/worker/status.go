@@ -43,6 +43,8 @@ func (dep *Deployment) fillOutputs(to *jobstatus.Status) {
 	}
 }
 
+// fillSources adds the position of each input partition, and how long it has been stalled. Of the
+// partitions that fail, only the one that has failed the longest gets the text of its error.
 func (dep *Deployment) fillSources(to *jobstatus.Status, partitions []consumer.PartitionStatus) {
 	var longest consumer.Stall
 	var longestAt int
@@ -72,6 +74,8 @@ func (dep *Deployment) fillSources(to *jobstatus.Status, partitions []consumer.P
 	}
 }
 
+// fillOperators adds the operators, given the lag of each input partition. A partition waits for an
+// open transaction if it is fetched up to its last stable offset, but not to its high watermark.
 func (dep *Deployment) fillOperators(to *jobstatus.Status, partitions []consumer.PartitionStatus) {
 	type name struct {
 		source    string
@@ -102,6 +106,8 @@ func (dep *Deployment) subtaskStats() (stats []*task.Stats) {
 // Retries implements status.Deployment.
 func (dep *Deployment) Retries() map[string]int64 { return dep.writer.Stats().Retries() }
 
+// fillSubtasks adds the counters and buffers of the local subtasks. It then adds the channels that
+// this instance has, trying each pair of subtasks on each edge.
 func (dep *Deployment) fillSubtasks(to *jobstatus.Status) {
 	for i, t := range dep.subtasks {
 		if t == nil {

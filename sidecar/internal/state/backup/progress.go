@@ -7,9 +7,12 @@ import (
 	"github.com/weirstream/weir/internal/report/jobstatus"
 )
 
-// progress is what the status shows of a term. Any goroutine may use it.
+// progress is what the status shows of the schedule while this instance coordinates. Any goroutine
+// may use it.
 type progress struct {
-	mu                        sync.Mutex
+	mu sync.Mutex
+	// newest and creating name the newest savepoint and the one being written. failure is the error
+	// of the last round. Each may be empty.
 	newest, creating, failure string
 	// current is the last time at which newest held the last committed checkpoint.
 	current time.Time

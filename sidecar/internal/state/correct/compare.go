@@ -84,10 +84,13 @@ func (p *partition) compareBefore(r *record.Record) error {
 	return p.put(r.Key, &e)
 }
 
-// confirm notes a record that is read for the second time.
+// confirm notes a record from before the savepoint that is read for the second time. It marks the
+// entry as confirmed if this is still the last such record of its key.
 //
-// A gap may hide a later record of the key, which Kafka removed after the first reading of this one. Kafka
-// removes the records of a key in their order, so a record that outlasts the gaps has lost no successor.
+// Say that a key has records at offsets 10 and 50, and compaction removes both after the first
+// reading has passed 10. That reading finds a gap at 50, and takes 10 for the last record. Kafka
+// removes the records of a key in their order, so if 10 is still there at the second reading, no
+// gap has hidden a later record of the key.
 func (p *partition) confirm(r *record.Record) error {
 	e, err := p.get(r.Key)
 	if err != nil || !e.is(writtenBefore) || e.is(replayed) {

@@ -26,7 +26,7 @@ type Options struct {
 	// Silent has the indexes of the outputs to which the replay writes nothing.
 	Silent  []int
 	Outputs []Output
-	// Horizons is keyed by the index of an output.
+	// Horizons has, by the index of an output, the time from which a rebuild may change its rows.
 	Horizons map[int]checkpoint.Horizon
 	// Producers are the producer IDs of the job.
 	Producers []int64
@@ -144,6 +144,10 @@ func (c *Corrector) States() map[string]task.State {
 
 // Admit implements task.Corrector. It takes the results for an output, and returns those that the
 // sink writes now. A record without a key is no row, and counts as appended.
+//
+// During the replay, the rows for a topic under correction are stored instead of written. Any other
+// output gets only the results from its horizon on, and a silent output gets nothing. After the
+// replay all results are written, and their keys need no correction any more.
 func (c *Corrector) Admit(output int, records []record.Record) (appended []record.Record, err error) {
 	t := c.topics[output]
 	switch {
@@ -197,7 +201,8 @@ func (c *Corrector) Step(write func(int, []record.Record) error) (bool, error) {
 	}
 }
 
-// Refused implements task.Corrector.
+// Refused implements task.Corrector. The topic has not taken the correction r, so r no longer
+// counts as a changed or deleted row. The second pass (rewrite.go) leaves those counts alone.
 func (c *Corrector) Refused(output int, r *record.Record) {
 	p := c.topics[output].partitions[r.Group]
 	p.Refused++

@@ -26,7 +26,8 @@ const (
 	live
 	// confirmed means that the second reading has found the same last record before the savepoint.
 	confirmed
-	// early means that the last record has a timestamp before the horizon.
+	// early means that the last record has a timestamp before the horizon, the time from which a
+	// rebuild may change rows; see checkpoint.Horizon.
 	early
 )
 

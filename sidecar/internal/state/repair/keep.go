@@ -67,8 +67,9 @@ func (j *Job) Keep(plan *Rebuild, request *checkpoint.Rebuild) error {
 	return err
 }
 
-// withOpenWindow extends the reason of a *KeepError if waiting would solve the problem. A changed
-// query is kept only while a window that lacks input is open, and scope says for how long.
+// withOpenWindow extends the reason of a *KeepError if waiting would solve the problem. An edited
+// query needs to keep its state only while a window that lacks input is open. scope has the plan's
+// decision for each topic, whose reason says for how long that is.
 func (j *Job) withOpenWindow(err error, scope *checkpoint.Scope) error {
 	refusal, found := errors.AsType[*KeepError](err)
 	if found && refusal.Consent != "" && scope != nil && !j.edit().unchanged[refusal.Topic] {
@@ -80,7 +81,9 @@ func (j *Job) withOpenWindow(err error, scope *checkpoint.Scope) error {
 // CannotPause is the reason against keeping any query if the former pipeline does not finish its work.
 const CannotPause = "the former pipeline cannot pause"
 
-// stillRepairs reports whether r has not yet given a topic its state and its rows. r may be nil.
+// stillRepairs reports whether r has not yet given a topic its state and its rows. A topic that r
+// corrects has both once the corrections are done, and a topic that r keeps has both after the
+// replay. r may be nil.
 func stillRepairs(r *checkpoint.Repair, topic string) bool {
 	corrects := slices.ContainsFunc(r.Corrected(), func(c checkpoint.Correction) bool { return c.Topic == topic })
 	return r.In(checkpoint.Replaying) && (corrects || slices.Contains(r.Kept, topic)) || corrects && !r.Done

@@ -15,8 +15,8 @@ import (
 // Filling deletes no key. If the pipeline that a rollback undoes has written to the new topic, wrong rows
 // may therefore stay. A skipped correction has the offsets From only if the topic has no such rows.
 
-// KnownOutputs returns the output topics of m with each ID under which the job has written their rows.
-// A topic whose current ID replaces one of those has lost rows.
+// KnownOutputs returns the output topics of m, once with each ID under which the job has written
+// their rows. If Kafka now has a topic under another ID, that topic has lost rows.
 func KnownOutputs(m *checkpoint.Manifest) []checkpoint.Topic {
 	known := slices.Clone(m.Outputs)
 	if m.Repair != nil {

@@ -77,7 +77,10 @@ func (j *Job) startingOver(from *checkpoint.Savepoint) (sources []int) {
 	return sources
 }
 
-// historyRisks returns the risks of the sources that no decision for an output covers.
+// historyRisks returns the risks of the sources that the replay reads without a position from the
+// savepoint from, which may be nil. Such a source may start earlier than it did in the job, and it
+// may be unknown whether its topic is compacted. A source has no risk if only kept queries use it,
+// or if its rows come from the job's state, because the replay then does not need its history.
 func (j *Job) historyRisks(ctx context.Context, plan *Rebuild, from *checkpoint.Savepoint) (risks []Risk) {
 	unused := topology.Division{Topics: plan.Kept}.Unused(j.Settings.Graph.Blueprint())
 	for _, i := range j.startingOver(from) {
@@ -116,7 +119,8 @@ func (j *Job) moveRisks(plan *Rebuild) (risks []Risk) {
 	return risks
 }
 
-// needsEachRecord reports whether compaction takes input away from a source.
+// needsEachRecord reports whether compaction takes input away from a source. A table needs only the
+// last row of each key, unless a join reads it as of earlier event times.
 func needsEachRecord(s *topology.Source) bool { return !s.Table || s.ReadAsOf }
 
 // cleanupPolicy returns "" if the setting cannot be read.

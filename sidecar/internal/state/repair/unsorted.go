@@ -33,7 +33,8 @@ type UnsortedInput struct {
 	stored time.Time
 }
 
-// Observe takes the report of a subtask. w may be nil.
+// Observe notes the unsorted ranges in the report of a subtask, for the sources with event time.
+// The report of a final checkpoint makes a write due at once. w may be nil.
 func (u *UnsortedInput) Observe(r *task.Report, w *checkpoint.Written) {
 	if len(r.Idleness) > 0 { // only a final checkpoint has that
 		u.makeDue()
@@ -124,6 +125,7 @@ func mergeRanges(ranges []checkpoint.UnsortedRange) (merged []checkpoint.Unsorte
 
 // allowForDisorder returns the latest event time of the deleted records of a partition. That is
 // m.Deleted, or a later time if the record from which it was estimated lies in an unsorted range.
+// That record may then be behind by up to the Lag of the range. All times are in milliseconds.
 func allowForDisorder(m inputs.Missing, partition int32, ranges []checkpoint.UnsortedRange) int64 {
 	latest := m.Deleted
 	for _, r := range ranges {

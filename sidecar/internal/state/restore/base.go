@@ -26,7 +26,8 @@ type draft struct {
 	entries stored.Entries
 	// moves are the requests by which this attempt moves sources.
 	moves []seek.Request
-	// rebuilds is true if the attempt begins a rebuild. scope is that of its plan.
+	// rebuilds is true if the attempt begins a rebuild. scope then says which rows of each output
+	// the rebuild may change. It is nil if the rebuild computes all outputs from all input.
 	rebuilds bool
 	scope    *checkpoint.Scope
 	// began is nil unless the attempt begins a rebuild or a rollback.

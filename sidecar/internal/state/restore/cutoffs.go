@@ -34,6 +34,7 @@ type cutoffFinder struct {
 	ends map[string][]int64
 }
 
+// find returns the cutoffs of the operators, given their transitions in list.
 func (f cutoffFinder) find(ctx context.Context, list []topology.Transition) (cutoff.ByOperator, error) {
 	cutoffs := graphOf(f.settings, f.plan).Cutoffs(list, func(source string) cutoff.Cutoff {
 		return f.cutoffOf(ctx, source)
@@ -42,7 +43,8 @@ func (f cutoffFinder) find(ctx context.Context, list []topology.Transition) (cut
 	return cutoffs, context.Cause(ctx)
 }
 
-// warnOfPartialState names the operators whose results a later start changes without a cutoff.
+// warnOfPartialState warns of each new source that does not start at its earliest offsets, if it
+// feeds operators that have state but no cutoff. Nothing marks their results as incomplete.
 func (f cutoffFinder) warnOfPartialState() {
 	graph := f.settings.Graph
 	resuming := inputs.Resuming(graph, f.positions)

@@ -85,8 +85,9 @@ func (r *Resolver) LayOut(ctx context.Context) (l Layout, err error) {
 	return l, err
 }
 
-// firstPlan gives l the plan that serves until recovery has found the checkpoint. Grown outputs may
-// permit no plan for a new job, so the widths of the newest checkpoint are the fallback.
+// firstPlan gives l the plan that serves until recovery has found the checkpoint. It first plans as
+// for a new job, which writes all partitions. That may fail after partitions were added to an
+// output, so the widths of the newest checkpoint are the fallback.
 func (r *Resolver) firstPlan(ctx context.Context, l *Layout) (err error) {
 	s := r.Settings
 	r.chooseSubtasks(l.Partitions)

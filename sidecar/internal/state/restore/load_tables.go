@@ -12,11 +12,11 @@ import (
 // A rebuild usually starts without state. But it may take the rows of some tables from the job's
 // last checkpoint instead of reading their topics again. This file restores only those tables.
 
-// storedTables are the sources whose rows a replay takes from the job's checkpoint last.
+// storedTables are the sources whose rows a replay takes from last, the job's last checkpoint.
 type storedTables struct {
 	sources []string
 	last    *checkpoint.Manifest
-	// catalog has the files of last. A round writes to another one.
+	// catalog has the files of last. A replay beside the job (round.go) writes to another catalog.
 	catalog *checkpoint.Catalog
 }
 

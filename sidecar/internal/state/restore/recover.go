@@ -42,6 +42,8 @@ type recovered struct {
 	ledger record.TopicID
 }
 
+// run recovers from the ledger, unless neither the settings nor the newest checkpoint use
+// transactions. The checkpoint store alone then decides.
 func (r recovery) run(ctx context.Context) (recovered, error) {
 	if r.settings.ExactlyOnce() {
 		return r.fromLedger(ctx)
@@ -102,7 +104,10 @@ func (r recovery) fromLedger(ctx context.Context) (recovered, error) {
 	return found, nil
 }
 
-// checkEmptyStore fails if a job without transactions has lost its checkpoints.
+// checkEmptyStore fails if a job without transactions has lost its checkpoints. It is called when
+// the store has no readable one. That is a loss if the store has damaged checkpoints, or if the
+// state directory remembers a commit while the store has no trace of any attempt. A start from a
+// savepoint and --accept-loss skip the check.
 func (r recovery) checkEmptyStore(ctx context.Context) error {
 	s := r.settings
 	if s.Restore.Savepoint != "" || settings.AcceptsLoss(s, failure.Checkpoints) {

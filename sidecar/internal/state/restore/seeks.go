@@ -34,7 +34,8 @@ type seekResult struct {
 	applied    seek.History
 }
 
-// apply reports the new values only if all are accepted.
+// apply carries out the values of --seek that the job has not applied before. It shows them in the
+// status and the log only if all are accepted.
 func (s seekApplier) apply(ctx context.Context, positions []record.Position) (seekResult, error) {
 	pending, err := s.applied.Pending(s.settings.Restore.Seek)
 	if err != nil {

@@ -109,7 +109,8 @@ func (p *Plan) whyKept(ctx context.Context, topic *kafka.Topic) (string, error) 
 }
 
 // otherWriter returns the evidence that a topic is not the job's alone, or "". A producer without a
-// known transactional ID may be an earlier one of the job.
+// known transactional ID may be an earlier one of the job. It is taken for that only if it has no
+// open transaction, and has not written since the job's last checkpoint.
 func (p *Plan) otherWriter(writers []kafka.Writer) string {
 	own := regexp.MustCompile("^" + regexp.QuoteMeta(p.Job) + "-[0-9]+$")
 	for _, w := range writers {

@@ -90,8 +90,9 @@ func (e Entries) scan(
 	return errors.Join(e.walkStep(ctx, step, scratch.Path("in"), visit), scratch.Close())
 }
 
-// walk visits the records of the wanted channels, with the sources of plan. It skips those of a removed
-// source, whose loss Check reports.
+// walk visits the records of the wanted channels, and renumbers their sources as in plan. received
+// is true if the subtask that stored a record is the one that it was sent to. walk skips the
+// records of a removed source, whose loss InFlight.Check reports.
 func (f InFlight) walk(
 	ctx context.Context, plan *topology.Plan, wanted func(record.Channel) bool,
 	visit func(r record.Record, received bool) error,

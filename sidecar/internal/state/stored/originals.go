@@ -86,6 +86,8 @@ func merged(all []claim) (list []claim) {
 	return list
 }
 
+// readSource reads the sorted claims of one source. It divides them into runs, each of which has
+// claims of one partition that are at most maxGap offsets apart.
 func (o *originalReader) readSource(ctx context.Context, source *topology.Source, list []claim) error {
 	if len(list) == 0 {
 		return nil
@@ -151,6 +153,8 @@ func (o *originalReader) refuse(c claim, obstacle string) {
 	o.refusal.Obstacle = obstacle
 }
 
+// add appends in, the input record of claim c, to the file. Records for the same steps share a
+// channel. Once the file is full, add refuses the claim instead.
 func (o *originalReader) add(c claim, in *scan.Record) (err error) {
 	if len(o.File) >= maxOriginalBytes {
 		o.refuse(c, fmt.Sprintf("their input records exceed %d MiB", maxOriginalBytes>>20))

@@ -92,7 +92,10 @@ func (t *Tracker) Report(r *control.Report) {
 	s.results += r.Results
 }
 
-// Committed updates the progress with checkpoint n, for which all subtasks have reported.
+// Committed updates the progress with checkpoint n, for which all subtasks have reported. Once all
+// input is read and no subtask has work left, the destinations must flush the results up to n. A
+// later checkpoint with new results asks for another flush. One without them completes the run if
+// all subtasks have reported the flush.
 func (t *Tracker) Committed(n record.CheckpointID) {
 	if t == nil {
 		return

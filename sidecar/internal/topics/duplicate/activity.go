@@ -51,7 +51,8 @@ func Activity(
 	return watchFrom(ctx, s, txns, before, WatchPeriod(s), stop)
 }
 
-// watchFrom looks for a transaction that began after the states given, or the pulse of an idle instance.
+// watchFrom watches for the time during, and describes the first sign of an active instance, or
+// returns "". A sign is a transaction that before does not have, or a pulse.
 func watchFrom(
 	ctx context.Context, s *settings.Settings, txns *txsink.Transactions, before []txsink.TransactionState,
 	during time.Duration, stop <-chan struct{},
@@ -92,7 +93,9 @@ func moved(before, now []txsink.TransactionState) string {
 	return ""
 }
 
-// pulseWatch detects an idle instance of the job by its pulse.
+// pulseWatch detects an idle instance of the job. Such an instance skips checkpoints, so it begins
+// no transactions. It sends a pulse instead, by raising the epoch of a transactional ID; see
+// txsink.Pulse.
 type pulseWatch struct {
 	pulse *txsink.Pulse
 	// first is the identity that the first successful look found; known is false before that look.

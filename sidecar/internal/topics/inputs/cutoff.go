@@ -29,7 +29,9 @@ type Part struct {
 	Ends []int64
 }
 
-// Cutoff returns the event times at which the input is incomplete.
+// Cutoff returns the event times at which the input is incomplete. It samples the last records
+// before the start and the first ones after the end. If a partition has lost its earlier records,
+// or they tell no time, it samples the first records from the start on.
 func Cutoff(ctx context.Context, client *scan.Client, in Part) (cutoff.Cutoff, error) {
 	ctx, cancel := context.WithTimeout(ctx, scan.Patience)
 	defer cancel()

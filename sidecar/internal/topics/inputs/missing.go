@@ -79,8 +79,11 @@ func MissingBefore(
 // dated has the event time and the Kafka timestamp of a record.
 type dated struct{ event, written int64 }
 
-// latestBefore returns the latest event time before the first records of a partition. The very first
-// may be late. The next records show that, and among live records its Kafka timestamp does too.
+// latestBefore estimates the latest event time of the deleted records, in milliseconds, from the
+// first records that remain. That is the time of the very first one plus the allowed disorder. But
+// that record may itself be late. So usualStart replaces its time if that is much later. If most
+// records are live, which means written soon after their event time, the Kafka timestamp of the
+// first one is a lower bound too.
 func latestBefore(records []dated, disorder time.Duration) int64 {
 	tolerance := (disorder + punctual).Milliseconds()
 	latest := records[0].event
@@ -99,7 +102,8 @@ func latestBefore(records []dated, disorder time.Duration) int64 {
 // sparse partition, the estimate moves past the same share of the sample.
 const recordsPerOutlier = 50
 
-// usualStart returns the median event time of the first records, which ignores a fast clock too.
+// usualStart returns the median event time of the first few records. Neither a late record nor one
+// from a fast clock decides it.
 func usualStart(records []dated) int64 {
 	outliers := len(records) / recordsPerOutlier
 	first := slices.Clone(records[:2*outliers+1])

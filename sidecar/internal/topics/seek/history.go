@@ -61,7 +61,8 @@ func (h History) Pending(values []string) (pending []Request, _ error) {
 	return pending, nil
 }
 
-// Option returns r as an option of weir run, in the first round that was not applied yet.
+// Option returns r as an option of weir run. A job applies each request only once, so a repetition
+// needs a higher Request.Round. Option chooses the first round that was not applied yet.
 func (h History) Option(r Request) string {
 	for h.Has(r.String()) {
 		r.Round = max(r.Round, 1) + 1

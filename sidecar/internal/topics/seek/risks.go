@@ -32,6 +32,8 @@ func (s *Seeker) checkRisks(ctx context.Context, r Request, source *groupstart.S
 	}
 }
 
+// repeats describes the offsets that the job would process again. before and after are the
+// positions before and after the move.
 func repeats(before, after stored) []string {
 	var ranges []string
 	for _, p := range after {
@@ -45,7 +47,9 @@ func repeats(before, after stored) []string {
 	return []string{"the job has processed offsets " + groupstart.List(ranges) + ", which would count twice"}
 }
 
-// gaps describes the partitions in which the target time may precede the oldest record.
+// gaps describes the partitions in which the target time may precede the oldest record, so that
+// Kafka may have deleted wanted records. A move that only goes forward has no gap in a partition
+// whose position stays the same, because the job has already read the deleted records.
 func gaps(before, after stored, logs map[kafka.TopicPartition]kafka.Extent) []string {
 	move := describeMove(before, after)
 	forward := move.Skipped > 0 && move.Repeated == 0 // which needs none of the records that the job has read
@@ -64,8 +68,9 @@ func gaps(before, after stored, logs map[kafka.TopicPartition]kafka.Extent) []st
 	return []string{"the oldest records of " + groupstart.List(trimmed) + " were deleted, perhaps some after that time"}
 }
 
-// reorderings describes the effects of a copy whose offsets are below those that the job has seen.
-// users is the result of topology.OffsetUsers.
+// reorderings describes the risks of a move to a copy of the topic, as in another cluster, whose
+// offsets are below those that the job has seen. users names the parts of the pipeline that depend
+// on offsets; see topology.OffsetUsers.
 func reorderings(before, after stored, users []string) (risks []string) {
 	lowered := slices.ContainsFunc(after, func(p record.Position) bool {
 		_, sameLog := before.inLogOf(p)

@@ -85,7 +85,9 @@ func (s *Seeker) withTimeout(ctx context.Context) (context.Context, context.Canc
 	return context.WithTimeoutCause(ctx, s.Reader.Timeout, failure.ErrStartTimeout)
 }
 
-// skip leaves the positions as they are, because the records before the skipped one may be unread.
+// skip carries out a request to skip one record. It checks that the partition reaches that offset,
+// and names the record in the result. It leaves the positions as they are, because the records
+// before the skipped one may be unread.
 func (s *Seeker) skip(ctx context.Context, r Request, source *groupstart.Source) (result Result, _ error) {
 	tp := kafka.TopicPartition{Topic: source.Topics[0].Topic, Partition: r.Partition}
 	if len(source.Topics) > 1 {

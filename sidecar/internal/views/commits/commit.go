@@ -31,7 +31,9 @@ type Commit struct {
 	superseded atomic.Pointer[time.Time]
 }
 
-// newCommit takes the previous commit, which may be nil.
+// newCommit returns the Commit of m. ledger is the name of the ledger topic. previous is the commit
+// before it, or nil. An edit's rewriting of rows, which the plan lists as a backfill, may still
+// count as under way after the plan has dropped it, because its last rows can be in flight.
 func newCommit(m *checkpoint.Manifest, ledger string, previous *Commit) (*Commit, error) {
 	c := &Commit{Manifest: *m, Learned: time.Now()}
 	c.States = nil
@@ -71,7 +73,7 @@ func (c *Commit) topicID(topic string) record.TopicID {
 	return record.TopicID{}
 }
 
-// Cut returns the offsets up to which the topic of a view belongs to this checkpoint.
+// Cut has the offsets up to which the topic of a view belongs to a checkpoint.
 type Cut struct {
 	*Commit
 	TopicID record.TopicID

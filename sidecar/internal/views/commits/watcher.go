@@ -98,7 +98,10 @@ func (w *Watcher) publish(c *Commit, err error) {
 	close(w.state.Swap(&State{Commit: c, Err: err, Outdated: make(chan struct{})}).Outdated)
 }
 
-// refresh begins with the ledger, so that a restarted instance never serves an earlier checkpoint.
+// refresh looks for a later commit. The first call asks the ledger, so that a restarted instance
+// never serves an earlier checkpoint. So does every call while the instance is detached, which
+// means that it has left the job. Other calls use the announcements and the status, and fall back
+// on the ledger if those fail or the known commit is stale.
 func (w *Watcher) refresh(ctx context.Context, detached bool) error {
 	if detached || w.ledgerAt.IsZero() {
 		return w.pollLedger(ctx)

@@ -50,6 +50,8 @@ func (e *expiry) horizon() int64 {
 	return exact - exact%(period/stepsPerPeriod)
 }
 
+// timeOf returns the latest time in the retention columns of a row. If one of them has no time, the
+// result is never, and the row does not expire.
 func (e *expiry) timeOf(row []byte) int64 {
 	_ = lazyjson.Fields(row, e.Columns, e.values) // a decoder returns valid JSON
 	latest := int64(-never)

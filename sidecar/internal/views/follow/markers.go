@@ -40,7 +40,8 @@ func (f *follower) passMarkers(ctx context.Context, last *commits.Commit) {
 	r.markers.polled = time.Now()
 }
 
-// readMarkers makes one fetch.
+// readMarkers makes one fetch beyond the offsets that the replica knows. In each partition without
+// a gap, it advances markers.ends as far as the fetch has come, but not past a record.
 func (r *replica) readMarkers(ctx context.Context) error {
 	now, err := r.client.Describe(ctx, r.topic.Name)
 	if err != nil {

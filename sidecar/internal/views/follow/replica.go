@@ -106,6 +106,8 @@ func (r *replica) read(ctx context.Context, cut commits.Cut) error {
 	return nil
 }
 
+// readSpans applies the records in spans, which has a range of offsets for each partition. target
+// is the position of the cut that they lead to, which is the sum of its end offsets.
 func (r *replica) readSpans(ctx context.Context, spans []scan.Span, target int64) error {
 	for cursor := r.client.Cursor(r.topic, spans); !cursor.Done(); {
 		records, err := cursor.Next(ctx)
@@ -176,7 +178,8 @@ func (r *replica) decodeAll(ctx context.Context, records []*scan.Record) ([]inde
 	return writes, nil
 }
 
-// apply fails only if the index is broken or ctx has ended.
+// apply stores writes in the index. A published replica also adds them to its changelog, at the
+// position target. apply fails only if the index is broken or ctx has ended.
 func (r *replica) apply(ctx context.Context, writes []index.Write, target int64) error {
 	if r.indexed {
 		return r.index.Apply(ctx, writes, func(old, row []byte) {
@@ -204,7 +207,8 @@ func (r *replica) decode(ctx context.Context, fetched *scan.Record) (viewdef.Cha
 	return r.decoder.Decode(ctx, &r.record)
 }
 
-// skip gives the cause only to the log, because it may quote the record.
+// skip counts a record that cannot be decoded. Only the log gets the cause, which may quote the
+// record.
 func (r *replica) skip(fetched *scan.Record, cause error) {
 	if r.malformed == 0 {
 		r.firstMalformed = fmt.Sprintf("%s/%d/%d", r.topic.Name, fetched.Partition, fetched.Offset)

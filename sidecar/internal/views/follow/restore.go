@@ -40,6 +40,9 @@ func snapshotScope(def *viewdef.View, cut commits.Cut) string {
 }
 
 // restore fills a new replica from a snapshot, if there is one. It returns a cut that the replica precedes.
+//
+// A failure is a snapshotError, unless the snapshot is not to blame: the local index is broken, or
+// the anchors (anchors.go) could not be read from Kafka.
 func (f *follower) restore(ctx context.Context, cut commits.Cut) (commits.Cut, error) {
 	r := f.replica
 	info, err := f.saver.newest(ctx, cut)
@@ -103,6 +106,8 @@ func (r *replica) header(cut commits.Cut, rows int64) snapshots.Header {
 	}
 }
 
+// resume gives the replica the offsets and times in a snapshot's header. It fails unless reading on
+// from there leads to the cut.
 func (r *replica) resume(h snapshots.Header, cut commits.Cut) error {
 	r.next, r.anchors, r.expiry.Times = h.Ends, h.Anchors, h.Times
 	if h.Scope != snapshotScope(r.view.Schema.View, cut) || !r.precedes(cut) {

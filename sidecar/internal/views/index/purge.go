@@ -23,7 +23,8 @@ const (
 // purger compacts ranges with many dead entries, which are tombstones and former values. A list must
 // step over them, and Pebble compacts only when enough bytes have been written.
 type purger struct {
-	// Each channel holds one request. The deletions pay for those of the writer, so they never wait.
+	// ofLists has the requests of reads that list rows, and ofWriter those of PurgeIfDue. Each
+	// holds one request. The writer asks only after many deletions, so its requests need no pause.
 	ofLists, ofWriter chan query.Range
 	stop              context.CancelFunc
 	running           sync.WaitGroup
@@ -36,6 +37,8 @@ func (x *Index) startPurger() {
 	x.purger.running.Go(func() { x.purge(ctx) })
 }
 
+// purge compacts the requested ranges until ctx ends. After a request of a list, it ignores ofLists
+// for a while, so that reads cannot keep it busy.
 func (x *Index) purge(ctx context.Context) {
 	compact := func(r query.Range) { x.health.fail(x.db.Compact(ctx, r.From, r.To, false)) }
 	ofLists := x.purger.ofLists

@@ -26,6 +26,8 @@ func (f *Filter) Plan(descending bool) *Plan {
 	return &Plan{Filter: f, Order: best, Descending: descending, ranges: f.rangesIn(best)}
 }
 
+// score rates how well an order serves f. Each leading column that f sets equal counts 2, and a
+// range on the next column counts 1. A key that f sets completely beats every index.
 func (f *Filter) score(o *Order) int {
 	for i, name := range o.Names {
 		switch c := f.conditionOf(name); {
@@ -41,6 +43,9 @@ func (f *Filter) score(o *Order) int {
 	return 2 * len(o.Names)
 }
 
+// rangesIn returns the ranges of o's entries that can match f. Each leading column with a condition
+// narrows them, up to and including the first that is no equality. It stops earlier if there would
+// be more than maxRanges.
 func (f *Filter) rangesIn(o *Order) []Range {
 	ranges := []Range{Prefixed(o.Prefix)}
 	for _, name := range o.Names {

@@ -14,7 +14,8 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/views/sortkey"
 )
 
-// maxRanges limits the combinations of values that can each be a string or a number.
+// maxRanges limits the keys or ranges of one request. In a column without a type, the text 17 can
+// mean a string or a number, so each such column can double their number.
 const maxRanges = 256
 
 // Order is the key of a view or one of its indexes.
@@ -128,6 +129,8 @@ func (s *Schema) ParseKey(values []json.RawMessage) (Key, error) {
 	return keys, nil
 }
 
+// parseJSON returns the encodings that a JSON value can mean in the column c. A first byte n stands
+// for null.
 func parseJSON(c viewdef.Column, value []byte) ([][]byte, error) {
 	switch {
 	case value[0] == '"':

@@ -24,6 +24,7 @@ const (
 
 // shouldLeave reports whether the client of q fails over, and another instance may have later rows
 // than v. That is so if this instance cannot reach a known commit, or cannot learn of commits.
+// While a repair or an edit rewrites the view's rows, no instance can advance, so the client stays.
 func (s *Server) shouldLeave(q *request, v *follow.Version) bool {
 	known := s.commits.State()
 	behind := v.Superseded() > behindAfter || known.Err != nil && v.Age() > behindAfter

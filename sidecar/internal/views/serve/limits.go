@@ -28,9 +28,11 @@ const (
 	// heldBytes is the memory of a stream or a waiting read, with its connection. Each key or offset of
 	// the request adds keyOverhead.
 	heldBytes, keyOverhead = 80 << 10, 128
-	// Streams may take these parts of the memory and of the open files, and so may waiting reads.
+	// Streams may take the memory divided by memoryShare, and the open files divided by fileShare.
+	// Waiting reads may take as much again.
 	memoryShare, fileShare = 8, 6
-	// The events above smallEvent that clients have yet to receive take at most this part of the memory.
+	// The events above smallEvent bytes that clients have yet to receive take at most the memory
+	// divided by eventShare, and at most mostEventBytes.
 	smallEvent, eventShare, mostEventBytes = 4 << 10, 32, 256 << 20
 	// maxReplies bounds the memory of replies with several rows. Another one waits for replyWait.
 	maxReplies = 16
@@ -45,6 +47,8 @@ type limits struct {
 	streams, waits, replies, scans, largeEvents *semaphore.Weighted
 }
 
+// newLimits derives the limits from the memory limit in bytes and the limit of open files. Either
+// is 0 if there is none.
 func newLimits(memory int64, files int) limits {
 	held, events := int64(mostHeld), int64(mostEventBytes)
 	if memory > 0 {

@@ -150,6 +150,8 @@ func (s *Server) list(w http.ResponseWriter, q *request) error {
 	return nil
 }
 
+// pageScope returns a digest of what must stay the same from one page to the next: the view, the
+// filters, the index and the direction.
 func (q *request) pageScope(plan *query.Plan) string {
 	return q.scope(plan.Order.Prefix, plan.Order.Names, plan.Descending)
 }

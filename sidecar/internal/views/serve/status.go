@@ -25,7 +25,8 @@ type progress struct {
 	at     time.Time
 }
 
-// stalled notes follow.State.Loaded, and reports whether failurePatience is over.
+// stalled takes the share of the topic that is loaded, and reports whether that share has not grown
+// for failurePatience.
 func (p *progress) stalled(loaded float64) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -58,8 +59,9 @@ func (s *Server) Status(instance string) (list []jobstatus.View) {
 	return list
 }
 
-// classify decides whether a roll waits for v. It must not return ViewLoading if the load depends on the
-// roll, or if the results are paused until the roll ends.
+// classify returns the state of v for the status. A roll, which restarts the instances one by one,
+// waits for a view that is loading. So classify must not return ViewLoading if the load depends on
+// the roll, or if the results are paused until the roll ends.
 func (v *view) classify(state follow.State, known *commits.State) jobstatus.ViewState {
 	failing := state.Failed || known.Commit == nil && !errors.Is(known.Err, commits.ErrNone)
 	switch stalled := v.progress.stalled(state.Loaded); {

@@ -84,7 +84,9 @@ func (t *stream) next(sent *follow.Version) answer {
 	return answer{}
 }
 
-// advance takes the client to the checkpoint of a.
+// advance takes the client to the checkpoint of a. It sends only the changes if it can. It sends
+// all rows if the client has none, if its token is for another view, filter or topic (token.Scope),
+// or if the changes are no longer in memory. The closing event has the token for resuming.
 func (t *stream) advance(a answer) {
 	scope := t.request.scope(a.Epoch, a.TopicID, len(a.Ends))
 	switch {

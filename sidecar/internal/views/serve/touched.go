@@ -56,7 +56,9 @@ func (c candidates) anyFrom(number int) bool {
 // maxCandidates bounds the memory of a stream. One with more candidates examines all changes.
 const maxCandidates = 512
 
-// candidates selects among to.Since(from).
+// candidates returns the changes in to.Since(from) that may match filter, numbered from 0. It finds
+// them by the hash of the columns that filter sets equal. All changes are candidates if there is no
+// such column, if too many match, or if some have expired.
 func (c *touchedCache) candidates(to *follow.Version, from follow.Mark, filter *query.Filter) candidates {
 	columns, hashes := filter.Equality()
 	if len(columns) == 0 {

@@ -19,7 +19,9 @@ const (
 // maxShortExponent is the greatest magnitude of an exponent that takes one byte.
 const maxShortExponent = 126
 
-// appendNumber reports whether text is a number. It keeps all digits.
+// appendNumber appends the encoding of text, and reports whether text is a number. It keeps all
+// significant digits. The class is followed by the magnitude, whose bytes are inverted for a
+// negative number, so that a greater magnitude sorts first.
 func appendNumber(dst, text []byte) ([]byte, bool) {
 	switch string(text) {
 	case "-Infinity":
@@ -53,7 +55,9 @@ func appendNumber(dst, text []byte) ([]byte, bool) {
 	return key, true
 }
 
-// appendMagnitude encodes 0.digits times ten to the power of exponent.
+// appendMagnitude encodes 0.digits times ten to the power of exponent, so 120 has the digits 12 and
+// the exponent 3. The exponent comes first. One that does not fit a byte follows 0 or 0xff, which
+// sort before and after all short ones. A zero byte ends the digits.
 func appendMagnitude(dst []byte, exponent int64, digits []byte) []byte {
 	switch {
 	case exponent < -maxShortExponent:
