@@ -98,6 +98,7 @@ func (v *Files) sorted(order func(a, b *File) int) []*File {
 // much space, or else the smallest files if there are more than most. It limits the work, to at
 // least one file, so that no checkpoint takes much longer than the others.
 func (v *Files) pick(most int, catchUp bool) (chosen []*File) {
+	// least is the number of files to take whatever the limits, and tooMuch the excess in bytes.
 	files, least := v.sorted(func(a, b *File) int { return cmp.Compare(a.live, b.live) }), 1
 	tooMuch := 0.0
 	for _, f := range files {
@@ -116,6 +117,7 @@ func (v *Files) pick(most int, catchUp bool) (chosen []*File) {
 	if catchUp {
 		unit = slices.MaxFunc(files, func(a, b *File) int { return cmp.Compare(a.size, b.size) }).size
 	}
+	// left is the live bytes that may still be rewritten, and room the bytes that may be read.
 	left, room := float64(unit)*rewrittenShare, readAtOnce*unit
 	for i, f := range files[:min(len(files), collectedAtOnce)] {
 		left -= float64(f.size) * f.live

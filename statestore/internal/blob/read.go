@@ -69,7 +69,9 @@ func (v *Files) GetAt(buffer, key []byte, slot Slot, entry []byte) (grown, value
 	return buffer, value, found, err
 }
 
-// value appends the value that r refers to, as Get does.
+// value appends the value that r refers to, as Get does. A reference from the index has only a size
+// class, which can be too small for a very large record. The record is then read again, with the
+// size in its header.
 func (v *Files) value(buffer, key []byte, r Reference) (grown, value []byte, err error) {
 	at := len(buffer)
 	if r.File == 0 {

@@ -20,8 +20,9 @@ import (
 //
 // Until the job has ended, only its goroutine uses the Flusher.
 type flush struct {
-	// snapshot has the held view. Its below has the files of the chain when the flush began, and the
-	// directory into which the flush writes.
+	// snapshot has the frozen memory that the flush writes, which is held until the flush ends. Its
+	// field below has the files of the chain when the flush began, and the directory into which the
+	// flush writes.
 	snapshot
 	// blobs are the blob files that the databases had when the flush began.
 	blobs map[string]bool

@@ -11,7 +11,7 @@ import (
 
 // Flushes delete expired entries, collect blob files and lead to bases. A store with few changes
 // does not flush, so it would keep the dead data of a burst. Such a store measures its live data
-// instead, and begins a reclaim if most of its files are dead.
+// instead, in a survey of many small steps, and begins a reclaim if most of its files are dead.
 //
 // A reclaim only schedules ordinary flushes, a compaction and a base, all in the background. So a
 // wrong estimate costs work but no data, and a restart may forget a reclaim in any phase.
@@ -94,6 +94,8 @@ func (b *Backend) review(ctx context.Context, s *snapshot) error {
 	return nil
 }
 
+// advanceReclaim moves to the next phase if the current one has done its work. While no reclaim is
+// running, it continues the survey, which measures the live data in steps; see lsm.Survey.
 func (b *Backend) advanceReclaim(ctx context.Context, s *snapshot) error {
 	r := &b.reclaim
 	switch {
