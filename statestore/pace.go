@@ -38,8 +38,12 @@ func (p *Pace) window() int64 {
 	return p.bytes.Load()
 }
 
-// observe takes a snapshot that was frozen under window, and has stored size bytes after took. size
-// is 0 after a failure. p may be nil.
+// observe adjusts the window after a snapshot. The arguments are the window at its freeze, the
+// bytes that it has stored (0 after a failure), and how long it took. p may be nil.
+//
+// After a snapshot that exceeded the target, the window shrinks in proportion. After one that took
+// less than half of it, the window may double, but grows to at most four times the stored bytes,
+// because a small snapshot says little about the speed of the store.
 func (p *Pace) observe(window, size int64, took time.Duration) {
 	if p == nil {
 		return

@@ -40,6 +40,8 @@ func (s source) changes(ctx context.Context, q *query) (map[string]change, error
 	newest := map[string]change{}
 	for file, f := range slices.Backward(s.snapshots) {
 		err := f.search(ctx, q, func(page int, key, value []byte) bool {
+			// Files and pages come newest first, but the entries within a page oldest first. So an
+			// entry replaces a known version only if both are in the same page.
 			if c, seen := newest[string(key)]; bytes.HasPrefix(key, q.prefix) && (!seen || c.file == file && c.page == page) {
 				newest[string(key)] = change{bytes.Clone(value), file, page}
 			}

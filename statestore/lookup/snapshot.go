@@ -20,7 +20,8 @@ import (
 const pageSize = 32 << 10
 
 // snapshotFile is a delta, a part of a tail, or the whole state of a subtask with the fs or memory
-// backend.
+// backend. A tail is the newest small changes of a store. Its parts are ranges of shared journal
+// files, and the bytes inside the handle (layout.Extent).
 type snapshotFile struct {
 	cache    *Cache
 	operator Operator

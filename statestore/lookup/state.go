@@ -74,6 +74,7 @@ func (s *State) add(h record.StateHandle) {
 		s.releases = append(s.releases, func() { s.cache.release(blob.Name) })
 	}
 	base, deltas := layout.SplitHandle(h)
+	// The one file of the fs backend is a snapshot file, although SplitHandle lists it as the base.
 	if h.Backend == layout.BackendFS {
 		base, deltas = deltas, base
 	}
@@ -199,6 +200,8 @@ func (s *State) Get(
 	return value, found, err
 }
 
+// get returns the newest version of key: that of the last snapshot file that has the key or its
+// deletion, or else that of the database.
 func (s source) get(ctx context.Context, q *query, key []byte) (value []byte, found bool, err error) {
 	known := false
 	for _, f := range slices.Backward(s.snapshots) {

@@ -201,6 +201,8 @@ func (m *machine) ahead(t *rapid.T) {
 	}
 }
 
+// change upserts a key, compares the returned value with the model, and adds b to each of its
+// bytes. In between it writes to the other table, which must leave that value valid.
 func (m *machine) change(t *rapid.T, k entryKey, size int, b byte) {
 	table, g, key := m.at(k)
 	got, found, err := table.Upsert(g, key, size)
@@ -255,6 +257,8 @@ func (m *machine) compare(t *rapid.T, k entryKey) {
 	}
 }
 
+// changes checks that Table.Changed lists exactly the existing keys that were changed since the
+// last freeze, each once and with its current value.
 func (m *machine) changes(t *rapid.T) {
 	got := map[entryKey]bool{}
 	for i, tables := range m.tables {
@@ -321,6 +325,8 @@ func (m *machine) wait(t *rapid.T) {
 	m.join(t)
 }
 
+// join waits for the checkpoint that is being stored, if any, and keeps its handles. It commits
+// only every second checkpoint, so that restores meet both cases.
 func (m *machine) join(t *rapid.T) {
 	p := m.running
 	if p == nil {

@@ -39,7 +39,8 @@ func (g *GuardedFS) guard(f vfs.File, err error) (vfs.File, error) {
 	return guardedFile{File: f, fail: g.Fail, opening: g.Opening}, nil
 }
 
-// Create implements vfs.FS.
+// Create implements vfs.FS. Beyond reporting failed fsyncs, it buffers the writes to an SSTable or
+// to one of Weir's blob files, and makes them fail once Closing is true.
 func (g *GuardedFS) Create(name string, c vfs.DiskWriteCategory) (vfs.File, error) {
 	f, err := g.FS.Create(name, c)
 	ext := filepath.Ext(name)

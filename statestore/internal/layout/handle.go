@@ -51,12 +51,15 @@ func CheckHandle(h record.StateHandle) error {
 	if len(h.Paths) != len(h.Blobs) {
 		return fmt.Errorf("state handle has %d files but %d file names: %w", len(h.Blobs), len(h.Paths), ErrCorrupt)
 	}
+	// Several databases need FormatMultiDB, and that format needs several. A handle with a tail may
+	// have any number.
 	if h.Format != FormatJournaled && (h.Format == FormatMultiDB) != (len(h.Databases) > 1) {
 		return fmt.Errorf("state handle of format %d lists %d databases: %w", h.Format, len(h.Databases), ErrCorrupt)
 	}
 	for _, p := range h.Paths {
 		folder, name := path.Split(p)
 		number, err := strconv.Atoi(strings.TrimSuffix(folder, "/"))
+		// A file lies at the top, or in the subdirectory of one of the handle's other databases.
 		inside := folder == "" || err == nil && number > 0 && number < len(h.Databases) && folder == DatabaseDir(number)+"/"
 		if !inside || name == "" || name != path.Base(name) || name == ".." || name == "." {
 			return fmt.Errorf("state handle has the invalid file name %q: %w", p, ErrCorrupt)

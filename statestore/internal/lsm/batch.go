@@ -111,6 +111,9 @@ func (f *Flusher) Write(
 	return nil, err
 }
 
+// write adds the SSTables to b: first the deletions of expired entries, and then the changes to
+// each database. A database without changes is skipped, unless it is the only one or a cleaning
+// (cleaning.go) has to collect its blob files.
 func (f *Flusher) write(ctx context.Context, b *Batch) error {
 	for i, d := range f.set.dbs {
 		if err := os.MkdirAll(filepath.Join(b.dir, layout.DatabaseDir(i)), 0o755); err != nil {
@@ -191,6 +194,9 @@ func (f *Flusher) Ingest(ctx context.Context, b *Batch) error {
 	return nil
 }
 
+// ingestNow makes Pebble ingest one SSTable of b, through a hard link, and records Pebble's name
+// for it. An SSTable of separated tables bypasses the blob index here. So the older, pending
+// SSTables are ingested first, and the index is cleared.
 func (f *Flusher) ingestNow(ctx context.Context, b *Batch, file *batchFile) (err error) {
 	d, link := f.set.dbs[file.database], f.ingestPath()
 	if file.kind == separated {

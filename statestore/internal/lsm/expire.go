@@ -70,6 +70,8 @@ func (f *Flusher) writeExpired(
 	return c.moves, nil
 }
 
+// run examines whole key groups from the cursor on, and advances the cursor. It stops when it has
+// seen the bytes of one round, or at the end of the last table. It skips tables without a TTL.
 func (c *cleanup) run(ctx context.Context, at *expiryCursor) (err error) {
 	config := &c.flusher.set.config
 	for left := max(config.CleanupBytes, minCleanup); left > 0 && err == nil; at.group++ {

@@ -60,6 +60,9 @@ func (f *Flusher) PrepareCheckpoint(ctx context.Context, frozen *memtable.Frozen
 	return nil
 }
 
+// flushInto makes d ingest its pending SSTables, and then one with its share of frozen. That one is
+// left out if it would add nothing: d has its format record (DB.begun) and all table names, and
+// frozen has no changes for its key groups.
 func (f *Flusher) flushInto(ctx context.Context, d *DB, frozen *memtable.Frozen) error {
 	if err := f.dropIndex(ctx, d); err != nil {
 		return err

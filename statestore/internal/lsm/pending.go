@@ -34,7 +34,8 @@ func (f *Flusher) postpone(ctx context.Context, b *Batch, file *batchFile) (bool
 		return false, nil
 	}
 	full := d.blobs.IndexBytes()+int64(2*blob.SlotSize*len(file.moves)) > f.indexLimit()
-	// The rest of the limit gives Pebble time to compact them before the next base.
+	// At most three eighths of SSTableLimit stay pending. Pebble then has time to compact them
+	// before the limit forces the next base, a checkpoint that copies the whole database.
 	if full || len(d.pending) >= f.set.config.SSTableLimit/8*3 {
 		if err := f.ingestPending(ctx, d); err != nil {
 			return false, err
@@ -63,8 +64,10 @@ func (f *Flusher) indexLimit() int64 {
 	return f.set.config.CacheBytes / indexShare / int64(len(f.set.dbs))
 }
 
-// classifyTables decides from the last flush which tables are separated. When a table stops being
-// separated its changes bypass the index, so the index must be dropped first.
+// classifyTables decides which tables are separated. A table becomes separated if over three
+// quarters of its entries in the last flush were large, and stays so while over half are. Its index
+// rebuild then starts. When a table stops being separated, its changes bypass the index, so the
+// index must be dropped first.
 func (f *Flusher) classifyTables(ctx context.Context, d *DB) error {
 	for table, n := range d.tallies {
 		was := d.separated[table]

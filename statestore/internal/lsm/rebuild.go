@@ -39,7 +39,8 @@ type rebuild struct {
 	table uint32
 	// limit is the size of the index at which the rebuild stops, in bytes.
 	limit int64
-	// epoch is the index epoch at its start.
+	// epoch is the result of blob.Files.IndexEpoch at the start. It lets the rebuild notice that
+	// the index was cleared.
 	epoch int
 }
 
@@ -59,6 +60,7 @@ func (s *Set) rebuildIndex(d *DB, table uint32, limit int64) {
 	})
 }
 
+// group reads the value locations of one key group into the index, in batches.
 func (r rebuild) group(group record.KeyGroup) error {
 	batch, seen := make([]blob.Located, 0, rebuildBatch), 0
 	err := r.db.scan(layout.AppendPrefix(nil, r.table, group), layout.UpperBound(r.table, group),
@@ -80,6 +82,7 @@ func (r rebuild) group(group record.KeyGroup) error {
 	return r.restore(group, batch)
 }
 
+// restore adds a batch to the index, or returns errRebuildEnds.
 func (r rebuild) restore(group record.KeyGroup, batch []blob.Located) error {
 	if r.db.closing.Load() || r.db.blobs.IndexBytes() > r.limit || !r.db.blobs.Restore(group, batch, r.epoch) {
 		return errRebuildEnds

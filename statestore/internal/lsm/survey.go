@@ -21,7 +21,8 @@ var errStepEnds = errors.New("the step of the survey is complete")
 
 // Survey measures the live entries of a Set, in steps. It does not see pending SSTables.
 type Survey struct {
-	// Thresholds has the stamp below which entries have expired, by table ID.
+	// Thresholds has, by table ID, the TTL stamp below which entries have expired, or 0 for a table
+	// without a TTL.
 	Thresholds []int64
 
 	// The next step begins at the key from in the key group at.
@@ -68,6 +69,8 @@ func (v *Survey) Step(ctx context.Context, s *Set) error {
 	return nil
 }
 
+// countGroup counts the entries of the key group at the cursor. If the step's budget of bytes runs
+// out first, it saves the next key and returns errStepEnds.
 func (v *Survey) countGroup(s *Set) error {
 	table, group := uint32(v.at.table), record.KeyGroup(v.at.group)
 	d := s.at(group)

@@ -67,7 +67,9 @@ func (w *entryWriter) tableFor(kind sstableKind) (_ *sstable.Writer, err error) 
 	return w.tables[kind], err
 }
 
-// Set adds a value.
+// Set adds a value. It goes into the blob file if it is large or its table is separated, and into
+// the SSTable otherwise. An SSTable needs its keys in order, so Set first writes the values with
+// smaller keys that garbage collection moves.
 func (w *entryWriter) Set(key, value []byte) error {
 	if err := w.live.Rewrite(key, w.values, w); err != nil {
 		return err

@@ -45,6 +45,7 @@ func (a *arena) alloc(n int) (ref uint32, b []byte, grown bool, err error) {
 	return ref, b, grown, nil
 }
 
+// grow adds a chunk with room for an entry of n bytes.
 func (a *arena) grow(n int) error {
 	if len(a.chunks) == maxChunks {
 		return errArenaFull

@@ -69,7 +69,8 @@ type Cache struct {
 	// loads are the misses that were not prefetched, and so are not followed by a hit. reloads are
 	// the misses that found their key, once the cache has evicted any.
 	loads, reloads int64
-	// round counts the calls of Table.Warm.
+	// round counts the calls of Table.Warm. Each call begins a round, in which the operator
+	// processes the records whose keys that call has prefetched.
 	round uint32
 	eviction
 	shrinking
@@ -176,7 +177,8 @@ func (c *Cache) Full() bool { return int64(c.dirtyBytes)+c.frozenBytes.Load() >=
 // Filling reports whether the changes since the last Freeze have reached half of the dirty limit.
 func (c *Cache) Filling() bool { return int64(c.dirtyBytes) >= c.dirtyLimit()/2 }
 
-// dirtyLimit returns what a hold leaves of Config.DirtyBytes.
+// dirtyLimit returns Config.DirtyBytes, less the changes that must stay in memory until a flush in
+// the background has ended (hold.go).
 func (c *Cache) dirtyLimit() int64 { return c.config.DirtyBytes - c.hold.bytes.Load() }
 
 // Stats are the counters of a Cache.

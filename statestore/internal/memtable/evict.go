@@ -54,6 +54,8 @@ func (c *Cache) Maintain() error {
 	}
 	for _, g := range c.grown {
 		sh := g.shard
+		// A rebuild copies the shard. It pays only if it frees over a third of the memory in use,
+		// and the arena has grown by a quarter since the last one.
 		if sh.garbage-sh.buried <= sh.arena.used()/3 || sh.arena.size < sh.rebuildAt {
 			continue
 		}
@@ -69,8 +71,10 @@ func (c *Cache) Maintain() error {
 	return nil
 }
 
-// evictAbove returns the memory from which eviction is due. While changes wait to be persisted in bulk,
-// it would mostly copy what must stay. But large rows can reach the dirty limit with every batch.
+// evictAbove returns the memory, in bytes, above which eviction is due. At the dirty limit, much of
+// the memory is changes that cannot be evicted yet, and a rebuild would mostly copy them. The
+// threshold is then higher by Config.DirtyBytes. Eviction does not stop altogether, because large
+// rows can reach the dirty limit with every batch.
 func (c *Cache) evictAbove() int64 {
 	if c.Full() {
 		return c.Limit() + c.config.DirtyBytes

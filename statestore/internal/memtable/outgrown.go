@@ -51,7 +51,9 @@ func (s *shard) takeOutgrown(key []byte, least, most int) (ref uint32, e entry) 
 }
 
 // outgrow gives a key a new entry in place of one of the current generation, whose value grows by
-// growth bytes, to size. The old value stays readable until the next call.
+// growth bytes, to size. The old value stays readable until the next call. It reuses an outgrown
+// entry if one fits. Otherwise it allocates one with spare capacity (splice.go), unless the value
+// grows by so much that the same growth would not fit into its share again.
 func (t *Table) outgrow(s *shard, place int, hash uint32, size, growth int) (fresh entry, err error) {
 	ref := uint32(s.index[place])
 	old := s.arena.entry(ref)

@@ -32,7 +32,9 @@ type shard struct {
 	outgrown []freeEntry
 	// frozen is the first ref that no snapshot has.
 	frozen int
-	// brought is the first ref that was added for the records of a round (Cache.round).
+	// Table.Warm loads the keys of the next records from the cold tier. round is the Cache.round of
+	// the last such call that concerned this shard, and the entries that it loaded have a ref of at
+	// least brought. Cache.touch does not mark those as recently used during that round.
 	brought int
 	round   uint32
 	// changed is the newest frozen generation that changed an entry here.

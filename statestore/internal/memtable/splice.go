@@ -7,7 +7,8 @@ import (
 	"github.com/weirstream/weir/statestore/internal/layout"
 )
 
-// Splice gives a value at most one part in spareShare as spare capacity, and at most maxSpare bytes.
+// A value that grows gets spare capacity: at most its length divided by spareShare, and at most
+// maxSpare bytes.
 const spareShare, maxSpare = 3, 1024
 
 // spareFor returns the most spare capacity for a key and a value of the given lengths.

@@ -172,8 +172,9 @@ func (t *Table) String() string { return fmt.Sprintf("table %s of %s", t.name, t
 
 func (t *Table) hash(key []byte) uint32 { return uint32(maphash.Bytes(t.seed, key)) & hashMask }
 
-// insert adds a key that is not in memory. With merge the cold tier is asked for its value, which
-// keeps its length; without, the caller overwrites it anyway.
+// insert adds a key that is not in memory, with a zeroed value of size bytes. If merge is true and
+// the cold tier has the key, it gets the stored value instead, whatever its length. A caller that
+// overwrites the value passes false, and saves that lookup.
 func (t *Table) insert(s *shard, place int, hash uint32, group record.KeyGroup, key []byte, size int, merge bool) (
 	value []byte, found bool, err error) {
 	if merge && s.coldKeys.exist() {
@@ -198,7 +199,9 @@ func (t *Table) insert(s *shard, place int, hash uint32, group record.KeyGroup, 
 }
 
 // update makes the entry at place one of the current generation with a value of size bytes. An
-// entry that a snapshot may still read is copied, never changed: see doc.go.
+// entry that a snapshot may still read is copied, never changed: see doc.go. The value keeps its
+// content if it has that size already, and is zeroed otherwise. found is false if the entry was a
+// tombstone.
 func (t *Table) update(s *shard, place int, hash, ref uint32, size int) (value []byte, found bool, err error) {
 	e := s.arena.entry(ref)
 	found = !e.tombstone()

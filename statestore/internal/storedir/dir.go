@@ -58,6 +58,8 @@ func Claim(dir string, files vfs.FS, deleter *Deleter) error {
 		}
 	}
 	err = mark(dir)
+	// A marker that has other files beside it was synced by an earlier Claim. A lone one may be
+	// from a Claim that was interrupted before its sync.
 	if err != nil || marked && len(entries) > 1 {
 		return err
 	}

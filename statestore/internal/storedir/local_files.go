@@ -48,6 +48,8 @@ func localFilesIn(dir string, trust bool) localFiles {
 	return l
 }
 
+// add records the immutable files of the local copy in dir. With trust, a file that matches its
+// line in a digest list is recorded by that digest. Any other is recorded by name.
 func (l *localFiles) add(dir string, trust bool) {
 	digests := map[string]string{}
 	_ = filepath.WalkDir(dir, func(path string, e fs.DirEntry, err error) error {
@@ -66,8 +68,9 @@ func (l *localFiles) add(dir string, trust bool) {
 	})
 }
 
-// link makes a blob appear at path if there is one here. It reports whether it did, and had to read
-// it for that. name is the file name that its handle gives it.
+// link creates path as a hard link to a local file with the content of blob, and reports in done
+// whether it could. read is true if it had to read that file to verify the digest. name is the
+// blob's file name in its handle.
 func (l *localFiles) link(ctx context.Context, blob record.Blob, name, path string) (done, read bool) {
 	if known, ok := l.listed[blob.Digest]; ok && os.Link(known, path) == nil {
 		return true, false
