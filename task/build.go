@@ -60,6 +60,8 @@ func New(o Options) (*Subtask, error) {
 	return s, nil
 }
 
+// buildChains creates the chains and the edges between them, and puts the restored in-flight
+// records into the replay queues. It skips the stored errors of rows, which restoreFailing takes.
 func buildChains(s *Subtask) {
 	p := s.opts.Plan
 	s.chains = make([]*chain, len(p.Chains))
@@ -89,7 +91,9 @@ func buildChains(s *Subtask) {
 	}
 }
 
-// markSinks finds the chains that write to outputs.
+// markSinks gives the sink to each chain that writes to an output, and counts those chains. It also
+// sets up what an output holds until a settled barrier: all rows if it is netted (netted.go), and
+// otherwise the tombstones whose rows may return (tombstones.go).
 func markSinks(s *Subtask) {
 	p := s.opts.Plan
 	mark := func(chain int, out []topology.Target) {
@@ -143,6 +147,8 @@ func buildSteps(s *Subtask) error {
 	return nil
 }
 
+// buildStep opens the state of step i and creates its operator. It then connects the optional
+// abilities that the plan declares for the step, such as asynchronous calls and watermarks.
 func buildStep(s *Subtask, i int, st topology.Step) (err error) {
 	s.steps[i].name, s.steps[i].watermark = st.Name, record.NoTime
 	s.steps[i].probe, s.steps[i].index = &s.probe, i
@@ -222,6 +228,8 @@ func buildStep(s *Subtask, i int, st topology.Step) (err error) {
 	return err
 }
 
+// buildEdge connects both ends of edge e in this subtask. The channels from all subtasks become
+// inputs of the receiving chain, and the channels to them become outputs of the sending chain.
 func buildEdge(s *Subtask, e int) {
 	pe := s.opts.Plan.Edges[e]
 	me, to := s.opts.Index, s.chains[pe.To]

@@ -58,7 +58,9 @@ type chain struct {
 	ended bool
 	// async is the operator of the first step, if that is asynchronous.
 	async verb.Async
-	// awaitedRound is the last round of lookups to wait for that step, and answeredRound the last one to pass it.
+	// The job reads the tables of lookups to their current ends in numbered rounds (record.Rounds).
+	// awaitedRound is the last round to wait for the asynchronous step, and answeredRound the last
+	// one to pass it.
 	awaitedRound, answeredRound int64
 	awaitedSince                time.Time
 	// retriers are those of its steps, and paused counts the paused ones.

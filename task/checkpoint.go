@@ -21,7 +21,7 @@ type checkpoint struct {
 	durable chan struct{}
 	// idle is true if the subtask has read no record between the previous barrier and this one.
 	idle bool
-	// settled and results are those of Report.
+	// settled and results become Report.Settled and Report.Results.
 	settled bool
 	results int64
 	// left is the number of chains that the barrier has yet to pass.
@@ -41,7 +41,8 @@ type checkpoint struct {
 	leavesResults bool
 	// patience is the timer of the alignment timeout, or nil if there is none.
 	patience *time.Timer
-	// patient is record.Barrier.Settle of the trigger, and settlesAll is the result of settlesAllChains.
+	// patient is true if the coordinator has asked for a settled barrier (record.Barrier.Settle).
+	// settlesAll is true if the barrier waits for the due work of every chain (settle.go).
 	patient, settlesAll bool
 	// settleBy is when the barrier stops waiting for due work.
 	settleBy   time.Time
@@ -89,7 +90,10 @@ func (s *Subtask) passOn(c *chain) (worked bool, err error) {
 	return true, s.proceed(c)
 }
 
-// proceed does the work of pass until it is complete or has to wait.
+// proceed does the work of pass until it is complete or has to wait. Each step first does the due
+// work that the barrier waits for, and then emits its pending output. The barrier waits for the
+// replies of a service, for the replay queue and for capacity, unless it is forced through
+// (checkpoint.hurried).
 func (s *Subtask) proceed(c *chain) (err error) {
 	cp := c.passing
 	for c.step < len(c.steps) {
@@ -118,7 +122,9 @@ func (s *Subtask) proceed(c *chain) (err error) {
 	return s.forward(c)
 }
 
-// forward sends on the barrier that has passed all steps of c.
+// forward sends on the barrier that has passed all steps of c. Before that, the outputs that hold
+// rows or tombstones write or store them, and the checkpoint notes whether c has unfinished work.
+// After the last chain, the checkpoint can go to the snapshot goroutine.
 func (s *Subtask) forward(c *chain) error {
 	cp := c.passing
 	if err := catchUpEdges(s, c); err != nil {

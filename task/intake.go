@@ -54,6 +54,8 @@ func newIntake(s *Subtask) *intake {
 	return &intake{source: source, queues: queues}
 }
 
+// room returns how many more records the service would finish soon, beyond those that already wait
+// in the chain's inputs and replay queue. It may be negative.
 func (q *callQueue) room() int {
 	queued := q.chain.aheadRecords.Load()
 	for i := range q.chain.inputs {
@@ -87,7 +89,9 @@ func (in *intake) admit(most int) bool {
 	return true
 }
 
-// processed notes that an admitted batch with the given number of records has passed chain 0.
+// processed notes that an admitted batch with the given number of records has passed chain 0. If
+// the batch was full and has left over half of the room, few of its records have reached a service.
+// The next batch may then be twice as large.
 func (in *intake) processed(records int) {
 	if in != nil && records >= in.size && in.leastRoom() > in.room/2 {
 		in.stride = 2 * records

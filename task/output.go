@@ -27,8 +27,10 @@ func (s *Subtask) write(chain, output int, records []record.Record) (err error) 
 	return s.send(chain, output, records, func(int, *record.Record) {})
 }
 
-// send passes records to the sink. One that the output's topic refuses goes to note and to on_error,
-// and the others keep their order.
+// send passes records to the sink. One that the output's topic refuses goes to note and to
+// on_error, and the others keep their order. A spare key is one that is written only if the topic
+// requires keys (topology.SpareKeySide). The records go without those, until the topic refuses one
+// for its missing key.
 func (s *Subtask) send(chain, output int, records []record.Record, note func(int, *record.Record)) error {
 	omitsKeys := hasSpareKeys(records)
 	for len(records) > 0 {

@@ -11,10 +11,13 @@ import (
 // records can produce results from state that are thousands of times their own size.
 const partBytes = 1 << 20
 
-// processParts runs an operator with chunked output, and what follows it. Under backpressure, the
-// unprocessed records go to the chain's replay queue. All pending output of a barrier is processed,
-// because its results belong before it. Chain 0 also processes all, because nothing replays its
-// queue.
+// processParts runs step i, whose operator emits its results in parts of about partBytes, and
+// passes each part downstream. Under backpressure, the unprocessed records go to the chain's replay
+// queue. In three cases they cannot wait there, and all are processed:
+//
+//   - They are the pending output of a barrier, so their results belong before it.
+//   - They are the scanned rows of a table, and changes of the same rows follow at once.
+//   - They are in chain 0, whose queue nothing replays.
 func (s *Subtask) processParts(i int, b *record.Batch) error {
 	c := s.chains[s.opts.Plan.Steps[i].Chain]
 	for waiting := len(c.ahead); ; {

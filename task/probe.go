@@ -74,7 +74,8 @@ func (p *Probe) noteObstacles(s *Subtask) {
 	}
 }
 
-// obstacle differs from blocked in that it names what a barrier waits for.
+// obstacle returns what keeps c from taking records. Unlike chain.blocked, it never gives a passing
+// barrier as the reason, but names what that barrier waits for.
 func (c *chain) obstacle() Obstacle {
 	switch {
 	case c.sink != nil && c.sink.Full():

@@ -87,6 +87,9 @@ func (s *Subtask) drain(c *chain) (worked bool, err error) {
 	return worked || advanced, err
 }
 
+// receive handles one message from an input of c. A batch goes to the input's targets, or into the
+// final checkpoint if the chain is parked (park.go). A barrier starts to pass the chain once all
+// inputs have delivered it.
 func (s *Subtask) receive(c *chain, input int, m exchange.Message) error {
 	c.rest.disturbed = true
 	if m.Batch != nil && c.parked {
@@ -133,7 +136,10 @@ func (s *Subtask) deliverReceived(chain int, targets []topology.Target, b *recor
 	return s.deliver(chain, targets, &s.received)
 }
 
-// deliver passes b on to each target in a chain. It leaves b to the caller, whatever the targets did with its records.
+// deliver passes b on to each target in a chain. Targets may change the records, so all but the
+// last get a copy. It skips a target that is muted (Options.Muted) or has had these reread records
+// before. If older records wait for a target in the replay queue, these join them there. The caller
+// still owns b afterwards.
 func (s *Subtask) deliver(chain int, targets []topology.Target, b *record.Batch) error {
 	for i, t := range targets {
 		if len(b.Records) == 0 {

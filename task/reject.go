@@ -11,7 +11,9 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
-// reject deals with a record that step i cannot process, by the policy of the source that it comes from.
+// reject deals with a record that step i cannot process, by the policy of the source that it comes
+// from. That is on_late for a late record, and on_error for any other. A scanned row that the step
+// has rejected before is ignored (step.repeats).
 func (s *Subtask) reject(i int, r *record.Record, cause error) error {
 	if s.steps[i].repeats {
 		return nil

@@ -87,7 +87,9 @@ func (r *Replay) place(h *record.InFlight, c record.Channel, d *topology.Destina
 	}
 }
 
-// addReread gives an input record to the reader of its partition.
+// addReread gives an input record to the subtask that reads its partition, to be processed again
+// (reread.go). addresses name the targets that its in-flight results were meant for. Consecutive
+// records with the same partition and addresses share a Reread.
 func (r *Replay) addReread(addresses []string, in *record.Record) {
 	subtask := int(r.plan.Sources[in.Source].Owner[in.Partition])
 	if !r.runs(subtask) {

@@ -35,13 +35,15 @@ type step struct {
 	// probe is told the index of the step at each call.
 	probe *Probe
 	index int
-	// rest is that of the chain.
+	// rest belongs to the chain. It tells whether the chain may skip its next watermark pass, which
+	// it may not after a call of the operator.
 	rest *rest
 	// notices counts what the operator drops or cuts.
 	notices *notice.Counters
 	// parted is the operator if it has chunked output, and nil otherwise.
 	parted topology.Parted
-	// fused is nil unless the step starts a run.
+	// fused is nil unless the step is the first of several that process each record together, on a
+	// fast path.
 	fused *fusedRun
 	// timed is the operator, if it is given watermarks. watermark is the last one behind the step.
 	timed     topology.Timed
@@ -56,7 +58,8 @@ type step struct {
 	repeats bool
 	// state is nil for an operator without keyed state.
 	state State
-	// owed holds what the operator emits at a barrier or a watermark, part the results of one that is parted.
+	// owed holds what the operator emits at a barrier or a watermark. part holds the current chunk
+	// of results of an operator with chunked output (parts.go).
 	owed, part record.Batch
 }
 

@@ -150,6 +150,9 @@ func (s *Subtask) Run(ctx context.Context) error {
 	return nil
 }
 
+// loop takes turns until the final checkpoint is handed to the snapshot goroutine. After an idle
+// turn, and every flushTurns turns, it flushes the sink and warms the state cache. It sleeps when
+// neither the turn nor the warm-up had work.
 func (s *Subtask) loop(ctx context.Context) error {
 	for turn := 1; !s.final || len(s.open) > 0; turn++ {
 		if err := ctx.Err(); err != nil {
@@ -199,6 +202,8 @@ func (s *Subtask) turn() (worked bool, err error) {
 	}
 	s.urge()
 	s.pause.tell(s.chains)
+	// Results that wait in a replay queue must reach their output before newer ones. While there
+	// are any, only their chains and those that are passing a barrier run.
 	first := slices.ContainsFunc(s.chains, (*chain).resultsAhead)
 	for i := len(s.chains) - 1; i > 0; i-- {
 		if c := s.chains[i]; first && c.phase != passingBarrier && !c.resultsAhead() {
@@ -244,7 +249,10 @@ func (s *Subtask) feed() (worked bool, err error) {
 	return did || corrected || advanced, err
 }
 
-// obey applies the coordinator's pending commands, and reports whether there were any.
+// obey applies the coordinator's pending commands, and reports whether there were any. Each
+// triggered barrier passes chain 0, and then starts its alignment timeout or becomes unaligned at
+// once. Triggers stay pending while records are left to reread, because no checkpoint stores those
+// (reread.go).
 func (s *Subtask) obey() (bool, error) {
 	s.commands.Lock()
 	begin, triggers, overdue := s.commands.begin, s.commands.triggers, s.commands.overdue
@@ -290,7 +298,10 @@ func (s *Subtask) obey() (bool, error) {
 	return begin != nil || len(triggers) > 0, nil
 }
 
-// read takes one batch from the source and runs it as far as it goes.
+// read takes one batch from the source and runs it as far as it goes. It reads nothing before
+// Begin, after the final barrier or during a pause. It also reads nothing while more input would
+// only pile up: a step waits for a retry, a state is at its dirty limit, a chain cannot take
+// records, results are due, or a service is behind.
 func (s *Subtask) read() (bool, error) {
 	if !s.started || s.final || s.paused > 0 || s.pause.lasts.Load() || s.keyed.full() || !s.chains[0].ready() ||
 		s.wouldQueue() || s.time.behind() || !s.intake.admit(s.pace.limit()) {

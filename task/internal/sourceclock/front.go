@@ -40,6 +40,8 @@ func (p *partition) readProgress(watch time.Time) readProgress {
 	r := noReadProgress()
 	r.arrivals, r.greatest = p.reach.arrivals, max(p.clock.Greatest, p.latest, noRecords)
 	r.greatestKafkaTime = p.greatestKafkaTime
+	// A table without event time counts only once it has changed after its initial rows, whose
+	// timestamps may be those of a snapshot.
 	if p.source.timed() || !p.source.table || p.clock.Measured && p.offset > p.clock.InitialEnd {
 		r.greatestOfStreams = r.greatest
 		if !p.isQuietFor(p.source.quietPeriod()) && !p.finished {
@@ -75,7 +77,9 @@ func (p *partition) greatest() int64 {
 	return p.clock.Greatest
 }
 
-// hasBacklog reports whether the partition has not been read to its end for a while.
+// hasBacklog reports whether the partition has not been read to its end for staleAfter. If it was
+// read to its end before and no unread record is known, as while a broker is down, the limit is
+// maxUnseen.
 func (p *partition) hasBacklog(watch time.Time) bool {
 	if p.finished || !p.reach.isStale(watch) {
 		return false
@@ -101,7 +105,9 @@ func (s *source) quietPeriod() time.Duration {
 // followsData reports whether a quiet partition follows the times of the others.
 func (s *source) followsData() bool { return s.estimated() || s.time.Idle > 0 && !s.time.FollowClock }
 
-// updateFront recomputes the front of a partition.
+// updateFront recomputes the front of a partition. Read, Settled and Released start at the
+// partition's own time. They follow the other partitions only once it has been read to its end, and
+// not while it preloads, is at its cut or waits for the job's own writes. The front never falls.
 func (p *partition) updateFront(now instant, feed Feed) {
 	s, own := p.source, p.ownTime()
 	next := record.LastFront()

@@ -132,7 +132,8 @@ func (p *partition) raise(watermark int64) {
 // spansPerBudget bounds the length of partition.ahead.
 const spansPerBudget = 64
 
-// count notes a batch that was read.
+// count adds a batch of the given size to partition.ahead. The batch joins the last span while that
+// is small. budget is the bytes that the partition may read ahead.
 func (p *partition) count(bytes, budget int64) {
 	p.aheadBytes += bytes
 	if spans := p.ahead.All(); len(spans) > 0 && spans[len(spans)-1].bytes < budget/spansPerBudget {

@@ -20,7 +20,10 @@ type spike struct {
 	written int64
 }
 
-// appendSpikes appends the spikes of a batch.
+// appendSpikes appends the spikes of a batch. A spike begins where the timestamp jumps up by more
+// than tolerance and minSpike, both in milliseconds. It counts only if the records after it fall
+// back, but no further than tolerance below the timestamp before the jump. In 10:00, 15:00, 10:01,
+// 10:02 and so on, the second record is a spike.
 func appendSpikes(spikes []spike, records []record.Record, tolerance int64) []spike {
 	height := max(tolerance, minSpike)
 	for i := 1; i < len(records); i++ {

@@ -111,7 +111,9 @@ func (s storedClocks) lowestOf(source *source) int64 {
 	return record.EndOfTime
 }
 
-// Stored returns what a checkpoint keeps of a partition.
+// Stored returns what a checkpoint keeps of a partition. Without event time, Greatest is a Kafka
+// timestamp and the field Watermark has another use. It holds the wall-clock time at which the
+// partition's lag ends (quiet.until), or wasIdle, or 0.
 func (c *Clock) Stored(at record.SourcePartition) (clock record.Clock) {
 	p := c.byAt[at]
 	if p == nil {
