@@ -39,8 +39,8 @@ func (compareAll) Visit(node *ast.Node) {
 	}
 }
 
-// within is `x in from..to`, for which expr's virtual machine would make a list of all ints
-// between.
+// within computes `x in from..to` from the parameters x, from and to. expr's virtual machine would
+// make a list of all ints in the range.
 func within(params ...any) (any, error) {
 	var of [3]row.Value
 	for i, x := range params {
@@ -81,7 +81,7 @@ func constants(list *ast.ArrayNode) ast.Node {
 	return &ast.ConstantNode{Value: texts}
 }
 
-// among reports whether a list or a set of texts has an element.
+// among reports whether params[0] is an element of params[1], which is a list or a set of strings.
 func among(params ...any) (any, error) {
 	if texts, ok := params[1].(map[string]bool); ok {
 		text, ok := params[0].(string)
@@ -108,7 +108,9 @@ var plainly = map[string]func(l, r any) any{
 	"%":  func(l, r any) any { return runtime.Modulo(l, r) },
 }
 
-// operate applies an operator. It treats the numbers that expr does not know as operation does.
+// operate applies the operator named by params[0] to the two other parameters. If they involve
+// numbers that expr does not know, such as decimals (large.go), Weir's definition of the operator
+// applies (operators.go). Otherwise expr's does.
 func operate(params ...any) (any, error) {
 	operator, l, r := params[0].(string), params[1], params[2]
 	if l == nil || r == nil { // there is no need to search the other operand

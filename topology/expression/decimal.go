@@ -49,7 +49,7 @@ func exact(x, _ row.Value) (row.Value, error) {
 	return x.As(row.Decimal)
 }
 
-// boxed adapts one of valueFunctions to the machine.
+// boxed adapts one of valueFunctions to expr's virtual machine, which passes Go values.
 func boxed(name string) func(params ...any) (any, error) {
 	return func(params ...any) (any, error) {
 		if name == exactName && !isGoNumber(params[0]) {
@@ -67,6 +67,7 @@ func boxed(name string) func(params ...any) (any, error) {
 	}
 }
 
+// round rounds x to the given number of places after the point. A null stays null.
 func round(x, places row.Value, mode decimal.Rounding) (row.Value, error) {
 	if x.IsNull() {
 		return x, nil
@@ -122,6 +123,8 @@ func calculate(operator string, l, r row.Value) (row.Value, error) {
 // maxPower limits the exponent of **. Beyond it, every base but 0, 1 and -1 is out of range.
 const maxPower = 400
 
+// power raises a decimal to a whole exponent by repeated multiplication. The arguments and the
+// result are the digits of decimals.
 func power(base, exponent []byte) (result []byte, err error) {
 	n, whole := decimal.Int64(exponent)
 	if !whole || n < -maxPower || n > maxPower {
@@ -137,7 +140,8 @@ func power(base, exponent []byte) (result []byte, err error) {
 	return result, err
 }
 
-// decimalFunction is the numeric function or sign called name, for arguments with a decimal.
+// decimalFunction applies the numeric function or operator called name to arguments of which at
+// least one is a decimal. It converts them all to decimals, and flattens lists.
 func decimalFunction(name string, arguments []any) (row.Value, error) {
 	numbers, err := appendDecimals(nil, arguments)
 	if err != nil {

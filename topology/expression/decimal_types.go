@@ -25,7 +25,9 @@ type decimalTypes struct {
 	times timeComparisons
 }
 
-// newDecimalTypes takes the parsed expression. Its error names a call with the wrong arguments.
+// newDecimalTypes checks the calls of a parsed expression, gives the decimal functions their
+// internal names, and finds the variables that hold decimals. It searches until it finds no more,
+// because one variable may be defined by another.
 func newDecimalTypes(s *Scope, source string, root ast.Node) (*decimalTypes, error) {
 	if err := checkCalls(source, root); err != nil {
 		return nil, err
@@ -219,7 +221,8 @@ type exactOperands struct {
 	checking bool
 }
 
-// Visit implements ast.Visitor.
+// Visit implements ast.Visitor. It converts the operands of a comparison that has a decimal on one
+// side, and those of an operation whose result is a decimal.
 func (e exactOperands) Visit(node *ast.Node) {
 	n, binary := (*node).(*ast.BinaryNode)
 	name, arguments := callee(*node)

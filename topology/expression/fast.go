@@ -12,7 +12,8 @@ import (
 // This file compiles each program at its first use, and gives Weir's own operators access to the
 // instructions.
 
-// fastPath implements fastpath.Frame.
+// fastPath implements fastpath.Frame. A scan is the pass over a JSON record that finds where its
+// members lie. Steps that read the same record can share one.
 type fastPath struct {
 	frame *Frame
 	off   bool
@@ -57,7 +58,8 @@ func (x *fastPath) Shape() *format.Shape { return &x.frame.scope.shape }
 // KeepScan lets the next Load keep the scan of the loaded record.
 func (x *fastPath) KeepScan() { x.frame.reuse = x.frame.scanned }
 
-// eval reports false if p needs the general path for the loaded record.
+// eval runs the instructions of p on the loaded record, and compiles them at the first call. It
+// reports false if the record needs the general path.
 func (x *fastPath) eval(p *Program) (row.Value, bool) {
 	if p.number >= len(x.compiled) {
 		x.compiled = append(x.compiled, make([]*instructions, p.number+1-len(x.compiled))...)
@@ -71,6 +73,7 @@ func (x *fastPath) eval(p *Program) (row.Value, bool) {
 	if c.program != p || c.result == nil || !c.block.Run() {
 		return row.Value{}, false
 	}
+	// The next run must not overwrite a text that the caller still holds.
 	if len(c.result.Value.Text()) > 0 {
 		c.builder.Release()
 	}
@@ -85,6 +88,7 @@ func (x *fastPath) Compile(b *typed.Builder, p *Program) *typed.Register {
 	return x.general(b, "", p.Eval)
 }
 
+// general adds an instruction that computes its register with e, on the general path.
 func (x *fastPath) general(b *typed.Builder, name string, e evaluator) *typed.Register {
 	return b.Emit(name, func(out *typed.Register) typed.Instruction {
 		return func() bool { return out.Set(e(x.frame)) }

@@ -45,7 +45,8 @@ func (x *fastPath) Verbatim(b *typed.Builder, p *Program, t row.Type) *typed.Reg
 	return out
 }
 
-// Read implements typed.Input.
+// Read implements typed.Input. It loads a member of a JSON record or a column of a row directly,
+// and anything else through the general path. It returns nil if the scope has no reader for c.
 func (x *fastPath) Read(b *typed.Builder, c scalar.Column) *typed.Register {
 	read := x.frame.scope.readers[readerName(c)]
 	if read == nil {
@@ -82,6 +83,7 @@ func (f *Frame) hasMember(name string) bool {
 	return f.scope.shape.Format == format.JSON && slices.Contains(f.scope.members, name)
 }
 
+// loadColumn returns a register for a column of a row. It is null while the frame has no record.
 func (f *Frame) loadColumn(b *typed.Builder, name string, l typed.Load) *typed.Register {
 	return b.Load(name, l, f, func(all *typed.Loads) typed.Instruction {
 		return func() bool {
@@ -93,6 +95,8 @@ func (f *Frame) loadColumn(b *typed.Builder, name string, l typed.Load) *typed.R
 	})
 }
 
+// loadMember returns a register for a member of a JSON record, and makes the frame's scan find that
+// member. The register is null while the frame has no record.
 func (f *Frame) loadMember(b *typed.Builder, name, member string, l typed.Load) *typed.Register {
 	l.Index = slices.Index(f.scope.members, member)
 	if l.Index < 0 { // only a later step reads it

@@ -171,6 +171,8 @@ func convertOperands(node *ast.Node, n *ast.BinaryNode) {
 	}
 }
 
+// convertArguments rewrites a call of one of expr's functions that calculates with numbers,
+// compares them, or takes a count or an index. Other functions get their arguments unchanged.
 func (c convertNumbers) convertArguments(node *ast.Node, n *ast.BuiltinNode) {
 	switch n.Name {
 	case "abs", "ceil", "floor", "round", "float", "int", "type", "max", "min", "mean", "median":
@@ -212,7 +214,9 @@ func wrapInFloats(nodes []ast.Node) {
 	}
 }
 
-// numeric calls the numeric function or operator that its first parameter names.
+// numeric calls the numeric function or operator that its first parameter names, with the other
+// parameters as arguments. It calculates with decimals if an argument is one, and for int() of a
+// literal, whose digits may not fit a float. Otherwise it calls expr's implementation.
 func numeric(params ...any) (any, error) {
 	name, arguments := params[0].(string), params[1:]
 	if err := checkRange(name, arguments[0]); err != nil {
@@ -289,7 +293,8 @@ func uniq(params ...any) (any, error) {
 	return kept, nil
 }
 
-// in is the operator of that name.
+// in computes `params[0] in params[1]`. The right side may also be a result of groupBy, whose keys
+// have passed through groupKey.
 func in(params ...any) (any, error) {
 	if _, list := params[1].([]any); list && contains(params, isDecimal) {
 		return among(params...)

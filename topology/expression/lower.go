@@ -214,7 +214,9 @@ func (l lowering) member(n *ast.MemberNode) scalar.Node {
 	return column
 }
 
-// column resolves a name as Scope.name does.
+// column resolves a name as Scope.name does: to a variable of let, the record's key, an attribute
+// such as offset, a known object (objects.go), or else a field. A column of a row hides a key of
+// the same name, unless that is also the name of an attribute.
 func (l lowering) column(name string) scalar.Column {
 	shape := &l.scope.shape
 	c := scalar.Column{Kind: scalar.Field, Path: []scalar.Step{{Name: name}}, Type: l.fieldType(name)}

@@ -27,7 +27,8 @@ func (orderMembers) Visit(node *ast.Node) {
 	ast.Patch(node, call(orderedName, append([]ast.Node{&ast.StringNode{Value: n.Name}}, n.Arguments...)...))
 }
 
-// ordered is keys, values or toPairs of a map, in the order of its keys.
+// ordered lists the members of the map params[1] in the order of its keys. params[0] names the
+// function that it replaces: keys, values or toPairs.
 func ordered(params ...any) (any, error) {
 	function, members := params[0].(string), reflect.ValueOf(params[1])
 	if members.Kind() != reflect.Map {

@@ -14,7 +14,9 @@ const goTypePattern = `(?:\*|\[\]|map\[(?:string|interface \{\})\])*(?:interface
 
 var goTypes = regexp.MustCompile(goTypePattern)
 
-// rewording replaces a message that matches a pattern, in which TYPE stands for a Go type.
+// rewording replaces a message that matches a pattern, in which TYPE stands for a Go type. with
+// makes the new message from the submatches: groups[1] is the text of the first parenthesis, and so
+// on.
 type rewording struct {
 	pattern *regexp.Regexp
 	with    func(groups []string) string

@@ -30,6 +30,8 @@ func constantsOverflow(source string) bool {
 
 var errNotConstant = errors.New("the expression is not made of int literals")
 
+// constantInt computes arithmetic on int literals, and returns errNotConstant for any other node.
+// It treats -x as 0 - x.
 func constantInt(node ast.Node) (row.Value, error) {
 	switch n := node.(type) {
 	case *ast.IntegerNode:
@@ -121,8 +123,8 @@ func sum(params ...any) (total any, err error) {
 	return total, err
 }
 
-// checked applies +, - or *. It detects integer overflow, handles decimals exactly, and otherwise
-// behaves like expr.
+// checked applies the operator params[0], which is +, - or *, to the two other parameters. It
+// detects integer overflow, handles decimals exactly, and otherwise behaves like expr.
 func checked(params ...any) (any, error) {
 	operator, l, r := params[0].(string), params[1], params[2]
 	a, leftInt := asInt(l)
