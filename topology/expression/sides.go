@@ -29,7 +29,8 @@ func NewJoinScope(left, right format.Shape) *Scope {
 	return s
 }
 
-// declareSide declares the names of one side. Its fields come first, because they hide the others.
+// declareSide declares the names of one side, such as left, left.total and left.key. It declares
+// the fields first, because a field called key or value hides the record's own key or value.
 func (s *Scope) declareSide(name string, side *Scope) {
 	shape, whole := &side.shape, row.Any
 	if codec := shape.Format.Codec(); codec != nil {

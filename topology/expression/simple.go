@@ -27,6 +27,9 @@ func (s *Scope) isSimple(calls library, nodes ...scalar.Node) bool {
 	})
 }
 
+// isSimpleColumn reports whether a simple expression may read c. The form value.NAME is simple for
+// JSON, unless it is written value?.NAME, and for a declared column of a row. Any other name is
+// simple, except headers and the whole value of a row.
 func (s *Scope) isSimpleColumn(c scalar.Column) bool {
 	isRow := s.shape.Format == format.Row
 	if c.ViaValue {
@@ -35,6 +38,8 @@ func (s *Scope) isSimpleColumn(c scalar.Column) bool {
 	return c.Name() != "headers" && (c.Name() != "value" || !isRow)
 }
 
+// isSimpleCall reports whether c and its arguments are simple. A member access is simple only with
+// a constant name, and the operator in only with a range, as in x in 1..9.
 func (s *Scope) isSimpleCall(calls library, c scalar.Call) bool {
 	var known bool
 	switch c.Fn {

@@ -23,7 +23,7 @@ import (
 // sqlForm is the part of a Program that only the form sql("...") has.
 type sqlForm struct {
 	checked *expr.Expr
-	// unguarded and written are set if the expression has guards.
+	// unguarded and written are set if the expression has guards; see guards.go.
 	unguarded *Program
 	written   string
 }
@@ -130,7 +130,8 @@ func (s *Scope) sqlColumn(name string) scalar.Column {
 	return c
 }
 
-// attributeOf returns the name of the attribute that a expr.Part reads, or expr.Tombstone.
+// attributeOf takes an expr.Part, which reads something of the record other than a field, such as
+// its key or its headers. It returns the name of that attribute, or expr.Tombstone.
 func attributeOf(e *expr.Expr) string {
 	if e.Name == "METADATA" || expr.IsKafkaTimestamp(e) {
 		return e.Args[0].Name
@@ -148,6 +149,8 @@ func (s *Scope) sqlInput(e *expr.Expr) sqleval.Eval {
 	return func(f *sqleval.Frame) (row.Value, error) { return read(f.Record.(*Frame)) }
 }
 
+// sqlReader returns the evaluator that reads one input of a SQL expression: a field, the whole
+// value, or an attribute of the record.
 func (s *Scope) sqlReader(e *expr.Expr) (read evaluator) {
 	switch {
 	case s.sides != nil:

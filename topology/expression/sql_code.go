@@ -16,7 +16,9 @@ import (
 // those to the fast path: package sqleval compiles the instructions, and the scope provides the
 // fields that they read.
 
-// setSQLCode gives a program of the form sql("...") its fast path, if it can have one.
+// setSQLCode gives a program of the form sql("...") its fast path, if it can have one. A bare field
+// gets no p.number, so Eval reads it without instructions. The exception is a decimal or a time in
+// JSON. If a row stores the field as SQL reads it, Eval also skips the conversion.
 func (s *Scope) setSQLCode(p *Program, e *expr.Expr) {
 	columns := map[*expr.Expr]scalar.Column{}
 	s.addSQLReaders(e, columns)

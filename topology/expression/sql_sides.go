@@ -35,6 +35,7 @@ func (s *Scope) sqlSideInput(name string) evaluator {
 	return s.objectField(s.qualified[name])
 }
 
+// readsPart reports whether e reads something of the record other than a field, such as its key.
 func readsPart(e *expr.Expr) bool {
 	for _, arg := range e.Args {
 		if readsPart(arg) {

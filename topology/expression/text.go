@@ -15,6 +15,8 @@ import (
 // expr writes floats with exponents and null as <nil>. It also slices strings by bytes, although
 // its len counts characters.
 
+// The library expr writes floats with exponents and null as <nil>. It also slices strings by bytes,
+// although its len counts characters. The functions with these names replace that behavior.
 const textName, sliceName, indexName = "$text", "$slice", "$index"
 
 // textFunctions replaces string, slices, indexOf and lastIndexOf.
@@ -65,7 +67,8 @@ func valueText(v row.Value) row.Value {
 	return row.OfString(toText(v.Exact()).(string))
 }
 
-// slice is x[from:to]. It counts characters in a string of valid UTF-8, and bytes in any other.
+// slice implements x[from:to], and takes x, from and to. It counts characters in a string of valid
+// UTF-8, and bytes in any other.
 func slice(params ...any) (any, error) {
 	s, ok := params[0].(string)
 	if !ok || utf8.RuneCountInString(s) == len(s) || !utf8.ValidString(s) {
@@ -74,8 +77,8 @@ func slice(params ...any) (any, error) {
 	return string(runtime.Slice([]rune(s), params[1], params[2]).([]rune)), nil
 }
 
-// index implements the functions indexOf and lastIndexOf. It counts characters, or bytes if the
-// text is not valid UTF-8.
+// index implements the functions indexOf and lastIndexOf. It takes the name of the function, the
+// text, and the substring to find. It counts characters, or bytes if the text is not valid UTF-8.
 func index(params ...any) (any, error) {
 	s, isText := params[1].(string)
 	part, isTextToo := params[2].(string)

@@ -31,7 +31,8 @@ func (s *Scope) IsTime(source string) bool {
 	return err == nil && s.shape.Types.TimeAmong(s.lower(source, tree.Node)) != nil
 }
 
-// timeComparisons takes the tree as the parser returns it, before any patch. asText is the result of
+// timeComparisons returns the places of the operators that must compare their operands as times. It
+// takes the tree as the parser returns it, before any patch. asText is the result of
 // Program.ComparesTimesAsText.
 func (s *Scope) timeComparisons(source string, root ast.Node) (places timeComparisons, asText bool) {
 	places = timeComparisons{}
@@ -69,7 +70,8 @@ type timeOperands struct {
 	lists map[ast.Node]ast.Node
 }
 
-// bindElements relies on ast.Find, which visits an inner predicate first.
+// bindElements fills o.lists. In any(days, # > start), it notes that # is an element of days.
+// ast.Find visits an inner predicate first, so each # gets the list of its innermost predicate.
 func (o *timeOperands) bindElements(root ast.Node) {
 	ast.Find(root, func(node ast.Node) bool {
 		loop, ok := node.(*ast.BuiltinNode)
@@ -88,6 +90,7 @@ func (o *timeOperands) bindElements(root ast.Node) {
 	})
 }
 
+// bindVariables adds each variable of a let to o.types if its value is a time.
 func (o *timeOperands) bindVariables(root ast.Node) {
 	var lets []*ast.VariableDeclaratorNode
 	ast.Find(root, func(n ast.Node) bool {

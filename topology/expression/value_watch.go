@@ -22,7 +22,8 @@ type valueWatch struct {
 	// name is the last part of path. It is empty for the elements of an ARRAY or a MAP.
 	name, path string
 	typ        types.Type
-	// parts has those that an expression reads.
+	// parts has a watch for each member of this value that an expression reads. An ARRAY or a MAP
+	// has one watch for all its elements.
 	parts []*valueWatch
 
 	seen, hasSeconds atomic.Bool
@@ -87,6 +88,7 @@ func (s *Scope) valueWatchOf(e *expr.Expr) *valueWatch {
 	return nil
 }
 
+// part returns the watch of a member or of the elements of w, and adds it if it is new.
 func (w *valueWatch) part(name string, t types.Type) *valueWatch {
 	path := w.path + "." + name
 	if w.typ.Kind != types.Struct {
@@ -139,6 +141,8 @@ func (w *valueWatch) emit(b *typed.Builder, x *typed.Register) *typed.Register {
 	return x
 }
 
+// observe examines a value that an expression has read. It checks each integer, but only a sample
+// of the lists and objects, which the caller's nestedValues counts.
 func (w *valueWatch) observe(v *row.Value, nestedValues *int64) {
 	switch v.Kind() {
 	case row.IsInt:
@@ -179,6 +183,8 @@ func (w *valueWatch) search(text []byte) {
 	}
 }
 
+// searchIn looks for the member w in a JSON object. It searches the value of the member, or counts
+// the object as one that lacks it.
 func (w *valueWatch) searchIn(object []byte) {
 	if w.seen.Load() && !needsWatch(w.typ) {
 		return
