@@ -117,6 +117,8 @@ func (e *Encoder) Encode(object []byte) ([]byte, error) {
 	return e.line, nil
 }
 
+// add appends the cell for a JSON value, which is nil if the object lacks the member. A text that
+// equals the text of null gets quotes, so that a reader can tell the two apart.
 func (e *Encoder) add(member []byte) (err error) {
 	switch {
 	case member == nil || string(member) == "null":

@@ -248,7 +248,8 @@ func (s *Source) checkKeyless(deletes bool) error {
 	return nil
 }
 
-// value returns the JSON of r's value, or nil for a tombstone.
+// value returns the JSON of r's value, or nil for a tombstone. keep is false if the record is
+// dropped, because of an error or because its schema or its envelope says to skip it.
 func (o *Operator) value(b *record.Batch, r *record.Record) (value []byte, keep bool, err error) {
 	if o.source.csv != nil {
 		return o.csvValue(b, r)
@@ -293,6 +294,7 @@ func (o *Operator) key(b *record.Batch, r *record.Record) ([]byte, error) {
 	return format.Copy(b, o.canonical), nil
 }
 
+// keyValue decodes the key of r, which is not nil, by the key_type or the key_format of the source.
 func (o *Operator) keyValue(r *record.Record) (row.Value, error) {
 	switch {
 	case o.source.typedKey != nil:
@@ -334,6 +336,8 @@ func (o *Operator) envelopeKey(key []byte) (row.Value, error) {
 	return row.FromJSON(onlyMember(lazyjson.Trim(text)))
 }
 
+// schemaKey decodes a key that has a schema. Unless the key schema has several fields, an object
+// with one member gives the value of that member.
 func (o *Operator) schemaKey(r *record.Record) (row.Value, error) {
 	text, err := o.keys.Decode(o.decoded[:0], r)
 	if err != nil {

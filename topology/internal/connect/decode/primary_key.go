@@ -19,7 +19,8 @@ func (s *Source) PrimaryKey() rowkey.Columns {
 	return s.primaryKey
 }
 
-// compilePrimaryKey reads primary_key, once the schemas are loaded.
+// compilePrimaryKey reads primary_key, once the schemas are loaded. If the key schema does not have
+// exactly those columns, s.KeyType takes their types from the rows instead.
 func (s *Source) compilePrimaryKey(r *schemas.Resolver, a verb.Arg) {
 	if len(a.Items) == 0 {
 		return

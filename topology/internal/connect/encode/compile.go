@@ -167,6 +167,8 @@ func identifier(name string) string {
 // derives reports whether Weir makes the schema.
 func (p *part) derives() bool { return !p.options.IsLocal() && p.options.Version == "" }
 
+// load sets p.writer for keys or values of type t, if their format has schemas. A derived schema
+// gets the given name.
 func (p *part) load(r *schemas.Resolver, name string, t *schema.Type) {
 	p.known = t
 	if p.options.Format == "" {
@@ -188,7 +190,8 @@ func (p *part) load(r *schemas.Resolver, name string, t *schema.Type) {
 	r.Report(p.Section, err)
 }
 
-// withFields returns t with the types of schema.fields. They make a record of an unknown type.
+// withFields returns t with the types that the key schema.fields gives. If t is not known to be a
+// record, the result is a record with those fields.
 func (p *part) withFields(r *schemas.Resolver, t *schema.Type) (_ *schema.Type, ok bool) {
 	fields := p.Section.Get("fields")
 	if !fields.Given() {
@@ -207,7 +210,8 @@ func (p *part) withFields(r *schemas.Resolver, t *schema.Type) (_ *schema.Type, 
 	return record, ok
 }
 
-// setField gives a field of record the type that a names. Only an open record gains fields.
+// setField gives a field of record the type that a names. The name may be a path, such as buyer.id.
+// An unknown field is an error if closed is true, and is added otherwise.
 func setField(r *schemas.Resolver, record *schema.Type, a verb.Arg, closed bool) (ok bool) {
 	t, err := schemas.ParseNested(a.Text, schemas.ParseType)
 	if err != nil {

@@ -84,7 +84,8 @@ func (b *builder) findHeader() (best header, err error) {
 	return best, nil
 }
 
-// newHeader matches the cells with the wanted names. Case matters only if a cell matches exactly.
+// newHeader matches the cells with the wanted names. A wanted name takes the cell with exactly its
+// spelling. Without such a cell, it takes one that differs only in case.
 func newHeader(rest csvtext.Scanner, cells []csvtext.Cell, wanted []string) header {
 	h := header{rest: rest, cells: cells}
 	for _, c := range cells {
@@ -104,6 +105,8 @@ func newHeader(rest csvtext.Scanner, cells []csvtext.Cell, wanted []string) head
 	return h
 }
 
+// betterThan reports whether h is more likely the header than other. It prefers fewer missing
+// names, then the earlier row, and then more cells.
 func (h *header) betterThan(other *header) bool {
 	switch {
 	case other.cells == nil:

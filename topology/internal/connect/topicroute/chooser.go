@@ -51,7 +51,8 @@ func New(o Options) verb.Operator {
 	return c
 }
 
-// Process implements verb.Operator. A row that moves has two results.
+// Process implements verb.Operator. A row that moves to another topic has two results: the row for
+// the new topic, and a tombstone for the old one.
 func (c *chooser) Process(b *record.Batch) error {
 	c.out = c.out[:0]
 	err := c.Each.Process(b)

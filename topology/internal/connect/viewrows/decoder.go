@@ -20,7 +20,8 @@ import (
 
 // Layout tells where the records of a topic have the columns of a view.
 type Layout struct {
-	// Key, Columns and Open are those of viewdef.View.
+	// Key has the columns of the view's key, and Columns has the columns of its rows. Open is true
+	// if a row also gets the other members of the value. All three come from viewdef.View.
 	Key, Columns []viewdef.Column
 	Open         bool
 	// Members has the name of each column of Key in a key that is an object. A list has the columns
