@@ -16,6 +16,8 @@ const (
 	defaultTimeout, maxTimeout = 30 * time.Second, time.Hour
 )
 
+// compile checks the keys of a section apart from the address, and returns the table to write. The
+// columns get their types from the sink's records, unless the rest of the sink has an error.
 func (d dialect) compile(c *kind.Compiler, given verb.Arg, sink *kind.Sink) *sqltable.Spec {
 	t := d.parse(c.Values, given)
 	t.KeyFormat, t.CutsTimes = sink.Encoding.KeyFormat, sink.Encoding.CutsTimes
@@ -109,8 +111,10 @@ func checkRecords(c *verb.Compiler, given verb.Arg, sink *kind.Sink) {
 	}
 }
 
-// keyColumnType returns the type of the field with the column's name, or else that of the key's
-// part. Without either it returns sqlsink.UntypedKey.
+// keyColumnType returns the type of a key column. It takes the first known type, other than a
+// record, among these: the value's field with the column's name, the key's field with that name,
+// the key's element in the column's position (part), and the whole key if it has only one column.
+// Without any, it returns sqlsink.UntypedKey.
 func keyColumnType(t *sqltable.Spec, column string, key, part *schema.Type) *schema.Type {
 	candidates := []*schema.Type{(&schema.Type{Fields: t.Fields}).Field(column), key.Field(column), part}
 	if fixedwidth.IsInteger(t.KeyFormat) {

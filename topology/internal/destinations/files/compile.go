@@ -139,7 +139,9 @@ func parquetFields(sink *kind.Sink, known []schema.Field) []schema.Field {
 	return parquetType(&schema.Type{Kind: schema.Record, Fields: known}, static.Value).Fields
 }
 
-// parquetType completes t with the static type, which may be nil, and gives each decimal a precision.
+// parquetType completes t with the static type, which may be nil, and gives each decimal a
+// precision. A string becomes a time if the static type is one. A decimal without any known
+// precision gets widestDecimal and defaultScale.
 func parquetType(t, static *schema.Type) *schema.Type {
 	known := kind.OrAny(static)
 	isTime := known.Kind == schema.Timestamp || known.Kind == schema.Date

@@ -14,7 +14,8 @@ import (
 type Kind struct {
 	// Property is the key of a sink that selects the destination. It must be a verb.Section.
 	verb.Property
-	// Address lists the keys that only a running job needs. A trial run accepts unset variables there.
+	// Address lists the keys that only a running job needs. A trial run, which tries a pipeline
+	// without deploying it, accepts unset variables there.
 	Address []string
 	// InTrials is true if a trial run keeps the section.
 	InTrials bool

@@ -70,7 +70,9 @@ func (o offsets) knownTopic(ctx context.Context, p record.Position) (string, err
 }
 
 // chooseTopic returns the name for the offsets of a topic whose ID the table has not seen. If the
-// name has offsets already, the caller of Resume reports a recreated topic.
+// name has offsets already, the caller of Resume reports a recreated topic. A known topic of this
+// name is the job's own if it has the same cluster and the same ledger, which is the job's
+// commit-log topic. Any other needs several_clusters or --accept-loss.
 func (s *Sink) chooseTopic(ctx context.Context, o offsets, p record.Position) (string, error) {
 	rows, err := o.query(ctx, `SELECT topic, cluster_id, (cluster_id, ledger_id) = ($4, $5) AS own
 		FROM `+o.name()+" JOIN "+clustersName(o.of).String()+

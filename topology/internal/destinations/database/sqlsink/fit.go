@@ -22,7 +22,9 @@ const (
 	millisecondDigits         = 3
 )
 
-// fitColumns decides which columns round, and adds a warning for those that can lose a part of a value.
+// fitColumns decides which columns round, and adds a warning for those that can lose a part of a
+// value. A column that refuses values gets no warning if it has the type that the sink would
+// create, or if no known field has it and a record without the field leaves it out.
 func (t *table) fitColumns() {
 	fields := map[int]schema.Field{}
 	for _, f := range knownFields(t.target) {

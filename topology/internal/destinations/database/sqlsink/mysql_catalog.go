@@ -87,6 +87,8 @@ func (c *mySession) readCatalog(ctx context.Context, t *table) (err error) {
 	return c.readKeys(ctx, t)
 }
 
+// readColumns adds the columns of the table to t. The indexes into each row r follow the select
+// list of myColumnsQuery. A column that the server sets by itself counts as one with a default.
 func (c *mySession) readColumns(ctx context.Context, t *table) error {
 	rows, err := c.about(ctx, t, myColumnsQuery)
 	// In MariaDB, a JSON column is a text with a check. The catalog hides it from
@@ -134,8 +136,9 @@ func (c *mySession) checkTable(ctx context.Context, t *table) error {
 	return c.warnIfEmptied(ctx, t)
 }
 
-// warnIfEmptied only warns, because nothing in MySQL tells a new table from one whose rows were
-// consumed. Filling the latter again would repeat its rows.
+// warnIfEmptied adds a warning if the table has offsets but no rows. It does not reset the offsets,
+// because nothing in MySQL tells a new table from one whose rows were consumed. Filling the latter
+// again would repeat its rows.
 func (c *mySession) warnIfEmptied(ctx context.Context, t *table) error {
 	o := offsets{conn: c, of: t.name}
 	written, err := hasAny(o.query(ctx, "SELECT 1 FROM "+o.name()+o.ofTable()+" AND next_offset > 0 LIMIT 1"))

@@ -35,8 +35,8 @@ type mySession struct {
 	// lastUsed is the end of the last request.
 	lastUsed time.Time
 	broken   bool
-	// onlyByKey is true if all foreign keys to the table inspected refer only to columns of its
-	// key.
+	// inspected and onlyByKey cache the last result of isReferencedOnlyByKey. onlyByKey is true if
+	// all foreign keys to that table refer only to columns of its key.
 	inspected *table
 	onlyByKey bool
 }
@@ -164,7 +164,9 @@ func (c *mySession) prepare(ctx context.Context, text string) (*sql.Stmt, error)
 	return s, c.ended(err)
 }
 
-// transact rolls back after every error, because most errors leave the transaction open.
+// transact implements session. Unless the purpose is writing, it holds a named lock for the table's
+// database, so that such transactions run one at a time. It rolls back after every error, because
+// most errors leave the transaction open.
 func (c *mySession) transact(ctx context.Context, t *table, p purpose, body func() error) error {
 	if p != writing {
 		// The name of a lock has at most 64 characters, and applies to the whole server.

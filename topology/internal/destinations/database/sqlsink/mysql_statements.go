@@ -54,8 +54,8 @@ func myInsert(t *table, columns []int) myStatement {
 	return s
 }
 
-// myDelete completes the result of batch.removal. It compares a text twice: by its collation to use the
-// index, and by its bytes to spare other keys.
+// myDelete adds the WHERE clause to removal, which is a DELETE or an UPDATE. It compares a text
+// twice: by its collation to use the index, and by its bytes to spare other keys.
 func myDelete(t *table, removal string) myStatement {
 	s := myStatement{before: removal + " WHERE ", separator: " OR ", maxRows: myDeleteRows}
 	var same []string
@@ -77,8 +77,8 @@ func myDelete(t *table, removal string) myStatement {
 	return s
 }
 
-// writeRows waits for the result of each statement. A deadlock ends the transaction, and a
-// statement that was sent after it would commit alone.
+// writeRows implements batchWriter. It waits for the result of each statement, because a deadlock
+// ends the transaction, and a statement that was sent after it would commit alone.
 func (c *mySession) writeRows(ctx context.Context, t *table) error {
 	if c.batch.replaces || c.batch.returns {
 		if err := c.deleteReplaced(ctx, t); err != nil || c.batch.returns {
@@ -184,6 +184,8 @@ func (c *mySession) fittingRows(s myStatement, changes []change) (rows int) {
 }
 
 // parameter returns a cell with the type of its column. As a text, 1 would be 49 in a BIT column.
+// It refuses a null that the server would replace: with the current time in a timestamp that is NOT
+// NULL, or with a new ID in an AUTO_INCREMENT column of a sink with a key.
 func (c *mySession) parameter(t *table, of *column, value cell) (any, error) {
 	my, text := myCodecOf(of), c.batch.textOf(value)
 	replacesNull := of.notNull && my.name == "timestamp" || my.autoIncrement && len(t.key) > 0

@@ -77,7 +77,9 @@ func (m *myCodec) columnType(declared, scale string) columnType {
 	return t
 }
 
-// adaptToFields tells each column what it takes.
+// adaptToFields tells the codec of each column the kind of its field, and whether it is in the key.
+// It also adds a warning for each datetime column to which daylight saving may give one time for
+// two instants.
 func adaptToFields(t *table) {
 	for _, f := range knownFields(t.target) {
 		i, ok := t.byName[f.Name]
@@ -133,7 +135,9 @@ const myKeyCharacters = 768
 
 const myMaxScale = 30
 
-// myType implements dialect.columnType.
+// myType implements dialect.columnType. keyParts is the number of key columns, or 0 for a column
+// outside the key. The key columns share the length of an index, so each gets a type with a limited
+// length.
 func myType(t *schema.Type, keyParts int) string {
 	name := cmp.Or(myTypes[t.Kind], "json")
 	switch {

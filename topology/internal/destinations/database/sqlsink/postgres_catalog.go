@@ -30,6 +30,8 @@ FROM step JOIN pg_type t ON t.oid = type JOIN pg_attribute ON attrelid = $1::reg
 	JOIN pg_type declared ON declared.oid = atttypid
 WHERE t.typtype <> 'd' AND t.typcategory <> 'A' ORDER BY num`
 
+// readCatalog implements catalog. The indexes into the rows follow the select lists of tableQuery
+// and columnsQuery.
 func (c *pgSession) readCatalog(ctx context.Context, t *table) error {
 	rows, err := c.query(ctx, tableQuery, t.target.Table, t.target.Table.Folded())
 	switch {
@@ -81,7 +83,9 @@ SELECT EXISTS (SELECT FROM pg_constraint JOIN tree ON confrelid = id),
 		OR EXISTS (SELECT FROM pg_rewrite JOIN tree ON ev_class = id),
 	EXISTS (SELECT FROM pg_constraint JOIN tree ON conrelid = id WHERE confrelid IN (TABLE tree))`
 
-// readDependencies sets t.grouping, t.hasTriggers and t.refersToItself.
+// readDependencies sets t.grouping, t.hasTriggers and t.refersToItself. The indexes into the result
+// follow the select list of dependenciesQuery. See grouping for why triggers and constraints limit
+// the changes that may share a statement.
 func (t *table) readDependencies(ctx context.Context, c *pgSession) error {
 	rows, err := c.query(ctx, dependenciesQuery, t.name)
 	if err != nil {
@@ -105,7 +109,8 @@ func (t *table) readDependencies(ctx context.Context, c *pgSession) error {
 	return nil
 }
 
-// pgConstrainedQuery finds the columns of an index on an expression in pg_depend.
+// pgConstrainedQuery is the dialect.constrainedQuery of PostgreSQL. It finds the columns of an
+// index on an expression in pg_depend.
 const pgConstrainedQuery = `WITH own(id) AS (SELECT format('%I.%I', $1::text, $2::text)::regclass),
 tree(id) AS (TABLE own UNION SELECT relid FROM own, pg_partition_tree(id)),
 indexes AS (SELECT * FROM pg_index WHERE indrelid IN (TABLE tree) AND (indisunique OR indisexclusion))

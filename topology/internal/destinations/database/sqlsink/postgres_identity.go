@@ -119,6 +119,9 @@ func (o pgOffsets) areIn(ctx context.Context, store sqltable.Name) (bool, error)
 	return len(rows) > 0, err
 }
 
+// takeFrom moves the table's offsets here from other, which is the weir_offsets of another schema.
+// If the table is empty, it only deletes them, so that the table is filled again. Offsets that were
+// stored under another name get the name NAME.OID, and checkIdentity then reports the rename.
 func (o pgOffsets) takeFrom(ctx context.Context, other sqltable.Name) error {
 	if err := o.freeName(ctx); err != nil {
 		return err

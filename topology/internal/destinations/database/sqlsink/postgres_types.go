@@ -12,7 +12,9 @@ var pgClasses = map[string]class{
 	"timestamp": timestampClass, "timestamptz": timestampClass, "date": dateClass, "time": timeClass, "timetz": timeClass,
 }
 
-// scalarType interprets the typname and the type modifier of the catalog.
+// scalarType interprets the typname and the type modifier of the catalog. The modifier is negative
+// if the type has no arguments. For numeric and the character types, PostgreSQL adds 4 to it. A
+// numeric has its precision in the upper 16 bits, and its scale in the lower ones.
 func scalarType(name string, modifier int) columnType {
 	t := columnType{class: pgClasses[name], scale: anyScale, codec: pgCodec{}}
 	isTime := t.class == timestampClass || t.class == timeClass

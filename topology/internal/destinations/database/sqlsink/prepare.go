@@ -108,7 +108,8 @@ func (t *table) fieldNames(fields []schema.Field) string {
 }
 
 // check reports all mismatches between the known fields and the columns. Each would refuse every
-// record, and so must not reach the table of rejects.
+// record, and so must not reach the table of rejects. A NOT NULL column without a field passes if a
+// default, a trigger or a field that the pipeline does not know may fill it.
 func (t *table) check() error {
 	var problems []string
 	for _, f := range knownFields(t.target) {

@@ -95,7 +95,8 @@ func (d *redrive) open(ctx context.Context, c *conn, topic record.Position) (err
 	return err
 }
 
-// nextPage also reads the history of the page, so that little is left to read while writers wait.
+// nextPage returns the rejects that follow the place after. It also reads the history of their
+// keys, so that little is left to read while writers wait.
 func (d *redrive) nextPage(ctx context.Context, log sqltable.Log, after place) (page []reject, err error) {
 	err = d.sink.use(ctx, ctx, func(ctx context.Context, c *conn) (err error) {
 		page, err = d.store.page(ctx, c, after)
@@ -186,6 +187,8 @@ func (d *redrive) try(ctx context.Context, c *conn, r reject) error {
 	return d.store.explain(ctx, c, r, result)
 }
 
+// write is the body of the transaction that moves r from the rejects to the table. A dry run also
+// runs the deferred checks, and then rolls back with errDryRun.
 func (d *redrive) write(ctx context.Context, c *conn, r reject) error {
 	if err := d.checkNewest(ctx, c, r); err != nil {
 		return err
@@ -209,7 +212,9 @@ func (d *redrive) write(ctx context.Context, c *conn, r reject) error {
 	return errDryRun
 }
 
-// checkNewest returns errSuperseded or errUnverified if r must not be written.
+// checkNewest returns errSuperseded or errUnverified if r must not be written. r is known to be the
+// newest if the last record of its key has the same offset and value, and no other topic writes the
+// table.
 func (d *redrive) checkNewest(ctx context.Context, c *conn, r reject) error {
 	now, err := d.lockProgress(ctx, c)
 	if err != nil {

@@ -36,7 +36,9 @@ type spellings struct {
 	newerBytes   int
 }
 
-// admit notes a record of a row, and reports whether the table gets it.
+// admit notes a record of a row, and reports whether the table gets it. isStandard is true if the
+// Kafka key has the usual spelling, such as 70 and not 070. The table never gets a provisional
+// tombstone. It gets a repeated one unless another spelling has written the row last.
 func (s *spellings) admit(row string, isStandard bool, r *record.Record, topic string) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()

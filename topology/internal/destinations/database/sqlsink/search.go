@@ -142,7 +142,8 @@ func (s *search) read(ctx context.Context) error {
 	return nil
 }
 
-// write is the body of the transaction.
+// write is the body of the transaction. It locks the offsets of each table, spends about budget on
+// writing the parked changes, and unparks those that it has written.
 func (s *search) write(ctx context.Context, budget time.Duration) (untangled, error) {
 	var keys []parkedKey
 	clearable := map[*table][]int{}

@@ -29,7 +29,9 @@ type table struct {
 	grouping                 grouping
 	// mergesKeys is true if different Kafka keys can write one row.
 	mergesKeys bool
-	// looseColumn names a key column whose spellings neither the sink nor the table can compare, or is empty.
+	// looseColumn names a key column whose spellings neither the sink nor the table can compare, or
+	// is empty. Spellings are different Kafka keys for one row, such as 070 and 70; see
+	// respelled.go.
 	looseColumn string
 	// refusesSpellings is true if the row of a key blocks the other spellings of that key.
 	refusesSpellings bool
