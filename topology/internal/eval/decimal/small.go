@@ -182,7 +182,8 @@ func (s Small) roundBy(mode Rounding, scale int) (Small, bool) {
 	return Small{whole, scale}, mode == Floor || mode == Ceiling || mode == Down
 }
 
-// Float returns the nearest float. It reports false unless one division gives that.
+// Float returns the nearest float. It reports false if the coefficient or the power of ten may not
+// be exact as a float, because their quotient could then be rounded twice.
 func (s Small) Float() (float64, bool) {
 	if s.magnitude() > 1<<53 || s.scale > smallDigits {
 		return 0, false

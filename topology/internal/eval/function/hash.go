@@ -12,7 +12,9 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
-// digest returns a function of the bytes that argument i has as the key of a record.
+// digest returns the body of a hash function, which passes the bytes of argument i to of. These are
+// the bytes that the argument would have as a record's key: a string's own, and otherwise canonical
+// JSON.
 func digest(i int, of func(message []byte, args []Arg) row.Value) func([]Arg) (row.Value, error) {
 	return func(args []Arg) (row.Value, error) {
 		if args[i].Kind() == row.IsString {
@@ -30,17 +32,20 @@ func sha256Of(message []byte, _ []Arg) row.Value {
 	return hexOf(sum[:])
 }
 
+// hmacOf implements hmacSHA256(x, key).
 func hmacOf(message []byte, args []Arg) row.Value { return hexOf(args[1].prepared.(signer)(message)) }
 
 func xxhashOf(message []byte, _ []Arg) row.Value {
 	return hexOf(binary.BigEndian.AppendUint64(make([]byte, 0, 8), xxhash.Sum64(message)))
 }
 
+// bucketOf implements hashBucket(x, n).
 func bucketOf(message []byte, args []Arg) row.Value {
 	//nolint:gosec // the divisor is a positive int64
 	return row.OfInt(int64(xxhash.Sum64(message) % uint64(args[1].prepared.(int64))))
 }
 
+// uuidOf implements uuid5(namespace, x).
 func uuidOf(message []byte, args []Arg) row.Value {
 	return row.OfString(uuid.NewSHA1(args[0].prepared.(uuid.UUID), message).String())
 }

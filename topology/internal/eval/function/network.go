@@ -58,6 +58,7 @@ func urlPath(args []Arg) (row.Value, error) {
 	return row.OfString(args[0].prepared.(*url.URL).Path), nil
 }
 
+// urlQuery implements urlQuery(url, name). It returns the first value of that query parameter.
 func urlQuery(args []Arg) (row.Value, error) {
 	for pair := range strings.SplitSeq(args[0].prepared.(*url.URL).RawQuery, "&") {
 		name, value, _ := strings.Cut(pair, "=")
@@ -105,6 +106,7 @@ func isIP(args []Arg) (row.Value, error) {
 	return row.OfBool(args[0].Kind() == row.IsString && err == nil), nil
 }
 
+// inCIDR implements inCIDR(ip, network...).
 func inCIDR(args []Arg) (row.Value, error) {
 	address, _ := args[0].prepared.(netip.Addr) // no network contains the zero address of a null
 	return row.OfBool(slices.ContainsFunc(args[1:], func(a Arg) bool {
@@ -113,6 +115,8 @@ func inCIDR(args []Arg) (row.Value, error) {
 	})), nil
 }
 
+// maskIP implements maskIP(ip, bits4, bits6). It keeps the first bits4 bits of an IPv4 address, or
+// the first bits6 bits of an IPv6 address.
 func maskIP(args []Arg) (row.Value, error) {
 	address, bits := args[0].prepared.(netip.Addr), args[1].prepared.(int64)
 	if address.Is6() {

@@ -108,7 +108,8 @@ func merge(args []Arg) (row.Value, error) {
 	return all.value()
 }
 
-// selectMembers returns pick if listed is true, and otherwise omit.
+// selectMembers returns the body of pick(object, name...) if listed is true, and otherwise that of
+// omit(object, name...).
 func selectMembers(listed bool) func([]Arg) (row.Value, error) {
 	return func(args []Arg) (row.Value, error) {
 		m := args[0].prepared.(members) // an object is never a constant, so this call owns the map

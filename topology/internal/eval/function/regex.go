@@ -12,9 +12,11 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
-// A call holds the positions of all groups for each match.
+// These limit the memory of a call, which holds the positions of all groups for each match.
 const maxMatches, maxGroups = 100_000, 100
 
+// regexParam returns the parameter for a pattern. In all functions of this file, args[0] is the
+// text and args[1] is the pattern. args[2], if there is one, is the group or the replacement.
 func regexParam() param {
 	return compiled("pattern", func(source string) (*pattern, error) {
 		re, err := CompileRegexp(source)
@@ -172,6 +174,8 @@ func checkReplacement(args []Arg) error {
 	return nil
 }
 
+// regexReplace replaces each match. A reference such as $1 can add as many bytes as the whole match
+// has, so the size of the result is checked before each expansion.
 func regexReplace(args []Arg) (row.Value, error) {
 	re, text, replacement := args[1].prepared.(*pattern), args[0].Text(), args[2].Text()
 	matches, err := allMatches(args)

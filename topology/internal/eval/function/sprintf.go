@@ -30,6 +30,8 @@ type conversion struct {
 	verb             byte
 }
 
+// conversionSyntax captures the flags, the width, the precision, the verb after a precision, and
+// the verb without one.
 var conversionSyntax = regexp.MustCompile(`^%([-+0]*)(\d{0,3})(?:\.(\d{1,2})([sf])|([sdfxX]))`)
 
 func compileTemplate(format string) (*template, error) {
@@ -67,6 +69,7 @@ func checkTemplate(args []Arg) error {
 	return nil
 }
 
+// sprintf implements sprintf(format, value...).
 func sprintf(args []Arg) (row.Value, error) {
 	if err := checkTemplate(args); err != nil {
 		return row.Value{}, err
@@ -86,6 +89,8 @@ func sprintf(args []Arg) (row.Value, error) {
 	return row.OfText(append(out, t.tail...)), nil
 }
 
+// convert returns the text of v without padding. %f rounds half up, to six places by default. %d,
+// %x and %X refuse a number with a fraction.
 func (c *conversion) convert(v row.Value) ([]byte, error) {
 	if c.verb == 's' {
 		return c.text(v)

@@ -37,6 +37,7 @@ func lettersOf(pattern, allowed string) (letters string, err error) {
 	return letters, nil
 }
 
+// formatTime implements formatTime(time, pattern, [zone]).
 func formatTime(args []Arg) (row.Value, error) {
 	t, err := timeOf(args[0].Value, time.Millisecond, preparedOr(args, 2, time.UTC))
 	if err != nil {
@@ -56,6 +57,8 @@ type timePattern struct {
 // number of digits there.
 var fraction = regexp.MustCompile(`(%[ST])[.,]%[LfN]`)
 
+// compileTimePattern checks a pattern of parseTime, and translates it to Go layouts. %z takes an
+// offset with or without a colon. The pattern must be able to read back a sample time.
 func compileTimePattern(pattern string) (*timePattern, error) {
 	letters, err := lettersOf(pattern, parsedDirectives)
 	if err != nil {
@@ -97,6 +100,8 @@ func (p *timePattern) parse(text string) (time.Time, bool) {
 	return time.Time{}, false
 }
 
+// parseTime implements parseTime(text, pattern, [zone]). The zone applies only if the pattern has
+// no offset.
 func parseTime(args []Arg) (row.Value, error) {
 	pattern := args[1].prepared.(*timePattern)
 	t, ok := pattern.parse(string(args[0].Text()))

@@ -36,7 +36,8 @@ func epochUnit(name string) (time.Duration, error) {
 // quote returns a text of a record for a message.
 func quote(text []byte) string { return fmt.Sprintf("%q", clip.Middle(string(text), 64)) }
 
-// timeOf returns the time in the zone in that v stands for, which is the first argument of a call.
+// timeOf converts v, the first argument of a call, to a time in the given zone. A string is parsed,
+// and a number counts the given unit since the Unix epoch.
 func timeOf(v row.Value, unit time.Duration, in *time.Location) (t time.Time, err error) {
 	switch {
 	case v.Kind() == row.IsString:
@@ -98,6 +99,7 @@ func toMillis(args []Arg) (row.Value, error) {
 	return row.OfInt(t.UnixMilli()), err
 }
 
+// fromEpoch implements fromEpoch(number, unit). The number may be a string of digits.
 func fromEpoch(args []Arg) (row.Value, error) {
 	v := args[0].Value
 	if v.Kind() == row.IsString {
@@ -109,6 +111,7 @@ func fromEpoch(args []Arg) (row.Value, error) {
 	return row.OfInt(t.UnixMilli()), err
 }
 
+// toEpoch implements toEpoch(time, unit).
 func toEpoch(args []Arg) (row.Value, error) {
 	t, err := timeOf(args[0].Value, time.Millisecond, time.UTC)
 	unit := args[1].prepared.(time.Duration)
@@ -169,6 +172,7 @@ func byCalendar(start func(time.Time) (time.Month, int)) truncation {
 	}
 }
 
+// truncateTime implements truncateTime(time, unit, [zone]).
 func truncateTime(args []Arg) (row.Value, error) {
 	t, err := timeOf(args[0].Value, time.Millisecond, preparedOr(args, 2, time.UTC))
 	if err != nil {

@@ -109,7 +109,8 @@ func (r *Run) Split(others *record.Batch) {
 // Finish completes the step of the encoder.
 func (r *Run) Finish() error { return r.general(r.encoder) }
 
-// Apply is the step.Func of step 0.
+// Apply is the step.Func of step 0. It tries the fast path. A tombstone, or a record on which an
+// instruction fails, gets only the first step's own function here, and is noted as unusual.
 func (r *Run) Apply(b *record.Batch, in *record.Record) (keep bool, err error) {
 	if err := r.validator.Validate(in); err != nil {
 		return false, err

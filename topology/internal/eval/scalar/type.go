@@ -140,7 +140,8 @@ func (r Record) Elements(n Node) (types []*Type) {
 	return types
 }
 
-// selected returns the type of a node that selects a part of the record, and nil for any other node.
+// selected returns the type of a node that yields a piece of the record unchanged, such as
+// buyer.name or a ?? b. It returns nil for any other node.
 func (r Record) selected(n Node) *Type {
 	switch n := n.(type) {
 	case Opaque:

@@ -110,7 +110,8 @@ type Reader struct {
 	batch  uint64
 }
 
-// NewReader returns a reader of the named members. A method of Table would be public API.
+// NewReader returns a reader of the named members. It is a function because a method of Table would
+// become part of the public API.
 func NewReader(t *Table, names []string) *Reader {
 	t.readers++
 	if t.sources == nil {
@@ -119,7 +120,9 @@ func NewReader(t *Table, names []string) *Reader {
 	return &Reader{table: t, names: names}
 }
 
-// Locate sets out to the members of a valid value. It reports false if the caller must scan the value.
+// Locate sets out to the members of a valid value. It reports false if the caller must scan the
+// value. The first reader of a value scans it for the names of all readers of its source, and the
+// others reuse that scan. Nothing is shared until the source has two readers.
 func (r *Reader) Locate(of *record.Record, out []lazyjson.Span) bool {
 	t := r.table
 	i := uint64(of.Offset - t.first)

@@ -125,6 +125,8 @@ func reverseArray(list, _ []row.Value) (row.Value, error) {
 	return array(list)
 }
 
+// sliceArray is ARRAY_SLICE(array, first [, last]). Positions count from 1, or from the end if they
+// are negative. Both ends are included.
 func sliceArray(list, v []row.Value) (row.Value, error) {
 	size := int64(len(list))
 	fromStart := func(position int64) int64 {
@@ -142,6 +144,8 @@ func sliceArray(list, v []row.Value) (row.Value, error) {
 	return array(list[first-1 : last])
 }
 
+// sortArray is ARRAY_SORT(array [, ascending [, nulls_first]]). By default, the order is ascending,
+// and null counts as the smallest value.
 func sortArray(list, v []row.Value) (row.Value, error) {
 	ascending := len(v) < 2 || v[1].Bool()
 	nullsFirst := ascending
@@ -171,6 +175,7 @@ func extreme(pick func([]row.Value, func(a, b row.Value) int) row.Value) builder
 	})
 }
 
+// joinArray is ARRAY_JOIN(array, separator [, text_for_null]).
 func joinArray(list, v []row.Value) (row.Value, error) {
 	for i := range list {
 		if list[i].IsNull() && len(v) > 2 {

@@ -65,7 +65,8 @@ func (b branches) connective(out *fast.Register, deciding bool) fast.Instruction
 	}
 }
 
-// choose is a CASE without an operand as an instruction.
+// choose returns the instruction for a CASE without an operand. The branches are pairs of a
+// condition and its result, followed by the result of ELSE.
 func (b branches) choose(out *fast.Register) fast.Instruction {
 	return func() bool {
 		i := 0

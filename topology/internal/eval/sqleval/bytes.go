@@ -85,6 +85,8 @@ func unhex(v []row.Value) (row.Value, error) {
 	return ofBytes(data)
 }
 
+// toRaw is TO_RAW(value, format). It returns the bytes of v[0] in the format of package fixedwidth
+// that v[1] names.
 func toRaw(v []row.Value) (row.Value, error) {
 	text, err := v[0].AppendJSON(nil)
 	if err != nil {
@@ -98,6 +100,7 @@ func toRaw(v []row.Value) (row.Value, error) {
 	return ofBytes(data)
 }
 
+// fromRaw builds FROM_RAW(bytes, format), which is the reverse of TO_RAW.
 func fromRaw(e *expr.Expr) body {
 	return func(v []row.Value) (row.Value, error) {
 		text, err := fixedwidth.Decode(nil, string(v[1].Text()), Bytes(v[0]))

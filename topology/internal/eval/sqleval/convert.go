@@ -93,6 +93,8 @@ func toDouble(v row.Value, to types.Type) (row.Value, error) {
 	return finite(f)
 }
 
+// toTime reads a date or a timestamp from its text, or from an integer. The integer counts days
+// since the Unix epoch for a DATE, and milliseconds otherwise.
 func toTime(v row.Value, to types.Type) (row.Value, error) {
 	if v.Kind() == row.IsInt {
 		at, err := timeValue(millisOf(v, types.Type{Kind: to.Kind}), to)
@@ -167,6 +169,8 @@ func parseDecimal(text []byte, t types.Type) (decimal.Small, bool) {
 	return decimal.Small{}, false
 }
 
+// cast builds CAST, and the casts such as TRY_CAST that give null instead of an error.
+// implied.LenientCast first tries further spellings of a time.
 func cast(e *expr.Expr) body {
 	from, to := layoutOf(e.Args[0].Type), layoutOf(e.Type)
 	return func(args []row.Value) (row.Value, error) {

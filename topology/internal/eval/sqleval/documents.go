@@ -58,6 +58,7 @@ func follow(text row.Value, path ...step) []byte {
 	return document
 }
 
+// pathStep matches one step of a path. Its groups are for .name, ["name"], ['name'] and [0].
 var pathStep = regexp.MustCompile(`^(?:\.([^.\[\]*\s"'()]+)|\.?\["([^"\\]*)"\]|\.?\['([^'\\]*)'\]|\[(\d{1,9})\])`)
 
 func parsePath(text string) (path []step, err error) {
@@ -87,7 +88,9 @@ func member(e *expr.Expr) body {
 	}
 }
 
-// resultOfPart returns the result of the call e for the JSON that it has selected, which may be empty.
+// resultOfPart returns the result of the call e for the JSON that it has selected, which may be
+// empty. JSON_VALUE takes only a scalar, and JSON_QUERY only an object or an array. Both give null
+// for the other kind. The operator ->> takes either.
 func resultOfPart(e *expr.Expr, part []byte) (row.Value, error) {
 	switch v, err := row.FromJSON(part); {
 	case e.Name == "JSON_EXISTS":

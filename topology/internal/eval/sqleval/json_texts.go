@@ -25,6 +25,7 @@ var jsonTexts = map[string]builder{
 // givesJSON reports whether the string e goes into a document without quotes.
 func givesJSON(e *expr.Expr) bool { return isCall(e, "JSON_OBJECT", "JSON_ARRAY", "JSON") }
 
+// isJSON is the test IS JSON. v[0] is the text, and v[1] names the kind that it must have.
 func isJSON(v []row.Value) bool {
 	document := follow(v[0])
 	if len(document) == 0 {
@@ -156,7 +157,10 @@ func pathWithClauses(e *expr.Expr, args []Eval) (Eval, error) {
 	}, err
 }
 
-// selectPart returns a part of a document in the form wanted, or null if it is of another kind.
+// selectPart returns a part of a document in the form wanted, or null if it is of another kind. The
+// forms are EXISTS for true, VALUE for a scalar, ELEMENTS for an array, WRAPPED for the part inside
+// a new array, and ARRAY for the same unless the part is an array. Any other form takes an object
+// or an array.
 func selectPart(part []byte, wanted string) (row.Value, error) {
 	switch v, err := row.FromJSON(part); {
 	case err != nil, v.IsNull(), wanted == "ELEMENTS" && part[0] != '[':

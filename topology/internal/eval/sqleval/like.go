@@ -15,7 +15,8 @@ import (
 
 const maxPattern = 4 << 10
 
-// like builds LIKE, ILIKE and SIMILAR TO. It compiles a pattern that is no literal for each record.
+// like builds LIKE, ILIKE and SIMILAR TO. The arguments are the text, the pattern and an optional
+// escape character. A pattern that is not a literal is compiled again for each record.
 func like(e *expr.Expr, args []Eval) (_ Eval, err error) {
 	escape := ""
 	if len(args) > 2 {
@@ -84,6 +85,8 @@ var similarMeanings = map[string]string{
 	"[:SPACE:]": " ", "[:space:]": " ", "[:WHITESPACE:]": `\s`, "[:whitespace:]": `\s`,
 }
 
+// compileSimilar translates a pattern of SIMILAR TO to a regular expression for the whole text.
+// Inside brackets, % and _ are ordinary characters.
 func compileSimilar(pattern, escape string) (*regexp.Regexp, error) {
 	var source strings.Builder
 	var escaped, inClass bool
