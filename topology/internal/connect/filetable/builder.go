@@ -43,8 +43,8 @@ func (b *builder) build() error {
 		}
 		at += size
 	}
-	b.text = bytes.TrimSuffix(b.text, []byte("\x1a"))
-	switch { // copy on Windows appends Ctrl-Z
+	b.text = bytes.TrimSuffix(b.text, []byte("\x1a")) // the Windows command copy appends Ctrl-Z
+	switch {
 	case len(bytes.TrimSpace(b.text)) == 0:
 		return b.errorAt(0, "the file is empty")
 	case b.CSV != nil:

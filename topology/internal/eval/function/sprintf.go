@@ -53,8 +53,8 @@ func compileTemplate(format string) (*template, error) {
 				"%%x or %%%%", quote([]byte(format)))
 		}
 		c := conversion{before: t.tail, flags: m[1], precision: -1, verb: (m[4] + m[5])[0]}
-		c.width, _ = strconv.Atoi(m[2])
-		if m[3] != "" { // no width is 0
+		c.width, _ = strconv.Atoi(m[2]) // a missing width gives 0
+		if m[3] != "" {
 			c.precision, _ = strconv.Atoi(m[3])
 		}
 		t.conversions, t.tail, format = append(t.conversions, c), "", format[len(m[0]):]
