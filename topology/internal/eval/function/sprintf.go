@@ -30,6 +30,8 @@ type conversion struct {
 	verb             byte
 }
 
+// conversionSyntax captures the flags, the width, the precision, the verb after a precision, and
+// the verb without one.
 var conversionSyntax = regexp.MustCompile(`^%([-+0]*)(\d{0,3})(?:\.(\d{1,2})([sf])|([sdfxX]))`)
 
 func compileTemplate(format string) (*template, error) {
@@ -51,8 +53,8 @@ func compileTemplate(format string) (*template, error) {
 				"%%x or %%%%", quote([]byte(format)))
 		}
 		c := conversion{before: t.tail, flags: m[1], precision: -1, verb: (m[4] + m[5])[0]}
-		c.width, _ = strconv.Atoi(m[2])
-		if m[3] != "" { // no width is 0
+		c.width, _ = strconv.Atoi(m[2]) // a missing width gives 0
+		if m[3] != "" {
 			c.precision, _ = strconv.Atoi(m[3])
 		}
 		t.conversions, t.tail, format = append(t.conversions, c), "", format[len(m[0]):]
@@ -67,6 +69,7 @@ func checkTemplate(args []Arg) error {
 	return nil
 }
 
+// sprintf implements sprintf(format, value...).
 func sprintf(args []Arg) (row.Value, error) {
 	if err := checkTemplate(args); err != nil {
 		return row.Value{}, err
@@ -86,6 +89,8 @@ func sprintf(args []Arg) (row.Value, error) {
 	return row.OfText(append(out, t.tail...)), nil
 }
 
+// convert returns the text of v without padding. %f rounds half up, to six places by default. %d,
+// %x and %X refuse a number with a fraction.
 func (c *conversion) convert(v row.Value) ([]byte, error) {
 	if c.verb == 's' {
 		return c.text(v)
