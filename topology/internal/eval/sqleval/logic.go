@@ -135,7 +135,9 @@ func nullIf(v []row.Value) (row.Value, error) {
 	return v[0], nil
 }
 
-// choose builds a CASE. One without an operand compares its conditions with true.
+// choose builds CASE and IF. The arguments are pairs of a WHEN and its THEN, followed by the ELSE.
+// In "CASE OF", the operand precedes them and is compared with each WHEN. The other forms compare
+// each WHEN with true. Only the chosen result is computed.
 func choose(e *expr.Expr, args []Eval) (Eval, error) {
 	subject := fixed(row.OfBool(true)).eval
 	if e.Name == "CASE OF" {

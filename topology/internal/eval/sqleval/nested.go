@@ -128,6 +128,7 @@ func namedRow(pairs []row.Value) (row.Value, error) {
 	return c.value()
 }
 
+// mapping builds a MAP from alternating string keys and values. The last value of a key wins.
 func mapping(pairs []row.Value) (row.Value, error) {
 	values := map[string]row.Value{}
 	for pair := range slices.Chunk(pairs, 2) {
@@ -143,6 +144,7 @@ func mapping(pairs []row.Value) (row.Value, error) {
 	return c.value()
 }
 
+// item builds v[0][v[1]]: an element of an ARRAY, counted from 1, or a member of a MAP or a ROW.
 func item(e *expr.Expr) body {
 	result := layoutOf(e.Type)
 	if of := e.Args[0].Type; of.HasTypedKeys() {
@@ -187,7 +189,9 @@ func split(v []row.Value) (row.Value, error) {
 	return c.value()
 }
 
-// document builds JSON_OBJECT or JSON_ARRAY.
+// document builds JSON_OBJECT or JSON_ARRAY. The first argument is true for NULL ON NULL, and false
+// if null values are left out. The entries follow, each of width arguments: a key and a value for
+// an object, and only a value for an array.
 func document(e *expr.Expr, args []Eval) (Eval, error) {
 	width, compose := 1, array
 	if e.Name == "JSON_OBJECT" {

@@ -30,6 +30,7 @@ func appendFormatted(dst []byte, v row.Value, t types.Type) ([]byte, error) {
 	return append(dst, text.Text()...), err
 }
 
+// appendFormattedMembers appends the members of a nested value between the brackets of its type.
 func appendFormattedMembers(dst []byte, v row.Value, t types.Type) ([]byte, error) {
 	members, count := t.Members(), 0
 	dst = append(dst, textBrackets[t.Kind][0])
@@ -45,6 +46,7 @@ func appendFormattedMembers(dst []byte, v row.Value, t types.Type) ([]byte, erro
 			dst = append(append(dst, key...), '=')
 		}
 
+		// A ROW has a type for each field. An ARRAY or a MAP has one type for all its values.
 		of := members[min(count, len(members)-1)].Type
 		count++
 		member, err := readMember(text, of)

@@ -91,6 +91,7 @@ func digitsOf(exact row.Value) []byte {
 	return exact.Text()
 }
 
+// divideInts multiplies by a divisor of -1, which detects the overflow for the least int64.
 func divideInts(a, b int64) (int64, error) {
 	if b == -1 {
 		return intmath.Multiply(a, b)
@@ -121,6 +122,8 @@ func sign(e *expr.Expr) body {
 	return func(v []row.Value) (row.Value, error) { return convert(row.OfInt(int64(v[0].Order(zero))), e.Type) }
 }
 
+// rounding builds ROUND, FLOOR, CEIL or TRUNCATE. The optional second argument is the number of
+// decimal places, or the unit for a time. toWhole rounds a float to a whole number as mode does.
 func rounding(mode decimal.Rounding, toWhole func(float64) float64) builder {
 	return typed(func(e *expr.Expr) body {
 		if e.Type.IsTemporal() {

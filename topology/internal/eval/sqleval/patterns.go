@@ -115,7 +115,8 @@ func orNull(b builder) builder {
 type fallback func(argument row.Value, cause error) (row.Value, error)
 
 // orElse wraps the function that b builds. Where it fails on its first argument, otherwise gives
-// the result.
+// the result. The wrapper computes that argument itself and passes it on the frame's stack, so that
+// an error in computing it is not taken for a failure of the function.
 func orElse(b builder, otherwise fallback) builder {
 	return func(e *expr.Expr, args []Eval) (Eval, error) {
 		computed := func(f *Frame) (row.Value, error) { return f.stack[len(f.stack)-1], nil }

@@ -26,6 +26,9 @@ type specifier struct {
 	argument, width, precision int
 }
 
+// parseFormat splits a format into its pieces. The groups 1 to 5 of printfPiece are the argument's
+// index, the flags, the width, the precision and the verb: 2, +, 10, 3 and f in %2$+10.3f. A
+// specifier without an index takes the next argument.
 func parseFormat(format string) ([]specifier, error) {
 	var pieces []specifier
 	next := 1
@@ -56,6 +59,8 @@ func numberOr(digits string, otherwise int) int {
 	return otherwise
 }
 
+// printf builds PRINTF, whose first argument is the format as a literal. The result is null if a
+// specifier has no argument, or one of the wrong type.
 func printf(e *expr.Expr, args []Eval) (Eval, error) {
 	pieces, err := parseFormat(e.Args[0].Name)
 	return call(args, false, func(v []row.Value) (row.Value, error) {
@@ -78,10 +83,13 @@ func printf(e *expr.Expr, args []Eval) (Eval, error) {
 	}), err
 }
 
+// takes reports whether s can write v. Any specifier can write null, and %s can write any value. %f
+// needs a number that is not of an integer type, and %d, %x and %X need an integer.
 func (s specifier) takes(v row.Value, t types.Type) bool {
 	return s.verb == 0 || s.verb == 's' || v.IsNull() || t.IsNumber() && t.IsInteger() == (s.verb != 'f')
 }
 
+// write formats a value that takes has accepted. The verbs %x and %X follow the switch.
 func (s specifier) write(v row.Value, t types.Type) (string, error) {
 	switch {
 	case s.verb == 0:
@@ -119,6 +127,7 @@ func (s specifier) word(text []byte) string {
 	return s.padded(string(text))
 }
 
+// number applies the flags and the width to the digits of a number.
 func (s specifier) number(negative bool, digits string) string {
 	sign := ""
 	if negative {

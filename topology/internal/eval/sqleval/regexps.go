@@ -78,6 +78,7 @@ func matchPosition(re *regexp.Regexp, v []row.Value) (row.Value, error) {
 	return zero, nil
 }
 
+// extractAll is REGEXP_EXTRACT_ALL(text, pattern, group). The default group is 1.
 func extractAll(re *regexp.Regexp, v []row.Value) (row.Value, error) {
 	group := intOr(v, 2, 1)
 	if group < 0 || group > int64(re.NumSubexp()) {
@@ -92,6 +93,7 @@ func extractAll(re *regexp.Regexp, v []row.Value) (row.Value, error) {
 	return parts.value()
 }
 
+// stringToMap builds STR_TO_MAP(text, betweenPairs, afterKey), whose separators are patterns.
 func stringToMap(e *expr.Expr, args []Eval) (Eval, error) {
 	outer, outerErr := patternAt(e, 1, ",")
 	inner, innerErr := patternAt(e, 2, "=")

@@ -72,6 +72,8 @@ func (r *Repairer) Keeps(text []byte, fields *lazyjson.Lister) bool {
 	return ok
 }
 
+// repairEntries repairs each member of an object or element of an array, with the results of
+// Repair. It copies the text between the repaired entries unchanged.
 func (r *Repairer) repairEntries(text []byte) (repaired []byte, reason error) {
 	copied := 0
 	visit := func(name, entry []byte) error { //nolint:unparam // lazyjson.Members needs this signature

@@ -31,6 +31,9 @@ func selectedValues(e *expr.Expr, args []Eval) (Eval, error) {
 	return call(args, false, s.apply), nil
 }
 
+// apply returns an array with the value for each element that meets the condition. args[0] is the
+// input array. args[1] and args[2] are the texts of the condition and the value, which are already
+// compiled. The others are the values of the enclosing row that the two expressions read.
 func (s selection) apply(args []row.Value) (row.Value, error) {
 	const element, position = 0, 1
 	fields := append([]row.Value{element: null, position: zero}, args[3:]...)

@@ -56,6 +56,8 @@ func bind(name string, operands []operand) (*function.Call, error) {
 	return function.Find(name).Bind(known)
 }
 
+// delegate returns an evaluator that computes the operands and passes them to the named function of
+// package function. Frame.shared is a stack, because an operand may be such a call too.
 func delegate(name string, operands ...operand) (Eval, error) {
 	bound, err := bind(name, operands)
 	return func(f *Frame) (row.Value, error) {
@@ -81,6 +83,7 @@ func extractOperands(e *expr.Expr, args []Eval) []operand {
 	return append(operandsOf(e, args), fixed(row.OfInt(0)))[:3]
 }
 
+// regexpMatches builds REGEXP(text, pattern), which is true if regexExtract finds a match.
 func regexpMatches(e *expr.Expr, args []Eval) (Eval, error) {
 	bound, err := bind("regexExtract", []operand{{}, operandsOf(e, args)[1], {}})
 	return call(args, true, func(v []row.Value) (row.Value, error) {
@@ -89,6 +92,8 @@ func regexpMatches(e *expr.Expr, args []Eval) (Eval, error) {
 	}), err
 }
 
+// regexpReplace builds REGEXP_REPLACE(text, pattern, replacement). The replacement is literal text,
+// so each $ is doubled to keep regexReplace from reading it as a group.
 func regexpReplace(e *expr.Expr, args []Eval) (Eval, error) {
 	operands := operandsOf(e, args)
 	operands[2] = operand{eval: then(args[2], func(v row.Value) (row.Value, error) {

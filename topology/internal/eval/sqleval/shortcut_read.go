@@ -12,7 +12,9 @@ import (
 // instructions of the fast path for that. They check the usual values without copying them, and
 // call the general conversion for the others.
 
-// read compiles an input.
+// read compiles an input of the expression, such as a field or the record's key. A field only needs
+// a conversion. A part of a key that is a list is read in place if it has the usual spelling. Any
+// other read of the key, and an attribute of type BYTES, takes the general path.
 func (m Emitter) read(e *expr.Expr) *fast.Register {
 	x := m.Input(e)
 	if e.Op == expr.Field || e.Name != "KEY" && e.Type.Kind != types.Bytes {

@@ -58,6 +58,8 @@ func (s site) jsonTime() fast.Instruction {
 	}
 }
 
+// jsonFineTime is the case of jsonTime for a timestamp that is held as text. It replaces the
+// separator between date and hour, and drops the trailing zeros of the fraction.
 func (s site) jsonFineTime() fast.Instruction {
 	const dateEnd, point = len(time.DateOnly), len(time.DateTime)
 	x, separator, buf := s.args[0], s.args[1], s.out.Buffer()

@@ -104,10 +104,13 @@ func nthIndex(text, part []byte, n int64) int {
 	return -1
 }
 
+// locate is LOCATE(part, text, start).
 func locate(v []row.Value) (row.Value, error) {
 	return row.OfInt(occurrence(v[1].Text(), v[0].Text(), intOr(v, 2, 1), 1)), nil
 }
 
+// instr is INSTR(text, part, start, n), the position of the nth occurrence. A negative start counts
+// from the end and searches backward, which is done as a forward search in the reversed texts.
 func instr(v []row.Value) (row.Value, error) {
 	text, part := v[0].Text(), v[1].Text()
 	start, n := intOr(v, 2, 1), intOr(v, 3, 1)
@@ -127,6 +130,8 @@ func instr(v []row.Value) (row.Value, error) {
 	return row.OfInt(length(text) - length(part) - fromEnd + 2), nil
 }
 
+// overlay is OVERLAY(text PLACING with FROM start FOR replaced). It returns text unchanged if start
+// is outside it. If replaced is less than 1, the result ends after the inserted text.
 func overlay(v []row.Value) (row.Value, error) {
 	text, with, start := v[0].Text(), v[1].Text(), v[2].Int()
 	if start < 1 || start > length(text) {
@@ -142,6 +147,8 @@ func overlay(v []row.Value) (row.Value, error) {
 	return limited(slices.Concat(before, with, after))
 }
 
+// translate is TRANSLATE(text, from, to). It replaces each character of from by the one at the same
+// position in to, and removes it if to is too short.
 func translate(v []row.Value) (row.Value, error) {
 	if v[0].IsNull() {
 		return null, nil
@@ -165,6 +172,7 @@ func translate(v []row.Value) (row.Value, error) {
 	}, v[0].Text()))
 }
 
+// capitalize is INITCAP. A word is a run of ASCII letters and digits.
 func capitalize(text []byte) []byte {
 	inWord := false
 	return bytes.Map(func(r rune) rune {

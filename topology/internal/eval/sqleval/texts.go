@@ -48,6 +48,7 @@ func md5Digits(text []byte) []byte {
 	return hex.AppendEncode(nil, sum[:])
 }
 
+// join concatenates the parts that are not null, with separator between them.
 func join(separator row.Value, parts []row.Value) (row.Value, error) {
 	if separator.IsNull() {
 		return null, nil
@@ -81,6 +82,8 @@ func trim(f func(text []byte, characters string) []byte) builder {
 	})
 }
 
+// substring is SUBSTRING(text, start, length), whose length is optional. Positions count from 1,
+// and 0 means 1 too. A negative start counts from the end, and a negative length gives null.
 func substring(v []row.Value) (row.Value, error) {
 	text, skip := v[0].Text(), max(v[1].Int(), 1)-1
 	if v[1].Int() < 0 {
@@ -109,6 +112,7 @@ func right(v []row.Value) (row.Value, error) {
 	return row.OfText(text), nil
 }
 
+// pad builds LPAD or RPAD of (text, length, filler). A text above that length loses its end.
 func pad(atStart bool) builder {
 	return plain(func(v []row.Value) (row.Value, error) {
 		wanted, filler := v[1].Int(), v[2].Text()
@@ -137,6 +141,7 @@ func replace(v []row.Value) (row.Value, error) {
 	return row.OfText(bytes.ReplaceAll(text, old, with)), nil
 }
 
+// position is POSITION(part IN text).
 func position(v []row.Value) (row.Value, error) {
 	if before, _, found := bytes.Cut(v[1].Text(), v[0].Text()); found {
 		return row.OfInt(length(before) + 1), nil
@@ -144,6 +149,7 @@ func position(v []row.Value) (row.Value, error) {
 	return zero, nil
 }
 
+// splitIndex is SPLIT_INDEX(text, separator, index). The index counts from 0.
 func splitIndex(v []row.Value) (row.Value, error) {
 	separator := v[1].Text()
 	if len(separator) == 0 {

@@ -124,11 +124,13 @@ func unitOf(e *expr.Expr) types.Unit {
 	return unit
 }
 
+// timestampAdd is TIMESTAMPADD(unit, count, time).
 func timestampAdd(e *expr.Expr) body {
 	unit := unitOf(e.Args[0])
 	return func(v []row.Value) (row.Value, error) { return addUnits(v[2], e.Type, v[1].Int(), unit) }
 }
 
+// timestampDiff is TIMESTAMPDIFF(unit, from, to), which counts whole units.
 func timestampDiff(e *expr.Expr) body {
 	unit := unitOf(e.Args[0])
 	return func(v []row.Value) (row.Value, error) {
@@ -210,6 +212,8 @@ var timeParts = map[string]func(time.Time) int{
 
 func dayOfWeek(t time.Time) int { return int(t.Weekday()) + 1 }
 
+// extract builds EXTRACT(part FROM value), and the functions such as YEAR(value) that are named
+// after their part.
 func extract(e *expr.Expr, args []Eval) (Eval, error) {
 	name, last := e.Name, len(args)-1
 	if last > 0 {
@@ -236,6 +240,8 @@ func toInstant(e *expr.Expr, args []Eval) (Eval, error) {
 	return orNull(fromEpoch)(e, args)
 }
 
+// fromEpoch builds TO_TIMESTAMP_LTZ(number, precision). The number counts seconds since 1970 for
+// precision 0, and otherwise milliseconds. It is rounded down to whole milliseconds.
 func fromEpoch(e *expr.Expr, args []Eval) (Eval, error) {
 	places, factor := int64(0), "1"
 	if len(args) > 1 {
@@ -293,6 +299,8 @@ func written(v row.Value, t types.Type, separator []byte) (row.Value, error) {
 	return row.OfText(text), nil
 }
 
+// windowStart is WINDOW_START(time, size, offset), the start of the tumbling window that contains
+// the time. size and offset are in milliseconds.
 func windowStart(e *expr.Expr) body {
 	return func(v []row.Value) (row.Value, error) {
 		size, offset := v[1].Int(), v[2].Int()

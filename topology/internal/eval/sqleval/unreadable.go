@@ -83,6 +83,8 @@ var epochUnits = []struct {
 	{time.Nanosecond, "nanoseconds", "TO_TIMESTAMP_LTZ(x / 1000000, 3); " + ofDebezium},
 }
 
+// timeAdvice guesses from the text which other form of a time it has, such as epoch seconds,
+// 04.03.2026 or the day number of a spreadsheet, and tells how to read that form.
 func (e *unreadableError) timeAdvice() string {
 	expected, parse := "expected a form such as 2026-03-04 08:00:00", "TO_TIMESTAMP"
 	if e.to.Kind == types.Date {

@@ -99,6 +99,8 @@ func (u *urlParts) part(name []byte) []byte {
 	return nil
 }
 
+// parseURL is PARSE_URL(url, part, parameter). The optional parameter names one parameter of the
+// part QUERY, and gives null with any other part.
 func parseURL(v []row.Value) (row.Value, error) {
 	var u urlParts
 	if !u.read(bytes.TrimSpace(v[0].Text())) {

@@ -18,6 +18,7 @@ func offsetAt(rules *time.Location, millis int64) int64 {
 	return int64(seconds) * 1000
 }
 
+// toLocal builds TO_LOCAL(instant, zone), the time that the clocks of the zone show at the instant.
 func toLocal(e *expr.Expr, args []Eval) (Eval, error) {
 	rules, err := zone.Load(e.Args[1].Name)
 	return then(args[0], func(v row.Value) (row.Value, error) {
@@ -31,6 +32,9 @@ func toLocal(e *expr.Expr, args []Eval) (Eval, error) {
 	}), err
 }
 
+// fromLocal builds FROM_LOCAL(time, zone), the instant at which the clocks of the zone show the
+// time. The time may be a string, and an offset in it wins over the zone. A string that is no time
+// is an error, except in the variant implied.FromLocal, which gives null.
 func fromLocal(e *expr.Expr, args []Eval) (Eval, error) {
 	rules, err := zone.Load(e.Args[1].Name)
 	instant := func(local time.Time) (row.Value, error) {

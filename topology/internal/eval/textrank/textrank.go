@@ -25,6 +25,8 @@ func (w *Watch) Observe(text []byte, expression string, to *notice.Counters) {
 	}
 }
 
+// examine reports a number whose width differs from the first one's. It also reports a negative
+// number that differs from the first, because "-1" sorts before "-2" even at the same width.
 func (w *Watch) examine(text []byte, expression string, to *notice.Counters) {
 	unsigned, negative := bytes.CutPrefix(text, []byte{'-'})
 	whole, fraction, _ := bytes.Cut(unsigned, []byte{'.'})

@@ -108,6 +108,7 @@ func count(list row.Value) (n int64, ok bool) {
 	return n, ok
 }
 
+// element compiles x[index] for a list. A negative index counts from the end.
 func (c *compiler) element(x *Register, index int64) *Register {
 	return c.Emit("element", func(out *Register) Instruction {
 		return func() bool {
@@ -149,7 +150,8 @@ func (c *compiler) mapped(n scalar.Node) (list *Register, name string) {
 	return nil, ""
 }
 
-// mean compiles mean(map(list, .name)) for ints. It adds them as floats, as the machine does.
+// mean compiles mean(map(list, .name)) for ints. It adds them as floats, as the virtual machine of
+// the library expr does; see compile.go.
 func (c *compiler) mean(n scalar.Node) *Register {
 	list, name := c.mapped(n)
 	return c.Emit("mean", func(out *Register) Instruction {

@@ -27,6 +27,8 @@ func (c *compiler) nameOf(n scalar.Call) string {
 	return fmt.Sprintf("%d %t %s", slices.Index(c.inputs, c.in), c.Machine, scalar.Expr{Root: n}.Canonical())
 }
 
+// logic compiles "and" or "or". decides is the value of the left operand that makes the right one
+// unnecessary.
 func (c *compiler) logic(n scalar.Call) *Register {
 	left, decides := c.condition(n.Args[0]), n.Fn == "or"
 	return c.Emit(c.nameOf(n), func(out *Register) Instruction {
@@ -57,6 +59,8 @@ func (c *compiler) not(x *Register) *Register {
 	}, x)
 }
 
+// conditional compiles "condition ? a : b", whose arguments are in that order. If neither branch
+// has instructions, both values are ready, and the result only selects one.
 func (c *compiler) conditional(n scalar.Call) *Register {
 	condition := c.condition(n.Args[0])
 	return c.Emit(c.nameOf(n), func(out *Register) Instruction {
@@ -82,6 +86,7 @@ func (c *compiler) conditional(n scalar.Call) *Register {
 	}, condition)
 }
 
+// otherwise compiles "left ?? right".
 func (c *compiler) otherwise(n scalar.Call) *Register {
 	left := c.operand(n.Args[0])
 	return c.Emit(c.nameOf(n), func(out *Register) Instruction {

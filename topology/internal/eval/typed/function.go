@@ -15,7 +15,9 @@ import (
 // This file compiles the calls of functions: Weir's own, and the few built-in ones of the library
 // expr that have an instruction.
 
-// library compiles a call of package function.
+// library compiles a call of package function. If expr's virtual machine defines the expression
+// (Code.Machine), only a function that gives a bool, an int or a string has an instruction. The
+// instruction tries the function's specialized form first, if it has one.
 func (c *compiler) library(bound *function.Call, operands []*Register) *Register {
 	if c.Machine && !slices.Contains([]function.Result{function.Bool, function.Int, function.String}, bound.Result) {
 		return nil
@@ -113,6 +115,8 @@ func changeCase(out *Register, v row.Value, first byte, general func([]byte) []b
 	return v.Kind() == row.IsString
 }
 
+// length compiles len(n) for a string or a list. For len(split(text, "separator")), it counts the
+// separators and builds no list.
 func (c *compiler) length(n scalar.Node) *Register {
 	if x, separator := c.split(n); x != nil {
 		return c.Emit("parts", func(out *Register) Instruction {

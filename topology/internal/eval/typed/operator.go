@@ -28,6 +28,9 @@ type binary struct {
 	decimals func(x, y decimal.Small) (decimal.Small, bool)
 }
 
+// operation compiles the operator or function fn, which general defines for all values. With two
+// constant operands, it computes the result now, unless that fails. Comparisons and +, -, * and %
+// get faster instructions for the common kinds.
 func (c *compiler) operation(fn string, general Operation, x, y *Register) *Register {
 	if c.general != nil {
 		return c.define(func() (row.Value, error) { return general(x.Value, y.Value) })

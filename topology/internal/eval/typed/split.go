@@ -40,6 +40,9 @@ func (b *Builder) Split(text, separator, index *Register) *Parts {
 	return p
 }
 
+// find locates the first p.wanted parts of the text. It examines eight bytes at a time: the XOR
+// turns each separator into a zero byte, and zeros has the highest bit of each such byte. The
+// second loop handles the remaining bytes, and the end of the text, which ends the last part.
 func (p *Parts) find(separator byte) {
 	const ones, low = 0x0101010101010101, 0x7f7f7f7f7f7f7f7f
 	text, n, at := p.text.Value.Text(), 0, 0

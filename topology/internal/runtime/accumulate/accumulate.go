@@ -124,6 +124,8 @@ func (a *Accumulators) classify(i int) {
 	}
 }
 
+// newFunction returns the implementation of kind for the field f, and the size of its slot in
+// bytes, without the length of the tail.
 func newFunction(kind Function, f Field) (_ function, slotSize int, err error) {
 	isDecimal := f.Type == row.Decimal.String()
 	switch kind {
@@ -293,7 +295,9 @@ func (a *Accumulators) split(acc []byte, cells []cell) error {
 	return nil
 }
 
-// join returns acc with the tails of a.cells.
+// join returns acc with the tails of a.cells. If no tail has changed its length, it copies them
+// into acc. Otherwise it builds the accumulator in a.spare, and copies that back only if the total
+// length is the same.
 func (a *Accumulators) join(acc []byte) []byte {
 	moved := false
 	for i := range a.fields {
@@ -373,6 +377,7 @@ func (a *Accumulators) AppendJSON(dst, acc []byte) ([]byte, error) {
 }
 
 // counter implements count and count_distinct. The slot is the count, and there is no tail.
+// supplied is true for count_distinct, whose caller sets the count with SetCount.
 type counter struct{ supplied bool }
 
 func (f counter) add(c *cell, v row.Value, _ []byte, weight int64) error {

@@ -49,6 +49,8 @@ func (f *cardinality) add(c *cell, v row.Value, _ []byte, _ int64) (err error) {
 	return f.merge(c, cell{tail: hash})
 }
 
+// merge adds other to c. Each is a list of hashes or a sketch. The result is a sketch if either is
+// one, or if the union of the lists has more than maxHashes.
 func (f *cardinality) merge(c *cell, other cell) error {
 	switch {
 	case !validCardinality(c.tail) || !validCardinality(other.tail):

@@ -219,6 +219,9 @@ func parseParameter(f Function, text string) (float64, error) {
 		f, most, f, example)
 }
 
+// checkArgument reports whether f can take the argument, and adds a validation error if not. A sum
+// or an avg chooses its accumulator by the argument's type, so it refuses an argument that is a
+// decimal only for some records.
 func checkArgument(c *verb.Compiler, arg verb.Arg, f Function, argument *expression.Program) bool {
 	if ok, want := f.Accepts(argument.Type()); !ok {
 		c.Errorf(arg, "%s of an expression of type %s, expected %s", f, argument.Type(), want)

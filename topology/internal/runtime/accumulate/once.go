@@ -24,6 +24,9 @@ func (f *firstOccurrences) add(c *cell, v row.Value, order []byte, _ int64) (err
 	return f.merge(c, cell{tail: f.item})
 }
 
+// merge merges both lists in the order of their records, and skips each value that the result has
+// already. Only a value of other can occur twice, so f.listed needs only those. Values beyond the
+// limit of the list are dropped and counted in a notice.
 func (f *firstOccurrences) merge(c *cell, other cell) error {
 	clear(f.listed)
 	for rest := other.tail; len(rest) > 0; {

@@ -88,6 +88,9 @@ func (f *sum) merge(c *cell, other cell) error {
 	return f.addTerm(c, 1)
 }
 
+// result returns the sum or the average. A sum of only ints is an int. Any other result is a float
+// that is rounded once: the ints are added exactly to the floats, with the type narrow if they fit
+// and otherwise with exact, and the total is divided by n, which is 1 for a sum.
 func (f *sum) result(c cell) (row.Value, error) {
 	n, high, low := readInt(c.slot), readInt(c.slot[highAt:]), readInt(c.slot[lowAt:])
 	onlyInts, fits := readInt(c.slot[floatsAt:]) == 0, high == low>>63
@@ -180,6 +183,8 @@ func (f *decimalSum) merge(c *cell, other cell) error {
 	return f.addTerm(c, scales, 1)
 }
 
+// result returns the sum or the average. The sum has the greatest scale of its current values,
+// which is the last key of the histogram.
 func (f *decimalSum) result(c cell) (row.Value, error) {
 	n := readInt(c.slot)
 	if n == 0 {

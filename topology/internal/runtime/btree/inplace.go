@@ -93,6 +93,9 @@ func (t *Tree) PutSmall(e Entry) error {
 	return t.putAt(&at, e.Value, smallPages)
 }
 
+// putAt stores value in the bytes of the leaf, unless the tree is empty or the leaf must split.
+// free is the room in bytes for the other keys and values. The first test of splits is a cheap
+// upper bound of their size, which usually saves adding it up.
 func (t *Tree) putAt(at *Place, value []byte, limits limits) error {
 	p, free := &at.leaf, max(limits.leaf-len(at.key)-len(value), 0)
 	splits := len(p.bytes)-(at.to-at.from) > free && p.payload(p.start, at.from)+p.payload(at.to, len(p.bytes)) > free

@@ -41,6 +41,8 @@ func (t *Tree) updateLeaf(keys [][]byte, first int, f Updater) (next int, err er
 			return 0, err
 		}
 
+		// others is the size of the leaf's other entries, with the updates so far. If there are
+		// none, or if the new value overfills the leaf, the key needs the general Put or Delete.
 		others := len(p.bytes) - p.start - (end - start) + len(t.buf) - (to - from)
 		if others == 0 || value != nil && others+len(keys[i])+len(value) > scattered(keys[i], value).leaf {
 			if err := t.spliceUpdates(&p, start, end); err != nil {

@@ -25,6 +25,8 @@ type expanded struct {
 	key     []byte
 }
 
+// changes computes the lists for the old and the new row of r, and emits a change for each position
+// at which they differ. For a final change, it makes each result of the row final.
 func (e *expanded) changes(b *record.Batch, r *record.Record) error {
 	before, after, err := Rows(r.Value)
 	if err != nil {

@@ -6,8 +6,9 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
-// Uptime measures a TTL in processing time, and moves the threshold of a Horizon accordingly. It
-// advances only at barriers, so that a replayed record finds the same state. A restart resumes the
+// Uptime measures a TTL in processing time. For each key group, a Horizon stores a Mark: the
+// current time, and the threshold before which entries count as removed (horizon.go). Uptime moves
+// both, and only at barriers, so that a replayed record finds the same state. A restart resumes the
 // stored time, so downtime expires no key.
 type Uptime struct {
 	horizon *Horizon

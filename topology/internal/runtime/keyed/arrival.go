@@ -21,7 +21,8 @@ import (
 const sameTime = int64(time.Minute / time.Millisecond)
 
 // countsBothTimes reports whether Kafka timestamps count for the TTL of an operator, beside the
-// times of its records.
+// times of its records. They count if the plan asks for it, and for an operator that sorts only its
+// backlog. Records from files or a test have no such timestamps.
 func countsBothTimes(paced *pace.Step, opts Options) bool {
 	return !paced.WithoutKafka && (paced.BothTimes || paced.Sorts && !opts.Ordered)
 }
@@ -29,7 +30,8 @@ func countsBothTimes(paced *pace.Step, opts Options) bool {
 // CountsBothTimes reports whether Kafka timestamps count beside event times.
 func (o *Operator) CountsBothTimes() bool { return o.bothTimes }
 
-// kafkaTime returns the Kafka timestamp of r, or its event time if it has none that can count.
+// kafkaTime returns the Kafka timestamp of r, or its event time if it has none. After a join, r has
+// the Kafka timestamp of either of its two records, so the result is at least the event time.
 func (o *Operator) kafkaTime(r *record.Record) int64 {
 	written := r.KafkaTime()
 	if written <= 0 || o.ctx.Pace.Joined {

@@ -98,11 +98,13 @@ func (o *Operator) releaseBuffered() (err error) {
 	return err
 }
 
-// InOrder reports whether every record that the key has afterwards is due at c.Time or later.
+// InOrder reports whether every record that the key has afterwards is due at c.Time or later. It is
+// also false unless c.Time is after every time that the key group has passed to NoteRenewed.
 func (c *Call) InOrder() bool { return c.inOrder && c.Time > c.Renewed() }
 
-// WasSorted reports, for a source without event time, whether the record was queued while the source had it.
-// Only then does a record leave the queue with an origin.
+// WasSorted is for a source that has no event time now. It reports whether the record was queued
+// before an edit, while the source still had event time. Only then does a record leave the queue
+// with an origin.
 func (c *Call) WasSorted() bool {
 	return c.cause == &c.op.stored && c.cause.Stamp != nil && c.cause.Stamp.Origin != ""
 }

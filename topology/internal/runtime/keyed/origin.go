@@ -31,7 +31,9 @@ func (c *Call) Origin(dst []byte) []byte {
 	return append(dst, c.order[1:]...)
 }
 
-// stamp returns the stamp of the next result, or nil if the result needs none.
+// stamp returns the stamp of the next result, or nil if the result needs none. The stamp has an
+// origin only if the plan asks for that with ctx.Stamps. Otherwise it only carries a due time that
+// a later step cannot tell from the timestamp.
 func (c *Call) stamp(timestamp, due int64) *record.Stamp {
 	switch o := c.op; {
 	case o.ctx.Stamps && o.ctx.LendsStamps:

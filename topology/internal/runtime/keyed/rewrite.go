@@ -61,6 +61,7 @@ func withTimes(value []byte, edit func(*Times)) []byte {
 	d.progress()
 	d.source()
 	head := value[:len(value)-len(d.rest)]
+	// The first two numbers are the event time and the due time minus it; see appendRecordHead.
 	var numbers [6]int64
 	rest := d.rest[readVarints(&numbers, d.rest):]
 
@@ -126,7 +127,8 @@ func (f Rewrite) item(it queue.Item) ([]byte, error) {
 }
 
 // Stored rewrites bytes that end with a result of AppendRecord, which begins at start. It skips a
-// tombstone and a partial result.
+// tombstone and a partial result. It replaces only the value at the end, unless the record has
+// internal headers. f may have changed them, so such a record is encoded again.
 func (f Rewrite) Stored(stored []byte, start int) ([]byte, error) {
 	r, err := ReadRecord(stored[start:], nil)
 	if err != nil || r.Value == nil || r.Side == record.PartialSide {

@@ -53,6 +53,9 @@ func AppendRecord(dst []byte, r *record.Record, sources []string) []byte {
 }
 
 // appendRecordHead appends the stored form of r without the bytes of its value, which come last.
+// After the source come six varints: the event time, the due time minus the event time, the
+// partition, the offset, the side, and the number of public headers. Then follow Written if it is
+// known, those headers, and the length of the value plus one, or 0 for a tombstone.
 func appendRecordHead(dst []byte, r *record.Record, sources []string) []byte {
 	var source string
 	if r.Source >= 0 {
@@ -118,7 +121,8 @@ func ReadRecord(stored []byte, sources []string) (r record.Record, err error) {
 // Times are the event time and the due time of a record.
 type Times struct{ Event, Due int64 }
 
-// ReadValue returns only the times and the value of the result of ReadRecord.
+// ReadValue returns only the times and the value of the result of ReadRecord. appendRecordHead
+// lists the six numbers that it reads.
 func ReadValue(stored []byte) (_ Times, value []byte, err error) {
 	_, rest, ok := sized.Cut(stored)
 	var numbers [6]int64
@@ -139,7 +143,7 @@ func ReadValue(stored []byte) (_ Times, value []byte, err error) {
 }
 
 // readRecord decodes a stored record into r, with views into stored. It sets all fields but Key and
-// Group.
+// Group. appendRecordHead lists the six numbers that it reads.
 func readRecord(r *record.Record, stored []byte, sources []string) error {
 	field, rest, ok := sized.Cut(stored)
 	var numbers [6]int64

@@ -52,7 +52,8 @@ func (o *operator) end(c *keyed.Call, stored []byte) (err error) {
 		return err
 	}
 
-	// Release 23b9540 may find this record in a checkpoint, and takes it for the same row again.
+	// A job of release 23b9540, which has no FinalSide, may find this record in a checkpoint. The
+	// record has the current result, so that job takes it for the same row again.
 	final := c.Blank()
 	if final.Value, err = o.form.Result(c, stored); err != nil {
 		return err
@@ -62,6 +63,8 @@ func (o *operator) end(c *keyed.Call, stored []byte) (err error) {
 	return o.rows.forget()
 }
 
+// endOfWait returns the time that the watermark must pass before the key is removed. It is stored
+// under waitEntry in the key's index. Without that entry, the key need not wait.
 func (s *rows) endOfWait() (int64, error) {
 	value, found, err := s.index().Get([]byte{waitEntry})
 	switch {
@@ -73,6 +76,7 @@ func (s *rows) endOfWait() (int64, error) {
 	return record.ReadTime(value), nil
 }
 
+// waitUntil raises the result of endOfWait to at.
 func (s *rows) waitUntil(at int64) error {
 	if end, err := s.endOfWait(); err != nil || end >= at {
 		return err

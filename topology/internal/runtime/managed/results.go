@@ -56,7 +56,8 @@ func (b Branches) Emit(c *keyed.Call, cause *record.Record, result *invoke.Resul
 	c.EmitTo(r.Side, r)
 }
 
-// Record returns a checked result as a record in the memory of batch. The record inherits from cause.
+// Record returns a checked result as a record in the memory of batch. The record inherits from
+// cause. A header of the result replaces the inherited headers of the same name.
 func (b Branches) Record(batch *record.Batch, cause *record.Record, result *invoke.Result) record.Record {
 	r := *cause
 	r.Side, _ = b.side(result.To)

@@ -10,7 +10,7 @@ import (
 type Index struct {
 	eval *Evaluator
 	side uint8
-	// roots has a tree for each term.
+	// roots has a tree for each term, which is one alternative of a condition such as a OR b.
 	roots []*node
 	bytes int
 }

@@ -62,6 +62,8 @@ func (a *arena) reserve(sortSize, valueSize int) (place, []byte) {
 	return at, b[headerBytes:]
 }
 
+// openChunk starts a chunk of at least size bytes for new items. release never drops the open
+// chunk, so the previous one is dropped here if all its items have left.
 func (a *arena) openChunk(size int) {
 	if len(a.chunks) > 0 && a.chunks[a.open].items == 0 {
 		a.drop(a.open)

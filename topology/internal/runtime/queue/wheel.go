@@ -69,6 +69,8 @@ func (w *wheel) add(s slot) {
 	w.place(s)
 }
 
+// place appends s to the bucket for its time, as the comment of wheel describes. It changes neither
+// w.count nor w.first, so advance can use it to move a slot to a lower level.
 func (w *wheel) place(s slot) {
 	level := uint(bits.Len64((unsigned(s.time)^w.position)|1)-1) / digitBits
 	digit := unsigned(s.time) >> (level * digitBits) % (1 << digitBits)

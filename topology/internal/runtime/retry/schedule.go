@@ -80,7 +80,10 @@ func (s *schedule) add(k *Key) error {
 
 func (s *schedule) push(k *Key) error { return s.queue.Push(k.next, k.group, k.name, nil, nil) }
 
-// next prefers a key whose pause has just ended, so that a key with many events does not delay it.
+// next returns a key whose events may be tried now, or nil. find returns the held key of a name, or
+// nil. A queue item is outdated if its key is gone, has another time by now, or is released
+// already. A key whose pause has just ended comes first, so that a key with many events does not
+// delay it.
 func (s *schedule) next(find func([]byte) *Key) (*Key, error) {
 	defer s.arm()
 	for s.queue.Next() != record.EndOfTime && s.queue.Next() <= s.monitor.Now() {

@@ -13,7 +13,8 @@ import (
 // counts as absent, so an update can become an insertion or a deletion.
 type ChangesUnless struct{ Condition *expression.Program }
 
-// New implements Test.
+// New implements Test. The function drops a change if all the rows that it has fail the condition.
+// A row for which the condition gives an error does not count as failing, because keeping is safe.
 func (u ChangesUnless) New(f *expression.Frame) step.Func {
 	var one record.Record
 	fails := func(value []byte) bool {

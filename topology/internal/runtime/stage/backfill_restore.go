@@ -49,6 +49,9 @@ func (m *Marker) Add(e verb.Entry, emit func(verb.Entry) error) error {
 	return emit(e)
 }
 
+// addRow marks or unmarks a stored row, and lists its key if it is marked. MarkRows marks only a
+// row that the readers have. MarkKeys keeps only the key, and drops even that if the readers have
+// no row for it and no unfinished backfill has marked it.
 func (m *Marker) addRow(e verb.Entry, emit func(verb.Entry) error) error {
 	row, err := readRow(e.Value)
 	switch {

@@ -44,6 +44,8 @@ func (k keyCheck) stored(e verb.Entry) error {
 	return k.check(e.Key, s.row, slices.ContainsFunc(all.list, func(c claim) bool { return c.kafkaKey != 0 }))
 }
 
+// check returns an error if row is stored under the wrong key. otherKafkaKey is true if the row
+// came with a Kafka key that differs from key; see rowkey.Event.
 func (k keyCheck) check(key, row []byte, otherKafkaKey bool) error {
 	const fix = "run weir rebuild, which reads the topic again"
 

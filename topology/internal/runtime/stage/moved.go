@@ -43,7 +43,9 @@ func topicTags(ctx *verb.Context) []int64 {
 }
 
 // advanceByTimestamp reports whether the change r is newer than the stored version s, and then
-// updates s. r is newer unless the key has a later timestamp in another partition.
+// updates s. r is newer unless the key has a later timestamp in another partition. If the two
+// timestamps are equal and changes are taken on arrival, the greater partition wins, and then the
+// greater topic tag. The order of arrival thus does not decide.
 func (h *rows) advanceByTimestamp(r *record.Record, s *version) bool {
 	v := version{partition: int64(r.Partition), offset: onlyTopic, due: r.Timestamp}
 	if r.Source >= 0 && int(r.Source) < len(h.topicTags) {

@@ -46,7 +46,7 @@ type State struct {
 	// Pairs is true for the results of a regular join, whose columns may change.
 	Pairs bool `json:"pairs,omitempty"`
 	// Final is true if the stage Rows emits final changes that release 23b9540 could not continue
-	// from. That release refuses this member.
+	// from. Release 23b9540 does not know this JSON member, and so refuses the state.
 	Final bool `json:"final,omitempty"`
 	// Borrowed is true if the operator before the stage Rows stores the rows; see borrowed.go.
 	Borrowed bool `json:"borrowed,omitempty"`

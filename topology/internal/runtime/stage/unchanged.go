@@ -47,8 +47,9 @@ type baseRow struct {
 	origins origins
 }
 
-// nextRow returns the row and its origins after the change r, and completes the value of r. newer is the
-// result of advance.
+// nextRow returns the row and its origins after the change r. newer is true if r is newer than the
+// stored row. r then gets its unchanged values from that row, and replaces it. An older r only
+// corrects the copied values. It is completed too if joins by event time read it; see versions.go.
 func (h *rows) nextRow(r *record.Record, base baseRow, newer bool) ([]byte, origins, error) {
 	unchanged := rowkey.DetachUnchanged(r)
 	if newer && unchanged == nil {

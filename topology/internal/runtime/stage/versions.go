@@ -45,7 +45,9 @@ func (kind Readers) mark(headers []record.Header) []record.Header {
 }
 
 // noteOvertaken updates the overtaken row after the change r. newer is true if r was newer than the
-// stored version.
+// stored version. No overtaken row remains after a newer change, for a deleted key, or after a
+// deletion with a higher offset than the overtaken row. Otherwise a row in r becomes the overtaken
+// one, unless it is due at record.Beginning, and so has no time from which a join could see it.
 func (h *rows) noteOvertaken(c *keyed.Call, r *record.Record, s *storedRow, newer bool) {
 	switch {
 	case newer, s.row == nil, r.Value == nil && r.Offset > s.overtakenOffset:
@@ -55,7 +57,8 @@ func (h *rows) noteOvertaken(c *keyed.Call, r *record.Record, s *storedRow, newe
 	}
 }
 
-// diverges reports whether the readers have different rows before or after the current step.
+// diverges reports whether the two kinds of readers have different rows before or after the current
+// step, which consists of the key's changes with one due time.
 func (s *storedRow) diverges() bool { return s.overtaken != nil || s.emittedOvertaken != nil }
 
 // emitDiverging emits the changes of a row that diverges.

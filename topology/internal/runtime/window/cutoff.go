@@ -44,7 +44,10 @@ func (s *store) noteCut(first int64) {
 	}
 }
 
-// admit reports whether the row of a window may be written, and counts it if its input is incomplete.
+// admit reports whether the row of a window may be written, and counts it if its input is
+// incomplete. A window is refused if it reaches back to a record that the source has skipped. It
+// counts as partial if it may reach back to other missing input, or beyond the end of a bounded
+// run. s.longestWait stands in for the length of a window whose start is unknown; see until.go.
 func (s *store) admit(c *keyed.Call, start, end int64) bool {
 	cut := s.ctx.Cutoff
 	if cut == nil {

@@ -183,7 +183,9 @@ func (h *fixed) setWindowTimer(c *keyed.Call, window int64) error {
 }
 
 // mergeTree merges the panes in the tree of the key, and drops those that end with the window. It
-// reports whether any is left.
+// reports whether any is left. If h.blocks has cached merges of the key's later panes, called
+// blocks, the scan stops where they begin, and the blocks replace the rest. Otherwise the cache may
+// build them for the next window.
 func (h *fixed) mergeTree(c *keyed.Call, window int64) (more bool, err error) {
 	p, tree, dropped := &h.pane, h.sealed.SelectKey(c.Group, c.Key, nil), false
 	p.Group, p.Key = c.Group, c.Key

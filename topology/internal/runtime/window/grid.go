@@ -118,6 +118,8 @@ func (g *grid) windowsOf(t int64) *span {
 	return &g.recent[g.newest]
 }
 
+// locate sets s to the windows that contain t, and to the range of times that have the same
+// windows. That range is bounded by the nearest start or end of a window on each side of t.
 func (g *grid) locate(s *span, t int64) {
 	s.first, s.last = g.firstOpen(t), g.after(t, 0)-1
 	if g.Cumulative() {

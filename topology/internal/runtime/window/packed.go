@@ -246,7 +246,9 @@ func (h *packed) sealPack(k pack, window int64) (_ pack, err error) {
 	return k, err
 }
 
-// trim stores a pack without the panes that mergePack has dropped.
+// trim stores a pack without the panes that mergePack has dropped. It deletes an empty pack once
+// the key has no pane outside it either. A pack above sealedBytes gives its sealed panes to the
+// tree.
 func (h *packed) trim(c *keyed.Call, k pack, window int64, from int) error {
 	switch size := from + len(h.kept); {
 	case size == packHeader && k.treeUntil() <= window:

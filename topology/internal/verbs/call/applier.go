@@ -75,7 +75,9 @@ func newApplier(ctx *verb.Context, s *settings, a *application) (_ verb.Async, e
 	return o, err
 }
 
-// take adds r to the queue, and its arguments to the next lane.
+// take adds r to the queue, and its arguments to the next lane. A builtin is computed at once, and
+// needs no lane. The record holds back the current watermark until it leaves, or every watermark if
+// a table is still loading.
 func (o *applier) take(_ *record.Batch, r *record.Record) (keep bool, err error) {
 	current, err := o.newRow(r)
 	if err != nil {
@@ -132,6 +134,9 @@ func (o *applier) evaluate(r *record.Record) ([]byte, error) {
 
 func (*applier) open(*entry) error { return nil }
 
+// apply implements handler. It stores the outcome as the answer for the entry's record. A rejection
+// or a result of the wrong type becomes the error of that answer, to which release applies
+// on_error.
 func (o *applier) apply(e *entry, outcome *service.Outcome) error {
 	switch {
 	case outcome.Retry != nil:

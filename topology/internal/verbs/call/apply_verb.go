@@ -140,7 +140,9 @@ func resultType(c *verb.Compiler, text verb.Arg) *sqleval.Repairer {
 	return sqleval.NewRepairer(t)
 }
 
-// functionSettings chooses between the stand-in of a test, a service and a Go function.
+// functionSettings chooses between the stand-in of a test, a service and a Go function. A stand-in
+// wins over everything else. Without the keys of a service, a Go function of the program wins over
+// a builtin of the same name. neverCalled marks a builtin; see builtin.go.
 func functionSettings(c *verb.Compiler, section verb.Arg, functions []invoke.Function) *settings {
 	name := section.Get("function")
 	remote := slices.ContainsFunc(endpoint.Properties(), func(p verb.Property) bool {

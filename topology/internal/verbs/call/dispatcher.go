@@ -55,7 +55,7 @@ type dispatcher struct {
 	breaker  breaker
 	// samples is nil unless the handler is a controller.
 	samples *samples
-	// queueLimit is the last result of the function of that name.
+	// queueLimit is the last result of the function queueLimit, a number of waiting items.
 	queueLimit int
 	// only, unless it is nil, is the one lane that may start a call.
 	only *lane
@@ -211,7 +211,10 @@ func (d *dispatcher) poll() (worked bool, err error) {
 	return worked, nil
 }
 
-// launch starts the next flight of an idle lane. A call waits for its turn at the throttle.
+// launch starts the next flight of an idle lane, which is a probe until the lane has probed. A call
+// waits for its turn at the throttle, which also sets its size in events. Building the request may
+// finish items without a call, and the turn is given back if no entry is left. A lane that suspects
+// a broken service adds a control; see control.go.
 func (d *dispatcher) launch(l *lane) error {
 	if !l.probed {
 		d.takeOff(l, probing)
@@ -232,6 +235,8 @@ func (d *dispatcher) launch(l *lane) error {
 		l.caller.Cancel()
 		return nil
 	}
+	// The throttle has limited the request if that is full, below the configured batch size, and
+	// leaves items in the backlog.
 	l.throttled = r.count == size && size < d.batch && len(l.backlog.items) > r.scanned
 	r.complete(d.events)
 	l.size, l.control = size, nil

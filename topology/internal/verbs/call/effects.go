@@ -12,7 +12,8 @@ import (
 // This file turns the service's answer for one key, its outcome, into the form that a Go function
 // gives, and handles the events that the service has rejected.
 
-// convert sets effects to those of an outcome, and checks the results of each event.
+// convert sets effects to those of an outcome, and checks the results of each event. The results of
+// one event are adjacent, and have its index in Of.
 func convert(effects *invoke.Effects, o *service.Outcome, branches managed.Branches) error {
 	*effects = invoke.Effects{State: o.State, Results: effects.Results[:0], Timers: effects.Timers[:0]}
 	for _, t := range o.Timers {
@@ -33,7 +34,8 @@ func convert(effects *invoke.Effects, o *service.Outcome, branches managed.Branc
 	return nil
 }
 
-// finish applies on_error to the rejected records of an entry, and marks the covered ones as done.
+// finish applies on_error to the rejected records of an entry. It marks the items that the outcome
+// covers as done, which may be only the first ones of the entry.
 func finish(e *entry, o *service.Outcome, reject step.Reject) error {
 	for _, r := range o.Rejections {
 		if err := reject(&e.items[r.Of].record, rejection(r)); err != nil {

@@ -151,7 +151,8 @@ func (o *fetching) Poll(b *record.Batch) (worked bool, err error) {
 	return o.poll()
 }
 
-// open finishes the records with known answers at the head of the backlog.
+// open finishes the records with known answers at the head of the backlog. Once the request has an
+// entry, later records must not overtake it, so they keep their known answers in their entries.
 func (o *fetching) open(e *entry) error {
 	o.asked = o.now
 	e.state = o.enricher.Known(e.first.value, o.now)
@@ -163,6 +164,9 @@ func (o *fetching) open(e *entry) error {
 	return o.emit(&e.first.record, e.state)
 }
 
+// apply emits the results of a record with its fetched or known answer. If the Store has answered
+// only the first keys, or the results have reached maxTurnBytes, this record and all later ones
+// stay in the backlog, which keeps their order.
 func (o *fetching) apply(e *entry, outcome *service.Outcome) error {
 	answer := e.state
 	if outcome.State != nil {
