@@ -44,6 +44,7 @@ func (it *item) set(r *record.Record, value []byte) {
 	}
 }
 
+// keep copies view into the memory of the item, and returns the copy. nil stays nil.
 func (it *item) keep(view []byte) []byte {
 	if view == nil {
 		return nil
@@ -52,7 +53,7 @@ func (it *item) keep(view []byte) []byte {
 	return slices.Clip(it.bytes[len(it.bytes)-len(view):])
 }
 
-// size returns the memory of the item.
+// size returns the memory of the item in bytes.
 func (it *item) size() int {
 	return int(unsafe.Sizeof(*it)) + cap(it.bytes) + record.Overhead(0, cap(it.headers))
 }
@@ -60,7 +61,7 @@ func (it *item) size() int {
 // pool holds the unused items of an operator. Reusing them spares most garbage collections.
 type pool struct{ items []*item }
 
-// An item is reused only up to this size, and the pool keeps at most maxPooled of them.
+// The pool keeps only items of up to maxReused bytes, and at most maxPooled of them.
 const maxReused, maxPooled = 2 << 10, 8192
 
 func (p *pool) take() *item {

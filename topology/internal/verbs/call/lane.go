@@ -29,7 +29,8 @@ type lane struct {
 	err    error
 	// suspect is true if the call has timed out, and its single event seems to be the cause.
 	suspect bool
-	// size is the throttle's limit for the call, and took is the duration of the call.
+	// size is the most events that the throttle allows in the call, and took is the call's
+	// duration.
 	size int
 	took time.Duration
 	// doubted is true from a call that the breaker has refused until most events succeed again.
@@ -37,7 +38,7 @@ type lane struct {
 	// control.go. cleared is true if the control has passed before and after the call.
 	doubted, cleared bool
 	control          control
-	// guesses counts the calls of guess.
+	// guesses counts how often the lane has picked waiting items for a control; see lane.guess.
 	guesses int
 
 	caller *service.Caller
@@ -87,6 +88,8 @@ func (l *lane) fly(ctx context.Context, client transport, kind flight, pause tim
 	l.landed.Store(true)
 }
 
+// call sends the request and stores the findings in l. If the lane has a control, that is sent
+// before and after the request, to tell a failure of these events from one of the service.
 func (l *lane) call(ctx context.Context, client transport) {
 	call := &l.request.call
 	l.cleared = l.control != nil && l.control.passes(ctx, client, call, l.size)

@@ -54,6 +54,8 @@ func (c localClient) Do(ctx context.Context, call *service.Call, reply *service.
 	return err
 }
 
+// invokeAll fills reply with the outcome of the function for each entry. An ordinary error rejects
+// only its entry. A request for a retry, a fatal error or too large a reply fails the whole call.
 func invokeAll(ctx context.Context, function invoke.Func, call *service.Call, reply *service.Reply) error {
 	reply.Outcomes = reply.Outcomes[:0]
 	size, items := 0, 0
@@ -68,6 +70,8 @@ func invokeAll(ctx context.Context, function invoke.Func, call *service.Call, re
 		case errors.Is(err, invoke.ErrRetry):
 			return &service.Error{Kind: service.NotNow, Cause: err}
 		case err != nil:
+			// With a callback that does nothing, Refuse returns only an error that must stop the
+			// job.
 			if fatal := step.Refuse(func(*record.Record, error) error { return nil }, nil, err); fatal != nil {
 				return fatal
 			}

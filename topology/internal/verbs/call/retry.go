@@ -98,7 +98,9 @@ func (o *stateful) pop(k *retry.Key, n int) error {
 	return nil
 }
 
-// applyRetry applies an outcome that asks for a retry.
+// applyRetry applies an outcome that asks for a retry of one event of e. The events before that one
+// are finished, and the others wait in the state. If the first event has failed and the retry
+// policy gives up on it, it is rejected instead.
 func (o *stateful) applyRetry(e *entry, outcome *service.Outcome) error {
 	if o.held == nil {
 		return errNeedsRetry

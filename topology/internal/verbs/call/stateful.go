@@ -70,6 +70,8 @@ func (o *stateful) Process(b *record.Batch) error {
 	return o.keyed.Process(b)
 }
 
+// requeue turns the wake-up r, which a checkpoint has stored in flight, back into a timer in event
+// time or an alarm on the wall clock.
 func (o *stateful) requeue(c *keyed.Call, r *record.Record) error {
 	c.ForTimer(r.Key, o.ctx.Group(r), r.Timestamp, "")
 	switch {
@@ -191,6 +193,8 @@ func (o *stateful) open(e *entry) error {
 	event := invoke.Event{Time: r.Timestamp}
 	o.store.Describe(&event)
 	e.state, e.horizon = event.State, o.store.Horizon(&event)
+	// An event may set a timer that is due before the next one. Unless the service can stop there
+	// and handle only a part of the entry, the entry takes no record that is due later than r.
 	if o.ctx.Timed && (o.noPartial || !o.client.Partial()) {
 		e.horizon = min(e.horizon, r.Due())
 	}

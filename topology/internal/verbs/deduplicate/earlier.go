@@ -45,7 +45,8 @@ func (h *handler) remember(c *keyed.Call, p passage) error {
 	return c.SetTimer(h.timers.Removal(p.at), h.buf)
 }
 
-// forget handles the timer of an entry. within may have grown since it was set.
+// forget handles the timer of an entry in earlierTable. It deletes the entry, or sets a later timer
+// if duplicates can still come, as after an edit has raised the option within.
 func (h *handler) forget(c *keyed.Call, tag []byte) error {
 	p, err := readPassage(tag)
 	if err != nil {

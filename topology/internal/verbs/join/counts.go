@@ -36,6 +36,8 @@ func (n *counts) append(dst []byte) []byte {
 	return dst
 }
 
+// decode sets n from its stored form. A log counts as corrupt if it has no segment, more segments
+// than records, or more records than wait on its side.
 func (n *counts) decode(stored []byte) error {
 	var v [5]uint64
 	stored, ok := cutUvarints(stored, v[:3])

@@ -19,7 +19,9 @@ import (
 // A row that has changed recently causes no doubt. The planner tells for each side how long after a
 // change a row cannot become final, which is called the calm period (pace.Step.Calm).
 
-// ExpiresAt implements keyed.Expirer.
+// ExpiresAt implements keyed.Expirer. A record is in doubt if the other side has a row that is not
+// final although its FinalTTL has passed. In a semi or an anti join without a condition, it is also
+// in doubt if all right rows have expired.
 func (h *regularJoin) ExpiresAt(c *keyed.Call, side uint8) (at int64, err error) {
 	at, other := record.EndOfTime, treeName(side).other()
 	if h.filters() && h.condition == nil && h.expires() {
@@ -82,7 +84,8 @@ func (h *finalTables) endKey(c *keyed.Call, side uint8, row []byte) []byte {
 	return h.key
 }
 
-// noteEnd stores when the row of a change can end.
+// noteEnd stores the end of the calm period of a row that has just changed. It deletes that entry
+// for a row that the join does not store, because it is deleted or has null in its join key.
 func (h *finalTables) noteEnd(c *keyed.Call, side uint8, e *envelope) error {
 	switch {
 	case !h.ends[side]:
@@ -117,7 +120,8 @@ func (h *finalTables) isInDoubt(c *keyed.Call, side uint8) (bool, error) {
 	return !kept, err
 }
 
-// hasLeftRow reports whether mayHaveEnded has the given result for a left row of the join key.
+// hasLeftRow reports whether the join key has a left row whose calm period is over, if ended is
+// true. Otherwise it reports whether the key has a left row that cannot have become final yet.
 func (h *finalTables) hasLeftRow(c *keyed.Call, ended bool) (found bool, err error) {
 	matches := func(row btree.Entry) (bool, error) {
 		may, err := h.mayHaveEnded(c, verb.Left, row.Key)
@@ -136,6 +140,7 @@ func (h *finalTables) hasLeftRow(c *keyed.Call, ended bool) (found bool, err err
 	return found, err
 }
 
+// mayHaveEnded reports whether the calm period of a row is over, so that it may have become final.
 func (h *finalTables) mayHaveEnded(c *keyed.Call, side uint8, row []byte) (bool, error) {
 	at, found, err := h.deferred.Get(c.Group, h.endKey(c, side, row))
 	return found && len(at) == timeSize && record.ReadTime(at) < c.Time, err

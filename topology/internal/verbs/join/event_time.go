@@ -60,7 +60,7 @@ func (s *State) RestartTTL(at time.Time) verb.Migration {
 	})
 }
 
-// RedatesWaitingRecords marks a state whose RestartTTL does so.
+// RedatesWaitingRecords marks a state whose RestartTTL also covers the records that wait.
 func (*State) RedatesWaitingRecords() {}
 
 // markRedated returns a copy of an envelope with redatedFlag.
@@ -70,8 +70,9 @@ func markRedated(wrapped []byte) []byte {
 
 func (s *storedRow) isRedated() bool { return len(s.wrapped) > 0 && s.wrapped[0]&redatedFlag != 0 }
 
-// pairTime returns the time of the pair of a new row with a stored one. A redated row counts as the
-// earlier one, because a job that lags has yet to reach its time.
+// pairTime returns the time of the pair of a new row with a stored one, normally the later of their
+// times. A redated row, whose time RestartTTL has moved, counts as the earlier one, because a job
+// that lags has yet to reach that time.
 func (s *storedRow) pairTime(stored *storedRow) int64 {
 	if stored.isRedated() {
 		return s.since

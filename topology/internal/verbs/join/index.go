@@ -49,6 +49,8 @@ type treeIndex struct {
 }
 
 func newIndexes(out *output, trees verb.Table) *indexes {
+	// A semi or an anti join of two streams never loses a match, so the first one settles a left
+	// row. Further pairs may be skipped if their condition cannot raise an error.
 	decides := out.Kind == regular && out.filters() && out.OfTable == [2]bool{} && out.pairing.CannotFail
 	return &indexes{
 		eval: out.pairing, read: (*storedRow).read, decides: decides,
@@ -162,6 +164,8 @@ func (x *indexes) findFew(index *treeIndex, change *pairing.Change) bool {
 	return true
 }
 
+// scanAndBuild scans a tree that has no index. If the scan was long, it then builds the index,
+// unless a lack of memory has paused that.
 func (x *indexes) scanAndBuild(c *keyed.Call, s treeScan, f func(btree.Entry) (bool, error)) error {
 	scanned := 0
 	err := s.tree.Scan(s.from, func(e btree.Entry) (bool, error) {
@@ -184,7 +188,8 @@ func (x *indexes) scanAndBuild(c *keyed.Call, s treeScan, f func(btree.Entry) (b
 	})
 }
 
-// mayBuild counts the rows of a scan towards the pause, and reports whether that is over.
+// mayBuild counts the rows of a scan towards the pause, and reports whether the pause is over. At
+// the end of a pause, it drops all indexes.
 func (x *indexes) mayBuild(scanned int) bool {
 	if x.pause > scanned {
 		x.pause -= scanned

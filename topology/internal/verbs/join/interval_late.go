@@ -63,7 +63,9 @@ func (h *intervalJoin) emitDelayed(c *keyed.Call, stored []byte, timestamp int64
 	return err
 }
 
-// admit applies on_late if r is late, and reports whether r can have a result.
+// admit applies on_late if r is late, and reports whether r can have a result. A late record still
+// meets the stored records, unless its window has closed, its key matches nothing, or the intervals
+// of all its possible matches have closed too. A resumed call has been admitted before.
 func (h *intervalJoin) admit(c *keyed.Call, r *record.Record, e *envelope) (bool, error) {
 	if c.Time <= r.Timestamp || c.Cursor != nil {
 		return true, nil

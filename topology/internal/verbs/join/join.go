@@ -186,7 +186,8 @@ func compile(vc *verb.Compiler) verb.Compiled {
 	}
 }
 
-// makesFinal returns verb.Compiled.MakesFinal.
+// makesFinal reports whether results can become final: through the join's own expiry if it makes a
+// table, through final left rows, or in a regular join also through final right rows.
 func (c *compiler) makesFinal() bool {
 	j := c.join
 	left, right := j.sides[verb.Left].Shape.Final, j.sides[verb.Right].Shape.Final
@@ -252,6 +253,7 @@ func (c *compiler) requireTime(at verb.Arg) {
 	}
 }
 
+// twoStreams compiles an interval join.
 func (c *compiler) twoStreams(two *verb.TwoInputs) {
 	j, between := c.join, c.args.Get("between")
 	j.Form = intervalForm
@@ -311,6 +313,8 @@ func (c *compiler) checkRightTable() {
 	}
 }
 
+// streamAndTable compiles a lookup. With at: latest the table is always loaded first, and with at:
+// as_of only if join.preload asks for that.
 func (c *compiler) streamAndTable(two *verb.TwoInputs) {
 	c.checkRightTable()
 	j, at, preload := c.join, c.args.Get("at"), c.args.Get("preload")
@@ -327,6 +331,8 @@ func (c *compiler) streamAndTable(two *verb.TwoInputs) {
 	}
 }
 
+// twoTables compiles a join by primary key, or by foreign key if the left side has a key
+// expression.
 func (c *compiler) twoTables(two *verb.TwoInputs) {
 	c.checkRightTable()
 	c.refuse("two tables", "preload")

@@ -41,7 +41,8 @@ func (h *intervalJoin) waitOf(side uint8) int64 {
 	return -h.Lower
 }
 
-// fitsLog reports whether r waits in the log l of its key and side.
+// fitsLog reports whether r can wait in the log l of its key and side. r must need no handling as
+// unmatched when it leaves, and must not leave before the last record of the log.
 func (h *intervalJoin) fitsLog(l *logHead, r *record.Record, matched bool) bool {
 	return (matched || !h.tracksMatches(r.Side)) &&
 		h.waitOf(r.Side) >= l.wait && (l.records == 0 || r.Timestamp >= l.newest)
@@ -56,7 +57,8 @@ func (h *intervalJoin) waitInLog(c *keyed.Call, l *logHead, r *record.Record, e 
 	return c.SetTimer(r.Timestamp+l.wait, []byte{r.Side})
 }
 
-// maxDropped is the most segments that one timer removes.
+// maxDropped is the most segments that one timer removes. A segment is one entry of the state with
+// consecutive records of a log; see btree.Log.
 const maxDropped = 256
 
 // trimLog handles the timer of a log. It removes a short log that has expired as a whole, and otherwise

@@ -30,7 +30,9 @@ func newLookup(out *output, tables map[string]verb.Table) (keyed.Handler, error)
 // Ahead implements step.Ahead.
 func (h *lookupJoin) Ahead(records []record.Record) int { return h.rows.Warm(records, h.ctx.Group) }
 
-// Record implements keyed.Handler.
+// Record implements keyed.Handler. A right record changes the stored table, and a left record is
+// joined with the row of its key. With at: as_of, a left record behind the watermark is late,
+// because the row of its time may have been replaced.
 func (h *lookupJoin) Record(c *keyed.Call, r *record.Record) error {
 	var e envelope
 	err := h.openInto(&e, r)
@@ -71,7 +73,8 @@ func (h *lookupJoin) Record(c *keyed.Call, r *record.Record) error {
 	return err
 }
 
-// change stores a row of the table, or deletes it for nil.
+// change stores a row of the table, or deletes it for nil. Where needed, it notes the old row in
+// h.recent, for left records that were written before this change and arrive after it.
 func (h *lookupJoin) change(c *keyed.Call, r *record.Record, row []byte) error {
 	if h.recent.wants(c) && (row == nil || h.recent.needsUpdate(c.Key, r)) {
 		old, err := load(c, h.rows)

@@ -48,8 +48,10 @@ func (*State) StoredRows(e verb.Entry) (records []record.Record, _ error) {
 	return records, err
 }
 
-// UnwrapRow is Unwrap for a record of the table of a lookup. The value becomes nil if the record removes its
-// row. The last record of each place tells what is stored there. place is nil for a copy in a further lane.
+// UnwrapRow is Unwrap for a record of the table of a lookup. The value becomes nil if the record
+// removes its row. place identifies the stored row by its join key and its own key, so the last
+// record with that place tells what is stored. place is nil for a copy in a lane other than
+// firstLane; see lanes.go.
 func (*State) UnwrapRow(r *record.Record, inLanes bool) (place []byte, _ error) {
 	e, err := open(r)
 	if err != nil || inLanes && !e.nullKey && string(r.Key) != firstLane {

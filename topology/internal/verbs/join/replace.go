@@ -11,7 +11,9 @@ import (
 // subtasks. A later step that sees only the deletion would briefly lose the order. This file marks
 // each such change as one half of a replacement, so that the step can wait for the other half.
 
-// partOfPair returns the mark for the insertion or deletion of the pair with h.other, before either is counted.
+// partOfPair returns the mark for the insertion or deletion of the pair of h.row and h.other. The
+// first pair of an outer row replaces its unmatched result, and the deletion of its last pair
+// brings that result back. h.other.matches must not reflect the change yet.
 func (h *regularJoin) partOfPair(c *keyed.Call, deleted bool) change.Part {
 	other := h.other.tree.side()
 	edge := uint64(flag(deleted, 1)) // the count before the first pair comes, or before the last one goes
@@ -53,7 +55,8 @@ func (h *regularJoin) updatesOuterRow() bool {
 	return h.old.Value != nil && h.row.Value != nil && h.keepsUnmatched(h.row.tree.side())
 }
 
-// reviseAlone revises the result that h.row has alone.
+// reviseAlone emits or deletes the result that h.row has without the other side. If an update makes
+// an outer row gain its first match or lose its last, that change is half of a replacement.
 func (h *regularJoin) reviseAlone(c *keyed.Call) error {
 	side := h.row.tree.side()
 	had := h.old.Value != nil && h.standsAlone(side, h.old.matches)

@@ -34,7 +34,8 @@ func (*State) ReshapeEnvelopes(inputs []*keyed.Reshaping) keyed.Rewrite {
 	}
 }
 
-// Reshape implements keyed.Reshaper.
+// Reshape implements keyed.Reshaper. Each table has its own layout, of which only the rows are
+// converted. The bytes before a row, such as flags and times, stay as they are.
 func (s *State) Reshape(inputs []*keyed.Reshaping) verb.Migration {
 	envelopes := s.ReshapeEnvelopes(inputs)
 	referrer := func(e btree.Entry) ([]byte, error) { return inputs[verb.Left].Row(e.Value) }

@@ -17,8 +17,8 @@ func (s *State) EmitsUnmatched(side int) bool { return s.standsAlone(uint8(side)
 // LooksUpAgain reports whether each change of a row of a side reads the other table again.
 func (s *State) LooksUpAgain(side int) bool { return s.looksUpRows() && side == verb.Left }
 
-// TakesIndex reports whether the join can use pairing.Plan.Terms. A sweep removes rows without reading
-// them one by one, so a join with a time bound cannot.
+// TakesIndex reports whether the join can use an index (pairing.Plan.Terms). A join with left_until
+// or right_until cannot, because it removes expired rows without reading them one by one.
 func (s *State) TakesIndex() bool {
 	return (s.Kind == regular || s.Broadcast) && !s.File && s.Until == [2]string{}
 }

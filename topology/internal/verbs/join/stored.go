@@ -194,6 +194,8 @@ func (s *rowStore) add(c *keyed.Call, row *storedRow) error {
 	return s.tree(c, row.tree).Fill(&s.gap, btree.Entry{Key: row.id, Value: s.buf})
 }
 
+// appendStored appends a stored row as the JSON object that "weir state" shows. The key, the time
+// and the number of matches appear only where this kind of join uses them.
 func (s *State) appendStored(dst []byte, e btree.Entry) (_ []byte, err error) {
 	var row storedRow
 	if err := row.read(e, nil); err != nil {

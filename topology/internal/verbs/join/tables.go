@@ -18,7 +18,9 @@ type primaryKeyJoin struct {
 	rows [2]verb.Table
 }
 
-// Record implements keyed.Handler.
+// Record implements keyed.Handler. It stores the changed row and emits the result of its key. In an
+// ordered join, the changes of a key with the same due time form a step, and only the last of them
+// needs a result.
 func (h *primaryKeyJoin) Record(c *keyed.Call, r *record.Record) error {
 	e, err := h.open(r)
 	if err != nil {
@@ -94,7 +96,8 @@ func (h *foreignKeyJoin) setReferrer(c *keyed.Call, key, row []byte) error {
 	return tree.PutSmall(btree.Entry{Key: key, Value: row})
 }
 
-// Record implements keyed.Handler.
+// Record implements keyed.Handler. A left change has one result. A right change is stored, and then
+// joined with all left rows that refer to it, which is called its fan-out.
 func (h *foreignKeyJoin) Record(c *keyed.Call, r *record.Record) error {
 	e, err := h.open(r)
 	switch {
@@ -122,7 +125,7 @@ func (h *foreignKeyJoin) Record(c *keyed.Call, r *record.Record) error {
 }
 
 // Timer implements keyed.Handler. It continues a fan-out of a join that is not ordered. The tag is
-// that of fanOutTag. An empty tag asks for a revision.
+// that of fanOutTag. An empty tag asks to compute all results of the key again; see revise.
 func (h *foreignKeyJoin) Timer(c *keyed.Call, tag []byte) error {
 	h.inTimer = true
 	defer func() { h.inTimer = false }()
@@ -159,6 +162,8 @@ func readFanOutTag(tag []byte) (cause record.Record, next []byte) {
 	return cause, next[2*timeSize:]
 }
 
+// leftChange stores or deletes a left row, and sends its result. A row with null in its foreign key
+// matches nothing, and is therefore not stored.
 func (h *foreignKeyJoin) leftChange(c *keyed.Call, r *record.Record, e *envelope) (err error) {
 	pair, update := [2]half{verb.Left: e.own()}, stage.Update{Ends: e.row == nil, Move: e.move}
 	if e.nullKey { // its owner is the empty one
@@ -208,6 +213,7 @@ func (h *foreignKeyJoin) sendPart(
 	if err != nil {
 		return nil, err
 	}
+	// owed is the number of rows that this call must send even if its results are already large.
 	update, owed := stage.Update{Owner: h.ownerOf(c)}, 1
 	if change != nil {
 		owed = minIndexed

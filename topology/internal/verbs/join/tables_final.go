@@ -61,7 +61,8 @@ func newFinalTables(inner tableJoin, out *output, tables map[string]verb.Table) 
 	return h
 }
 
-// Record implements keyed.Handler.
+// Record implements keyed.Handler. It postpones a final change, and passes any other to the inner
+// join. A new right row is no longer final, and a deleted left row may free a final right row.
 func (h *finalTables) Record(c *keyed.Call, r *record.Record) error {
 	e, err := open(r)
 	if err != nil {
@@ -94,7 +95,9 @@ func (h *finalTables) Record(c *keyed.Call, r *record.Record) error {
 	return step.Fatal(err)
 }
 
-// reopen prepares for a row whose key may have a final change that waits. Only a resting row continues.
+// reopen prepares for a change of the row in h.tag, whose final change may still wait. Normally
+// that final change is applied first, so that a new row begins. With left_rest, it is cancelled for
+// a left row, which thus continues; see rest.go.
 func (h *finalTables) reopen(c *keyed.Call, r *record.Record) error {
 	if h.rest == 0 || !isLeft(r) {
 		return h.applyDeferred(c, record.EndOfTime)
@@ -125,7 +128,8 @@ func (h *finalTables) postpone(c *keyed.Call, r *record.Record, e *envelope) (er
 	return h.deferred.Put(c.Group, h.key, record.AppendTime(nil, at))
 }
 
-// Timer implements keyed.Handler.
+// Timer implements keyed.Handler. A timer at record.Beginning belongs to the inner join, and any
+// other to a final change that waits.
 func (h *finalTables) Timer(c *keyed.Call, tag []byte) error {
 	if c.Time == record.Beginning {
 		return h.tableJoin.Timer(c, tag)
@@ -135,7 +139,8 @@ func (h *finalTables) Timer(c *keyed.Call, tag []byte) error {
 	return step.Fatal(h.applyDeferred(c, c.Time))
 }
 
-// applyDeferred applies the final change of the row in h.tag, if it has one that is due at now.
+// applyDeferred applies the waiting final change of the row in h.tag, if it is due by the given
+// time. A left row is removed. A right row is marked, and stays while a left row refers to it.
 func (h *finalTables) applyDeferred(c *keyed.Call, now int64) error {
 	h.key = verb.AppendKey(h.key[:0], c.Key, h.tag)
 	at, found, err := h.deferred.Get(c.Group, h.key)

@@ -44,6 +44,8 @@ type lookup struct {
 	result format.Shape
 	conditions
 
+	// outer is true for type: left, collects with lookup.into, and overTable if the input is a
+	// table.
 	outer, collects, overTable bool
 	cache                      cacheLimits
 	// unique is true if a second match is an error.
@@ -80,6 +82,8 @@ func newCompiler(vc *verb.Compiler) *compiler {
 	c := &compiler{Compiler: vc, section: section, lookup: &lookup{
 		outer: section.Get("type").Text == "left", collects: section.Get("into").Given(), overTable: vc.In.Table,
 	}}
+	// A row of a table keeps its key, so it can have only one result, unless into lists the
+	// matches.
 	c.unique = section.Get("unique").Text == "true" || c.overTable && !c.collects
 	if c.overTable && c.HasKey {
 		c.Errorf(c.Args.Get("key"), "the input is a table, whose rows keep their keys; remove key, and use lookup.by")
@@ -170,6 +174,7 @@ func parseColumnType(text string) (*schema.Type, error) {
 	return schemas.ParseDeclared(text)
 }
 
+// readKey compiles lookup.by: the columns by which rows are found, each with its expression.
 func (c *compiler) readKey() {
 	by := c.section.Get("by")
 	if len(by.Items) == 0 {
@@ -271,6 +276,7 @@ func (c *compiler) recipeOf(column string) *recipe.Recipe {
 	return &recipe.Recipe{Function: fmt.Sprintf("lookup %q of %s as %s", column, c.table.Name, declared), Operands: by}
 }
 
+// meaningOfRows describes the rows that a record finds, as in "shops by (id = shop)".
 func (c *compiler) meaningOfRows() string {
 	var parts []string
 	for i, value := range c.by {

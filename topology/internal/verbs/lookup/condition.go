@@ -50,6 +50,7 @@ var kinds = map[types.Kind]schema.Kind{
 	types.TimestampLTZ: schema.Timestamp,
 }
 
+// readConditions compiles lookup.on and lookup.prefilter, and offers their parts to the database.
 func (c *compiler) readConditions() {
 	c.scope = expression.NewScope(c.result)
 	for _, p := range c.conjuncts(c.section.Get("on")) {
@@ -109,7 +110,8 @@ func (c *compiler) compileSQL(e *expr.Expr) (*expression.Program, error) {
 	return c.scope.Compile("sql(" + strconv.Quote(e.FullText()) + ")")
 }
 
-// offer asks the database to check e, which may be nil. It returns condition.offered.
+// offer asks the database to check e, which may be nil. It returns the index of e among the
+// database's conditions, or notOffered if Weir must check e itself.
 func (c *compiler) offer(e *expr.Expr) int {
 	hasDatabase := !c.section.Get("stand_in").Given()
 	if !hasDatabase || !e.Contains(c.isColumn) || len(c.table.Conditions) == dblookup.MaxConditions {
@@ -132,6 +134,7 @@ func (c *compiler) offer(e *expr.Expr) int {
 	return len(c.table.Conditions) - 1
 }
 
+// isColumn reports whether e is a column of the database table. Those follow the kept fields.
 func (c *compiler) isColumn(e *expr.Expr) bool {
 	return e.Op == expr.Field && c.result.Fields.Index(e.Name) >= len(c.keep)
 }
@@ -177,7 +180,9 @@ func (c *compiler) translateCall(e *expr.Expr) *dblookup.Expr {
 	return call
 }
 
-// translateValue takes an expression that reads no column. Weir computes it.
+// translateValue translates an expression that reads no column of the table. Weir computes a
+// constant now, and any other value for each record, as an argument of the query. The result is nil
+// if the value is not repeatable or cannot be sent.
 func (c *compiler) translateValue(e *expr.Expr) *dblookup.Expr {
 	p, err := c.compileSQL(e)
 	if err != nil || !e.Repeatable() {

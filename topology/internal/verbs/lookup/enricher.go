@@ -99,6 +99,8 @@ func (e *enricher) Key(r *record.Record) ([]byte, error) {
 	return noKey, step.Fatal(err)
 }
 
+// keyOf returns the encoded values of lookup.by, followed by the arguments of the conditions. It
+// returns noKey if r has no value, or if no row can equal one of those values.
 func (e *enricher) keyOf(r *record.Record) ([]byte, error) {
 	if present, err := e.load(r); !present {
 		return noKey, err
@@ -171,7 +173,8 @@ func (e *enricher) Emit(
 	return dst, err
 }
 
-// compute fills e.input and e.results.
+// compute loads r into e.input, and fills e.results from the answer for its key. The first byte of
+// an answer tells whether rows or an error follow; see store.go.
 func (e *enricher) compute(b *record.Batch, r *record.Record, answer []byte) (err error) {
 	defer step.Recover(&err)
 

@@ -89,6 +89,8 @@ func convert(v row.Value, t *schema.Type) (_ row.Value, ok bool) {
 	return toNumber(v, t)
 }
 
+// toNumber converts v to the numeric type t. It rounds a decimal to the declared scale, and reports
+// false if too many digits precede the point.
 func toNumber(v row.Value, t *schema.Type) (_ row.Value, ok bool) {
 	v, err := v.As(row.Decimal)
 	if err != nil {
@@ -104,6 +106,8 @@ func toNumber(v row.Value, t *schema.Type) (_ row.Value, ok bool) {
 	return row.OfDecimal(digits), err == nil && len(bytes.TrimLeft(whole, "-0")) <= t.Precision-t.Scale
 }
 
+// toTime returns a date or a timestamp as text in UTC, with the declared digits of a second, or
+// three. It accepts the years 1 to 9999, and leaves PostgreSQL's infinity and -infinity unchanged.
 func toTime(v row.Value, to *schema.Type) (_ row.Value, ok bool) {
 	if v.Kind() == row.IsString && string(bytes.TrimPrefix(v.Text(), []byte("-"))) == "infinity" {
 		return v, true

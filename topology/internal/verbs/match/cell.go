@@ -70,7 +70,7 @@ func newCellCodec(c Cell) (codec *cellCodec, err error) {
 	return codec, err
 }
 
-// fromOffset returns the elements of a list from the offset on, and reports whether it has all before.
+// fromOffset skips the first c.offset elements of a list, and reports whether it has that many.
 func (c *cellCodec) fromOffset(list []byte) (rest []byte, reached bool) {
 	rest, reached = list, true
 	for i := 0; i < c.offset && reached; i++ {

@@ -46,6 +46,7 @@ func (s *State) Compare(stored verb.State) (c verb.Comparison) {
 	return c
 }
 
+// refusal tells why the partial matches stored under was cannot continue under s, or returns "".
 func (s *State) refusal(was *State) string {
 	switch {
 	case was.Form != s.Form:

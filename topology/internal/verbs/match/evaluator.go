@@ -142,6 +142,8 @@ func (e *evaluator) take(cells [][]byte, variable string) ([][]byte, error) {
 	return e.lists[start:], nil
 }
 
+// operand returns the value of o for a run with the given cells, as if variable had taken the
+// current record.
 func (e *evaluator) operand(o operand, cells [][]byte, variable string) (row.Value, error) {
 	r := e.references[o.index]
 	if o.current {

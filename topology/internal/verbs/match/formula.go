@@ -45,6 +45,7 @@ type formulaCompiler struct {
 	values map[string]*reference
 }
 
+// newFormulaCompiler compiles match.values, each of which names one call, such as last(failed.ip).
 func newFormulaCompiler(compiler *verb.Compiler, p *plan, values verb.Arg) *formulaCompiler {
 	c, named := &formulaCompiler{Compiler: compiler, plan: p}, map[string]*reference{}
 	for _, a := range values.Items {
@@ -104,6 +105,7 @@ func (c *formulaCompiler) compile(a verb.Arg, variable string) *formula {
 			f.add(name, c.operand(r, variable))
 		}
 	}
+	// A condition with only plain fields, such as amount > 5, runs directly on the current record.
 	if variable != "" && f.operands == nil && !slices.ContainsFunc(parts, func(p part) bool { return !p.bare }) {
 		f.program, _ = c.Expression(a).(*expression.Program)
 		if f.program == nil {
@@ -162,6 +164,8 @@ func (c *formulaCompiler) rewrite(f *formula, a verb.Arg, parts []part, variable
 	return text.String() + a.Text[from:], true
 }
 
+// resolve returns the reference for a call or for a name in match.values. Any other name is a field
+// of the last record, so failed.ip means last(failed.ip). The result is nil after an error.
 func (c *formulaCompiler) resolve(a verb.Arg, p part) *reference {
 	if p.Name != "" {
 		return c.call(a, p.CallSite)

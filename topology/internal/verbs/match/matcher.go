@@ -133,7 +133,9 @@ func (m *matcher) isNew(r *run) bool {
 	return true
 }
 
-// advanceRun sets m.successors to the runs that r becomes after the current record.
+// advanceRun sets m.successors to the runs that r becomes after the current record. If r cannot
+// take the record, it stays unchanged if it is complete or the contiguity is relaxed. Otherwise it
+// becomes complete if it is already a match, or ends. A run that began with this record just ends.
 func (m *matcher) advanceRun(r run) error {
 	m.successors = m.successors[:0]
 	if r.step != complete {

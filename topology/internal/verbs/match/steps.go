@@ -19,10 +19,12 @@ type patternStep struct {
 	// greedy is true if no later step may take a record that this step can take. As in Flink, a
 	// greedy step never gives a record back, and the quantifier ? tries both ways.
 	greedy bool
-	// requiredFollows and greedyFollows describe the later steps.
+	// requiredFollows is true if a later step needs a record, and greedyFollows if one is greedy.
 	requiredFollows, greedyFollows bool
 }
 
+// stepsOf derives the facts of each step, from the last step to the first. It omits optional
+// reluctant steps at the end of the pattern.
 func stepsOf(pattern rowpattern.Pattern) (steps []patternStep) {
 	variables, required, greedy := pattern.Variables(), false, false
 	for _, s := range slices.Backward(pattern) {

@@ -25,6 +25,7 @@ type blocks struct {
 	payload      []byte
 }
 
+// add appends an item, and stores each block that ends with it.
 func (b *blocks) add(c *keyed.Call, at place, v row.Value) error {
 	if v.IsNull() {
 		return nil
@@ -56,6 +57,7 @@ func (b *blocks) merge(c *keyed.Call, n int64, highest int) (acc []byte, err err
 	return acc, err
 }
 
+// include adds entry n of a level to acc. That entry is a single item at level 0, and else a block.
 func (b *blocks) include(c *keyed.Call, acc []byte, level int, n int64) ([]byte, error) {
 	if level > 0 {
 		block, err := b.get(c, level, n)
@@ -74,6 +76,7 @@ func (b *blocks) include(c *keyed.Call, acc []byte, level int, n int64) ([]byte,
 	return b.accumulators.Add(acc, b.argument[:], nil)
 }
 
+// evict deletes the blocks that begin with the first item, which is about to leave the frame.
 func (b *blocks) evict(c *keyed.Call, _ []byte) (err error) {
 	for level := highestLevel(b.first, b.len()); level > 0 && err == nil; level-- {
 		err = b.delete(c, level, b.first)

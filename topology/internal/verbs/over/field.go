@@ -117,6 +117,8 @@ func (c compiler) operands(arg verb.Arg) (list []operand) {
 // unquotedRange matches a common mistake, which expr would report as a malformed number.
 var unquotedRange = regexp.MustCompile(`^[^"']*\)\.range\(\d+[a-z]`)
 
+// callOperand compiles a call together with the frame that follows it, such as .range("1h"). Equal
+// calls share one element of plan.calls, and thus their state. ok is false after an error.
 func (c compiler) callOperand(arg verb.Arg, site expression.CallSite) (o operand, ok bool) {
 	compiled, ok := c.call(arg, site)
 	if !ok {

@@ -33,7 +33,8 @@ type place struct {
 	tied bool
 }
 
-// newTracker returns nil for lead, which only has waiting records.
+// newTracker chooses the tracker of a call. An aggregate needs blocks only if its frame slides and
+// it cannot retract a value. The result is nil for lead, which only has waiting records.
 func newTracker(ctx *verb.Context, c *call, f *frame) (tracker, error) {
 	switch {
 	case c.isRank():
@@ -102,6 +103,7 @@ type lagging struct {
 	left []byte
 }
 
+// add makes v the last argument, and sets l.left to the argument from offset records earlier.
 func (l *lagging) add(c *keyed.Call, _ place, v row.Value) error {
 	l.left, l.value = l.value, appendValue(l.left[:0], v)
 	if l.offset == 1 || len(l.left) == 0 {

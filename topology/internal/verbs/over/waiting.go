@@ -75,12 +75,15 @@ func (h *handler) supplyLead(c *keyed.Call, i int) error {
 	return h.waiting.store(c, n)
 }
 
-// isReady reports whether the first waiting record has its ranges, and ahead records after it.
+// isReady reports whether the first waiting record is settled, and enough records follow it. ahead
+// is the number of following records that it needs for lead.
 func (h *handler) isReady(ahead int64) bool {
 	return h.head.waiting.first < h.head.settled && h.head.waiting.len() > ahead
 }
 
-// release emits the rows that are ready. closed is true if the key gets no further record of its last time.
+// release emits the rows that are ready. closed is true if the key gets no further record of its
+// last time, so that the remaining records can be settled. It returns errYield if the call has done
+// its share of work.
 func (h *handler) release(c *keyed.Call, closed bool, ahead int64) (err error) {
 	for err == nil && (h.isReady(ahead) || closed && h.head.settled < h.head.waiting.end) {
 		switch {

@@ -83,7 +83,9 @@ func (h *handler) handleRecord(c *keyed.Call, k *retry.Key, r *record.Record) er
 	return h.store.Save()
 }
 
-// Timer implements keyed.Handler.
+// Timer implements keyed.Handler. It invokes the function for the key's due timers. If the key is
+// or becomes held, a wake-up waits among its events instead. If the whole operator pauses, the
+// timer is postponed.
 func (h *handler) Timer(c *keyed.Call, tag []byte) error {
 	if h.held.Find(c.Key) != nil {
 		return h.holdWakeup(c, tag)

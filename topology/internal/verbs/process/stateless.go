@@ -23,7 +23,9 @@ func (s *stateless) Process(b *record.Batch) error {
 	return err
 }
 
-// ProcessPart implements topology.Parted.
+// ProcessPart implements topology.Parted. It replaces the records of b by their results. It stops
+// once those have the given number of bytes or the function asks for a pause, and returns the
+// records that remain.
 func (s *stateless) ProcessPart(b *record.Batch, bytes int) (rest []record.Record, err error) {
 	in, out, done := b.Records, s.out[:0], 0
 	for ; done < len(in) && bytes > 0; done++ {

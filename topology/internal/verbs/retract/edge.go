@@ -104,6 +104,7 @@ func (f *edge) setRows(c *keyed.Call, value, place []byte, rows int64) error {
 	return f.index(c).Put(btree.Entry{Key: value, Value: f.buf})
 }
 
+// add counts one more row with a value. For first, a known value keeps its place in the line.
 func (f *edge) add(c *keyed.Call, value []byte) error {
 	place, rows, err := f.find(c, value)
 	switch {
@@ -126,6 +127,8 @@ func (f *edge) add(c *keyed.Call, value []byte) error {
 	return f.setRows(c, value, place, rows+1)
 }
 
+// newPlace returns the place before the front of the line for last, and behind its back for first.
+// An empty line starts in the middle of the range, so that it can grow either way.
 func (f *edge) newPlace(c *keyed.Call) (place []byte, err error) {
 	var neighbor btree.Entry
 	if f.last {

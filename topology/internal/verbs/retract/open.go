@@ -70,7 +70,8 @@ type openGroups struct {
 	bytes int
 	// flushed is the number of groups at the start of the list that next has closed.
 	flushed int
-	// passesFirst is verb.Context.IsDimension.
+	// passesFirst is true if the first row of a group is emitted at once; see
+	// verb.Context.IsDimension.
 	passesFirst bool
 }
 
@@ -92,8 +93,9 @@ func (all *openGroups) find(key []byte) (*openGroup, keyindex.Place) {
 	return all.list[i], place
 }
 
-// takes reports whether a change may be put off. g is the result of find, and it is closed otherwise.
-// isFirst is true if the group has had no row.
+// takes reports whether the result of a change may wait for the barrier. g is the open group of its
+// key, or nil, and is marked as closed if the answer is no. isFirst is true if the group has had no
+// row.
 func (all *openGroups) takes(g *openGroup, isFirst bool) bool {
 	switch {
 	case all == nil:

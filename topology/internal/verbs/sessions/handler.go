@@ -13,6 +13,7 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// handler stores the rows of each key's open session, and emits them when that session ends.
 type handler struct {
 	settings
 	ctx     *verb.Context
@@ -47,7 +48,8 @@ func (h *handler) load(c *keyed.Call) (session, error) {
 	return readSession(stored)
 }
 
-// Record implements keyed.Handler.
+// Record implements keyed.Handler. It stores r and extends the session. Only the first row sets a
+// timer, which sets itself again if the session has grown in the meantime.
 func (h *handler) Record(c *keyed.Call, r *record.Record) error {
 	if r.Value == nil {
 		return nil

@@ -44,7 +44,8 @@ func (c recount) plus(other recount) recount {
 // counter applies recounts to the entries of a tree.
 type counter struct{ value []byte }
 
-// apply returns the next value of the entry with a row. Either value is nil without such a row.
+// apply returns the value of a tree's entry after the recount c, or nil if no row remains. text is
+// the row as JSON. stored.Value is nil if the tree lacks the row.
 func (w *counter) apply(c recount, stored btree.Entry, text []byte) (_ []byte, err error) {
 	var was recount
 	if stored.Value != nil {
@@ -101,7 +102,8 @@ func (d *deferred) add(key []byte, rankSize int, value []byte, c recount) (size 
 	return deferredRowBytes + rankSize + len(value)
 }
 
-// store applies the changes to the selected tree. d cannot be used afterwards.
+// store applies the changes to the selected tree in the order of their ranks. part collects about
+// leastDeferredBytes of them at a time, and never splits a rank. d cannot be used afterwards.
 func (d *deferred) store(tree *btree.Tree, values *keyed.Writer, part *treeChanges) error {
 	rows := slices.DeleteFunc(d.rows, func(r deferredRow) bool { return r.recount == recount{} })
 	slices.SortFunc(rows, func(a, b deferredRow) int { return bytes.Compare(d.rank(a), d.rank(b)) })

@@ -19,6 +19,8 @@ func appendPositive(dst []byte, n uint64, descending bool) []byte {
 	if descending {
 		flip = ^flip
 	}
+	// high and low get the 16 digits, one in each byte. The shift then drops the leading zeros, and
+	// unused counts the trailing ones. XOR with zeros gives ASCII, and flip reverses the order.
 	high, exponent := spreadDigits(n%wordLimit), 8
 	if n >= wordLimit {
 		high, low, exponent = spreadDigits(n/wordLimit), high, 16

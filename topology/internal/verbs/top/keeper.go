@@ -63,7 +63,7 @@ func (h *keeper) Record(c *keyed.Call, r *record.Record) error {
 	return h.apply(c, r)
 }
 
-// Read implements streamHandler.
+// Read implements streamHandler. With top.latest, the row gets no rank, and so beats any other.
 func (h *keeper) Read(c *keyed.Call, r *record.Record) error {
 	if err := h.values.CheckFinite(r.Value); err != nil || h.latest {
 		return err
@@ -119,6 +119,7 @@ func (h *keeper) offer(c *keyed.Call, r *record.Record) error {
 	size := h.addUpdates(l, r, row, l.count-beaten+1)
 	l.insert(row, beaten, h.n)
 	l.slots.changed = max(l.slots.changed, c.Time)
+	// If the results carry their old rows, Finish may wait for further records, and merge updates.
 	if h.ctx.OldRows && c.Defer(size+len(h.open.memory)-used) {
 		return nil
 	}

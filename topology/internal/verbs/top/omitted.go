@@ -60,6 +60,8 @@ func (k *ranking) wholeRow(l *listing, i int, scratch *[]byte) ([]byte, error) {
 	return *scratch, nil
 }
 
+// storedRow returns the text of the row with a key in the selected tree. It also finds the row that
+// has just been retracted from that tree.
 func (k *ranking) storedRow(key []byte) ([]byte, error) {
 	if bytes.Equal(key, k.omitted.retracted.Key) {
 		return k.omitted.retracted.Value, nil

@@ -105,7 +105,8 @@ func (o *openLists) addRow(c *candidate, r *record.Record) int {
 	return len(o.rows) - 1
 }
 
-// rowAt returns the row at a position that is among the members or beyond the end.
+// rowAt returns the index of the row at a position, counted from 1 for the best row, or none beyond
+// the end of the list. A row at that position must already be decoded into l.members.
 func (l *openList) rowAt(position int) int {
 	if position > l.count {
 		return none

@@ -57,7 +57,8 @@ func (h *running) apply(c *keyed.Call, r *record.Record) error {
 	return cmp.Or(h.removeCut(), err)
 }
 
-// enterLong offers a row that qualifies to any list. It reports whether the row is in the next result.
+// enterLong is the general way to offer a row that has passed the cutoff to its list; short.go has
+// the fast one. It reports whether the row is in the next result.
 func (h *running) enterLong(p *window.Pane, cell []byte) (listed bool, err error) {
 	if h.diffs() {
 		if _, err := h.readList(p); err != nil {

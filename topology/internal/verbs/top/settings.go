@@ -51,6 +51,7 @@ func (t term) varies() bool {
 	return !compiled || !p.Constant()
 }
 
+// compileTerm compiles an expression that may end with asc or desc.
 func compileTerm(c *verb.Compiler, a verb.Arg) term {
 	var t term
 	text := strings.TrimRightFunc(a.Text, unicode.IsSpace)
@@ -93,7 +94,8 @@ func compileSettings(c *verb.Compiler) (s settings) {
 // diffs reports whether the results depend on the previous list.
 func (s *settings) diffs() bool { return s.changes || s.several }
 
-// onlyRekeys reports whether the operator emits one row for each key, and its terms prefer none.
+// onlyRekeys reports whether the operator only gives rows another key: it emits one unchanged row
+// for each key, has no TTL, and ranks by constants.
 func (s *settings) onlyRekeys() bool {
 	return s.asRows && !s.several && s.placeField == nil && !s.ttl.Expires() && !slices.ContainsFunc(s.terms, term.varies)
 }
@@ -133,6 +135,8 @@ func (s *settings) checkRows(c *verb.Compiler, closes bool) {
 	}
 }
 
+// checkCombinations reports options that exclude each other. A list closes, which means that it is
+// emitted once and removed, if the operator has a window or top.until.
 func (s *settings) checkCombinations(c *verb.Compiler) {
 	arg, ttl, windowed := c.Args.Get(name), c.Args.Get("ttl"), c.Args.Get(window.Option).Given()
 	switch closes := windowed || s.until != nil; {

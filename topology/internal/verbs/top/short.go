@@ -30,6 +30,8 @@ func (h *running) enterShort(p *window.Pane, cell []byte) (done, listed bool, er
 	}
 	binary.BigEndian.PutUint64(cell[addedAt:], added+1)
 	full, cutoff := count == uint64(h.n), cell[cutoffAt:]
+	// A full list loses its worst row, which becomes the cutoff. last is nil if that is the new
+	// row.
 	switch last := h.short.Beyond(); {
 	case !full:
 		count++

@@ -186,7 +186,8 @@ func (l *lists) removeCut() error {
 // Seal implements window.Contents.
 func (*lists) Seal(*window.Pane, []byte) error { return nil }
 
-// Move implements window.Contents.
+// Move implements window.Contents. It moves the rows of one pane to another, and cuts the combined
+// list if that has more than n rows.
 func (l *lists) Move(to *window.Pane, cell []byte, from *window.Pane, fromCell []byte) ([]byte, error) {
 	if len(cell) != cellSize || len(fromCell) != cellSize {
 		return nil, errCorrupt
@@ -204,7 +205,8 @@ func (l *lists) Move(to *window.Pane, cell []byte, from *window.Pane, fromCell [
 	return nil, err
 }
 
-// Merge implements window.Contents.
+// Merge implements window.Contents. It merges the list of a pane into l.best. Without ties, it
+// stops reading at the first row that is worse than all of a full l.best.
 func (l *lists) Merge(p *window.Pane, cell []byte) error {
 	before := len(l.best)
 	l.countMergeCut(cell)

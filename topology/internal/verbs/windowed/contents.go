@@ -145,7 +145,8 @@ func (w *contents) Seal(p *window.Pane, _ []byte) error {
 	return nil
 }
 
-// Move implements window.Contents.
+// Move implements window.Contents. Merging the cells counts a distinct value twice if both panes
+// have it, so the counts and the totals of distinct fields are corrected while their trees merge.
 func (w *contents) Move(to *window.Pane, cell []byte, from *window.Pane, fromCell []byte) ([]byte, error) {
 	if len(cell) < w.accumulators.Size() {
 		return nil, errCorrupt

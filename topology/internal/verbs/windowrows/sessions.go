@@ -96,6 +96,8 @@ func (s *sessions) missed(c *keyed.Call, t int64) (bool, error) {
 	return len(open) == 0, err
 }
 
+// enter merges the session of a new row with the open sessions that it touches. It checks the limit
+// first, so that a refused row changes nothing.
 func (s *sessions) enter(c *keyed.Call, t int64, row []byte, missed bool) (bool, error) {
 	if missed {
 		return false, nil

@@ -47,6 +47,8 @@ func (f fixed) closing(c *keyed.Call) (window.Bounds, bool, error) {
 	return f.grid.FirstOf(f.now(c)), true, nil
 }
 
+// leave drops the rows that no later window has. If rows of w also belong to the next window, it
+// sets the timer of that window.
 func (f fixed) leave(c *keyed.Call, w window.Bounds) error {
 	next := f.grid.FirstOf(w.End)
 	if err := f.rows.dropBefore(c, next.Start); err != nil || next.Start >= w.End {
