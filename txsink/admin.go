@@ -62,6 +62,8 @@ func (t *Transactions) States(ctx context.Context) ([]TransactionState, error) {
 	return states, nil
 }
 
+// describe asks the transaction coordinator for the state of s. An unknown ID gets the state
+// Absent.
 func (t *Transactions) describe(ctx context.Context, s *slot, into *TransactionState) error {
 	*into = TransactionState{TransactionalID: s.id, State: Absent}
 	req := &sarama.DescribeTransactionsRequest{TransactionalIDs: []string{s.id}}
@@ -121,6 +123,7 @@ func (t *Transactions) AbortAll(ctx context.Context) (*Witness, error) {
 	return w, nil
 }
 
+// abortAll runs a recovery that commits nothing. Without a usable ledger, it only fences.
 func (t *Transactions) abortAll(ctx context.Context) (*Witness, error) {
 	ledger, err := t.cluster.Exists(ctx, t.opts.Ledger)
 	if err != nil {

@@ -95,6 +95,8 @@ func (l *Lane) gatherAll(output int, records []record.Record) (held int, err err
 	batchBytes := min(l.writer.opts.BatchBytes, topicBytes)
 	for i := range records {
 		r := &records[i]
+		// most is an upper bound for the encoded bytes of r. alone is true if r needs its own
+		// batch.
 		g, most, alone := &parts[r.Group%n], wire.Bound(r), false
 		if screens || most+wire.BatchOverhead > topicBytes {
 			if alone, err = l.screen(limits, r, i); err != nil {

@@ -217,8 +217,9 @@ func (v *ledgerView) commit(w Witness) {
 	v.committed[w.Identity] = true
 }
 
-// mark notes a marker. A transaction's own abort has its epoch, or the next one after a fence. A
-// repair starts with a new epoch, so its fence has a still later one.
+// mark takes a marker, and removes from v.doubtful the witnesses that were certainly aborted with
+// their own transaction. Such a marker has the witness's epoch, or the next one after a fence. A
+// repair starts with a new epoch, so the marker that aborts it has a still later one.
 func (v *ledgerView) mark(b *wire.Batch) {
 	v.doubtful = slices.DeleteFunc(v.doubtful, func(w Witness) bool {
 		return w.Identity.ProducerID == b.ProducerID && b.ProducerEpoch-w.Identity.Epoch <= 1

@@ -27,7 +27,7 @@ type sender struct {
 	first int
 }
 
-// batchFields covers the fields around a further batch in a request, except for the topic's name.
+// batchFields bounds the bytes that a batch adds to a request, besides its data and topic name.
 const batchFields = 16
 
 func newSender(w *Writer, addr string) *sender {
@@ -193,6 +193,8 @@ func (s *sender) failed(sent []sending, err error) {
 	}
 }
 
+// answered passes the outcome of each batch in a response to the writer. A refusal may name the
+// partition's new leader, which is then stored in the cluster's metadata.
 func (s *sender) answered(sent []sending, resp *wire.ProduceResponse) {
 	for _, x := range sent {
 		got := resp.Partition(x.partition.tp.Topic, x.partition.tp.Partition)

@@ -408,7 +408,9 @@ type outcome struct {
 	messages map[int]string
 }
 
-// answered takes the outcome of one batch.
+// answered takes the outcome of one batch, and acts on the verdict of the partition's queue. A
+// written batch is freed and may complete a period. A retriable failure pauses the partition, and
+// may make the manager look for its leader. A fatal one ends Run.
 func (w *Writer) answered(p *partition, b *batch, o outcome) {
 	w.mu.Lock()
 	v, acked := p.queue.answer(b, o.err)

@@ -305,6 +305,8 @@ func (p *checker) addTransactionLog(ctx context.Context, topics []*kafka.Topic) 
 	return append(topics, t)
 }
 
+// checkReplicas adds a warning if a partition of t has fewer than goodReplicas replicas, or if its
+// min.insync.replicas is below goodMinISR.
 func checkReplicas(t *kafka.Topic, s kafka.Settings, found *findings) {
 	fewest := goodReplicas
 	for _, part := range t.Partitions {
