@@ -24,7 +24,7 @@ func TestARecordThatStopsTheJob(t *testing.T) {
 		u.order("ann", 2)
 		stop := u.ends(u.job, statusDecide)
 		u.run(stop.find(`to see the record: (.*)`)).says(`"ten"`)
-		u.job = u.start(stop.override())
+		u.job = u.start(stop.says("can skip this one record").override())
 		u.finish()
 
 		u.send(badOrder)
@@ -32,6 +32,33 @@ func TestARecordThatStopsTheJob(t *testing.T) {
 		u.addOptions("'weir." + entry.code("on_") + "' = 'drop'")
 		u.job = u.start(runJob)
 		u.finish()
+	})
+}
+
+// The order is bad, but its error arises only when its rate arrives.
+func TestAValidRecordThatCompletesABadRow(t *testing.T) {
+	follow(t, "One record stops the job", func(u *user, entry text) {
+		u.kafka.CreateExactTopic("rates", 1)
+		u.edit("INSERT INTO", "CREATE TABLE rates (customer STRING PRIMARY KEY NOT ENFORCED, rate INT) WITH "+
+			"('connector' = 'upsert-kafka', 'topic' = 'rates', 'key.format' = 'raw', 'value.format' = 'json');\nINSERT INTO")
+		u.edit("SUM(amount) AS total FROM orders", "SUM(rate / amount) AS total FROM orders JOIN rates USING (customer)")
+		rate := func(customer string) {
+			u.kafka.Produce("rates", kafkatest.Record{
+				Key: []byte(customer), Value: fmt.Appendf(nil, `{"customer":%q,"rate":100}`, customer),
+			})
+		}
+		u.order("ann", 0)
+		u.order("ann", 10)
+		u.order("bob", 20)
+		rate("bob")
+		u.job = u.start(runJob)
+		u.awaitRows("totals", map[string]int{"bob": 5})
+
+		rate("ann")
+		u.ends(u.job, statusDecide).says("of rates-0", "this record may be valid")
+		u.edit("rate / amount", "rate / "+entry.code("NULLIF")+"(amount, 0)")
+		u.job = u.start(runJob)
+		u.awaitRows("totals", map[string]int{"ann": 10, "bob": 5})
 	})
 }
 
@@ -46,7 +73,7 @@ func TestAWrongEdit(t *testing.T) {
 			u.awaitRows("totals", wrong)
 
 			u.edit("SUM(amount * 100)", "SUM(amount)")
-			u.run("weir " + command + " job.sql " + entry.says("a "+command).code("--dry"))
+			u.run("weir " + command + " job.sql " + entry.says("weir "+command).code("--dry"))
 			u.awaitRows("totals", wrong)
 			u.repair("weir " + command + " job.sql")
 			u.finishHealthy()
