@@ -84,20 +84,25 @@ func TestARenamedField(t *testing.T) {
 
 		u.edit("amount INT)", "amount INT, cents INT)")
 		u.edit("SUM(amount)", "SUM("+entry.code("COALESCE")+"(amount, cents))")
-		u.repair(entry.code("weir rebuild"))
+		u.repair(entry.code("weir rebuild job"))
 		u.send(`{"customer":"ann","cents":7}`)
 		u.totals["ann"] += 5 + 7
 		u.awaitTotals()
 		u.awaitStatus("has had the field amount")
 
-		entry.says("Remove its column, and restart the job")
-		u.edit("amount INT, cents", "cents")
-		u.edit("COALESCE(amount, cents)", "cents")
-		u.addOptions(entry.code("'json.fail"))
-		u.restart()
+		entry.says("Keep both columns")
+		u.edit("FROM orders GROUP", "FROM orders WHERE customer <> 'test' GROUP")
+		u.repair(entry.code("weir rebuild job"))
 		u.send(`{"customer":"ann","cents":9}`)
 		u.totals["ann"] += 9
 		u.awaitTotals()
+	})
+}
+
+func TestAMissingFieldAsAnError(t *testing.T) {
+	follow(t, "The results are wrong", func(u *user, entry text) {
+		u.addOptions(entry.code("'json.fail"))
+		u.begin()
 		u.awaitStatus("is healthy")
 
 		u.stop()

@@ -135,7 +135,7 @@ func TestASourceWithoutALeader(t *testing.T) {
 		u.order("ann", 1)
 		u.awaitStatus("Partition 0 of orders has been unavailable").says("NOT_LEADER_OR_FOLLOWER")
 
-		entry.says("has a leader", "The job continues by itself")
+		entry.says("has a leader", "The job then continues by itself")
 		fault.Remove()
 		u.finishHealthy()
 	})
@@ -201,7 +201,7 @@ func TestAnEmptyPasswordFile(t *testing.T) {
 		u.awaitOutput(status, "keeps its last good content").says("password_file")
 		u.finish()
 
-		entry.says("Replace the file", "no restart is needed")
+		entry.says("replace that file", "no restart is needed")
 		u.replacePassword("second")
 		password.Store("second")
 		time.Sleep(time.Minute) // all sessions have ended

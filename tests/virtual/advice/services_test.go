@@ -63,7 +63,7 @@ func TestAServiceWithAWrongURL(t *testing.T) {
 		u.job = u.start(runJob)
 		u.awaitStatus(entry.code("configuration problem"))
 
-		entry.says("correct `url`", "and restart")
+		entry.says("correct the `url`", "and restart")
 		u.edit("/wroth'", "/worth'")
 		u.restart()
 		u.finishHealthy()

@@ -43,7 +43,8 @@ type missingError struct{ topic string }
 
 func (e *missingError) Error() string {
 	return fmt.Sprintf("a broker does not know the checkpoint topic %s: %s; if the topic was deleted, its checkpoints "+
-		"are lost: stop the job, and restore a backup with --from-savepoint", e.topic, kafka.CodeName(kafka.ErrTopicMissing))
+		"are lost: stop the job, and restore a backup with --from-savepoint; without one, start a job with a new name",
+		e.topic, kafka.CodeName(kafka.ErrTopicMissing))
 }
 
 func (*missingError) Unwrap() error { return kafka.ErrTopicMissing }
