@@ -201,7 +201,7 @@ func TestAnEmptyPasswordFile(t *testing.T) {
 		u.awaitOutput(status, "keeps its last good content").says("password_file")
 		u.finish()
 
-		entry.says("replace that file", "no restart is needed")
+		entry.says("replace that file", "needs no restart")
 		u.replacePassword("second")
 		password.Store("second")
 		time.Sleep(time.Minute) // all sessions have ended
