@@ -81,9 +81,15 @@ func (n *Node) handler(kind string) func(*Conn) {
 // waits for their handlers. It is called once. Connections that were dialled are their owner's.
 func (n *Node) Serve(ctx context.Context) error {
 	var running sync.WaitGroup
-	stop := context.AfterFunc(ctx, func() { _ = n.listener.Close() })
-	defer stop()
+	closed := make(chan struct{})
+	stop := context.AfterFunc(ctx, func() {
+		_ = n.listener.Close()
+		close(closed)
+	})
 	err := n.accept(ctx, &running)
+	if !stop() {
+		<-closed // Accept can fail before Close has released the port
+	}
 	n.callers.stop()
 	running.Wait()
 	return err
