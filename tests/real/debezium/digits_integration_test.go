@@ -16,15 +16,16 @@ const lastLogins = `SELECT seen, city, wall FROM (
   FROM logins JOIN users ON logins.email = users.email) numbered WHERE place = 1`
 
 // loginJob continues rekeyedJob. The time is the key of its result, so a delete needs all digits too.
+// The table coarse keeps only milliseconds, which is allowed for a column outside the key.
 const loginJob = `
 CREATE TABLE logins (id INT PRIMARY KEY, email STRING, seen TIMESTAMP_LTZ(6), wall TIMESTAMP(6))
   WITH (` + changeEvents + `logins');
 CREATE TABLE last_logins (seen TIMESTAMP_LTZ(6) PRIMARY KEY, city STRING, wall TIMESTAMP(6))
   WITH ('connector' = 'jdbc', 'url' = '${REPORTS}', 'table-name' = 'last_logins',
   'weir.topic' = '${JOB}.last_logins', 'weir.postgres.create' = 'true');
-CREATE TABLE coarse (seen TIMESTAMP_LTZ(6) PRIMARY KEY)
+CREATE TABLE coarse (id INT PRIMARY KEY, seen TIMESTAMP_LTZ(6))
   WITH ('connector' = 'jdbc', 'url' = '${REPORTS}', 'table-name' = 'coarse', 'weir.topic' = '${JOB}.coarse');
-INSERT INTO coarse SELECT seen FROM logins;
+INSERT INTO coarse SELECT id, seen FROM logins;
 INSERT INTO last_logins ` + lastLogins + ";\n"
 
 const changeLogins = `DELETE FROM logins WHERE seen = (SELECT max(seen) FROM logins);

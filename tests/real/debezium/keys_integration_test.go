@@ -92,9 +92,10 @@ func followRekeyedTables(r *run, weir string, seed uint64) {
 	for _, q := range rekeyedQueries {
 		script += fmt.Sprintf("INSERT INTO %s %s;\n", q.output, q.query)
 	}
-	r.reports().Script("CREATE TABLE coarse (seen timestamptz(3) PRIMARY KEY)")
+	r.reports().Script("CREATE TABLE coarse (id int PRIMARY KEY, seen timestamptz(3))")
 	r.start(weir, filepath.Join(r.t.TempDir(), "job.sql"), script)
-	r.reports().Await("TABLE coarse", r.db.Query("SELECT DISTINCT date_trunc('milliseconds', seen) FROM logins")...)
+	r.reports().Await("TABLE coarse ORDER BY id",
+		r.db.Query("SELECT id, date_trunc('milliseconds', seen) FROM logins ORDER BY id")...)
 	r.awaitQueries()
 
 	random := rand.New(rand.NewPCG(seed, 1))

@@ -108,7 +108,7 @@ func testReleasedOffsets(t *testing.T, db database) {
 	db.Query("DROP EVENT TRIGGER deny")
 
 	open(t, db.URL(), sqltable.Spec{}).from("eu", 1, 1).add("", `{"n":1}`, `{"n":2}`, `{"n":3}`).succeeds()
-	wantRows(t, db, "TABLE t; TABLE weir_offsets", "1", "2", "3", "t|out|0|3|-1|"+id+"|t|1")
+	wantRows(t, db, "TABLE t; TABLE weir_offsets", "1", "2", "3", "t|out|0|3|0|"+id+"|t|1")
 	wantRows(t, db, "SELECT topic_id, cluster_id, ledger_id FROM weir_clusters", id+"|eu|"+id)
 }
 
