@@ -77,3 +77,31 @@ func TestARebuildCopiesALargeEntryOnlyWhileASnapshotReadsIt(t *testing.T) {
 		t.Error("the new arena shares an entry with a snapshot")
 	}
 }
+
+// A barrier can make an operator write much at once, with no maintenance before the snapshot.
+func TestASnapshotBeyondTheLimitIsNotCopied(t *testing.T) {
+	const cacheBytes, rowBytes = 1 << 20, 1 << 10
+	m := newModelled(t, cacheBytes)
+	for i := range 3 * cacheBytes / rowBytes {
+		m.must(m.table.Put(0, []byte(strconv.Itoa(i)), make([]byte, rowBytes)))
+	}
+	firstRow := func() *byte {
+		value, _, err := m.table.Get(0, []byte("0"))
+		m.must(err)
+		return &value[0]
+	}
+
+	before, frozen := firstRow(), m.cache.Freeze(Changes)
+	m.must(m.cache.Maintain())
+	if firstRow() != before {
+		t.Error("an eviction has copied the entries of the snapshot")
+	}
+
+	frozen.MarkFlushed()
+	frozen.Release()
+	m.must(m.table.Put(0, []byte("next"), make([]byte, 2*maxChunk))) // only growth makes an eviction due
+	m.must(m.cache.Maintain())
+	if m.cache.Bytes() > cacheBytes {
+		t.Errorf("after the flush, the entries take %d bytes of a cache of %d", m.cache.Bytes(), cacheBytes)
+	}
+}

@@ -91,6 +91,11 @@ func (c *Cache) Freeze(scope Scope) *Frozen {
 		c.deletions = 0
 	}
 	c.planShrink(slack)
+	if int64(f.bytes) >= c.Limit()/2 {
+		// An eviction would now copy these changes, while the snapshot keeps the originals in memory.
+		// So it waits until they are flushed, or memory grows further; see futile.
+		c.stuck.bytes, c.stuck.flushed = c.bytes, flushed
+	}
 	c.generation++
 	c.dirtyBytes = 0
 	c.frozenBytes.Add(int64(f.bytes))
