@@ -210,8 +210,8 @@ func compareCommandOutput(j *job, r *release) {
 			for i := range args {
 				args[i] = paths.Replace(args[i])
 			}
-			if version == current && strings.HasPrefix(command, "dlq redrive") {
-				args = append(args, "--accept=expired") // the releases do not know this risk
+			if (version == current || slices.Contains(sinceSeventh, r)) && strings.HasPrefix(command, "dlq redrive") {
+				args = append(args, "--accept=expired") // earlier releases do not know this risk
 			}
 			s.addJSON(t, "weir "+command, version.run(t, args...))
 		}
