@@ -12,7 +12,7 @@ import (
 func TestAHeldRowThatFailsBecomesNoDeadLetter(t *testing.T) {
 	b := newBench(t, false, "max(v)")
 	b.schema.Columns[0].Type = row.Bool
-	b.op.fold.held = netchange.NewBatch([]string{"s"})
+	b.op.fold.held = netchange.NewBatch([]string{"s"}, 1<<20)
 	b.feed("a", `{"v":1}`)
 
 	if _, err := b.op.Barrier(1, new(record.Batch)); err == nil || len(b.rejected) > 0 {

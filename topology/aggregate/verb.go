@@ -9,6 +9,7 @@ import (
 	"github.com/weirstream/weir/topology/internal/runtime/expiry"
 	"github.com/weirstream/weir/topology/internal/runtime/netchange"
 	"github.com/weirstream/weir/topology/internal/runtime/ordering"
+	"github.com/weirstream/weir/topology/internal/runtime/tables"
 	"github.com/weirstream/weir/topology/internal/verbs/retract"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -98,7 +99,7 @@ func compileVerb(c *verb.Compiler) verb.Compiled {
 			return newExpiring(f, ttl.Deadline(ctx))
 		}
 		if ctx.Merges {
-			f.held = netchange.NewBatch(ctx.Sources)
+			f.held = netchange.NewBatch(ctx.Sources, tables.MergeLimit(f.table))
 		}
 		return withLeftovers(ctx, newOperator(f))
 	}

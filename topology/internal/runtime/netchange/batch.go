@@ -8,9 +8,9 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// changeBytes and resultBytes are the sizes of the records that a Batch holds, for the changes of a
-// table and for the results of an aggregate. They bound the work that a barrier causes downstream.
-const changeBytes, resultBytes = 2 << 20, 8 << 20
+// changeBytes is the size of the changes of a table that a Batch holds. It bounds the work that a
+// barrier causes downstream.
+const changeBytes = 2 << 20
 
 // Batch holds the last record of each key that has changed recently. It only saves work, so it has
 // no state. Its owner takes the oldest records while it is full, and all of them at a barrier.
@@ -19,10 +19,8 @@ type Batch struct {
 	limit int
 }
 
-// NewBatch returns an empty Batch for the results of an aggregate. sources is Options.Sources.
-func NewBatch(sources []string) *Batch { return newBatch(sources, resultBytes) }
-
-func newBatch(sources []string, limit int) *Batch {
+// NewBatch returns an empty Batch that is full beyond limit bytes. sources is Options.Sources.
+func NewBatch(sources []string, limit int) *Batch {
 	const neverSpills = math.MaxInt / 4
 	return &Batch{operator{opts: Options{Sources: sources}, held: newBuffer(neverSpills, nil, 0)}, limit}
 }
@@ -68,7 +66,7 @@ type changeBatch struct {
 // merged change keeps the position of the last one, which has brought its row. With passesInserts, a new
 // row does not wait.
 func NewChangeBatch(sources []string, passesInserts bool) verb.Operator {
-	return &changeBatch{newBatch(sources, changeBytes), passesInserts}
+	return &changeBatch{NewBatch(sources, changeBytes), passesInserts}
 }
 
 // hold merges r with the change that is held for its key, or reports that r passes at once.

@@ -24,6 +24,7 @@ import (
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
 	"github.com/weirstream/weir/topology/internal/runtime/ordering"
 	"github.com/weirstream/weir/topology/internal/runtime/pace"
+	"github.com/weirstream/weir/topology/internal/runtime/tables"
 	"github.com/weirstream/weir/topology/row"
 	"github.com/weirstream/weir/topology/step"
 	"github.com/weirstream/weir/topology/verb"
@@ -83,7 +84,7 @@ func Compile(c *verb.Compiler) verb.Compiled {
 			h.formulas = results.Evaluator()
 			h.formulas.Follow(ctx.Frame)
 			if ctx.Merges {
-				h.open = newOpenGroups(ctx.IsDimension)
+				h.open = newOpenGroups(tables.MergeLimit(h.groups), ctx.IsDimension)
 			}
 			return keyed.New(ctx, keyed.Options{Ordered: timed, Estimates: ttl.Estimated()}, h)
 		},

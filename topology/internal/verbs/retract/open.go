@@ -13,10 +13,6 @@ import (
 // results, the group stays open in memory, and its result is computed, emitted and stored once, at the
 // barrier. No checkpoint has an open group.
 
-// Once the open groups take fullBytes, all are stored and emitted. That bounds the work of a
-// barrier. Until the batch ends, each change then closes its group.
-const fullBytes = 8 << 20
-
 // openGroup is a group that has changed since the last barrier.
 type openGroup struct {
 	// group has no result.
@@ -67,7 +63,9 @@ func (g *openGroup) keep(view []byte) []byte {
 type openGroups struct {
 	list  []*openGroup
 	index *keyindex.Index
-	bytes int
+	// Once bytes reaches limit, all groups are stored and emitted. Until the batch ends, each change
+	// then closes its group.
+	bytes, limit int
 	// flushed is the number of groups at the start of the list that next has closed.
 	flushed int
 	// passesFirst is true if the first row of a group is emitted at once; see
@@ -75,8 +73,8 @@ type openGroups struct {
 	passesFirst bool
 }
 
-func newOpenGroups(passesFirst bool) *openGroups {
-	all := &openGroups{passesFirst: passesFirst}
+func newOpenGroups(limit int, passesFirst bool) *openGroups {
+	all := &openGroups{limit: limit, passesFirst: passesFirst}
 	all.index = keyindex.New(func(i int) []byte { return all.list[i].cause.Key })
 	return all
 }
@@ -107,7 +105,7 @@ func (all *openGroups) takes(g *openGroup, isFirst bool) bool {
 	return !g.closed
 }
 
-func (all *openGroups) isFull() bool { return all != nil && all.bytes >= fullBytes }
+func (all *openGroups) isFull() bool { return all != nil && all.bytes >= all.limit }
 
 // put notes a change of the group for which find has returned g and place.
 func (all *openGroups) put(g *openGroup, place keyindex.Place, state *group, r *record.Record) {
