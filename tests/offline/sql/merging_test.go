@@ -248,15 +248,16 @@ func TestTheTimestampsOfAMergedKeyNeverDecrease(t *testing.T) {
 	script := besideWindows(fmt.Sprintf(truthScript, "0", "a", "("+fmt.Sprintf(groupStep.text, sums)+")"))
 	script = strings.ReplaceAll(script, "FOR ts AS ts", "FOR ts AS ts - INTERVAL '10' MINUTE")
 
-	for name, lastMinute := range map[string]time.Duration{"the watermark stays": 30, "the watermark passes": 55} {
+	for name, lastMinute := range map[string]int{"the watermark stays": 30, "the watermark passes": 55} {
 		t.Run(name, func(t *testing.T) {
 			o := load(t, "job.sql", script)
 			job, err := offline.Start(o)
 			must(t, err)
 			job.SetClock(o.Start.Add(time.Hour))
-			send := func(key int, minute time.Duration) {
+			send := func(key, minute int) {
+				at := o.Start.Add(time.Duration(minute) * time.Minute)
 				_, err := job.Append("s", record.Record{
-					Value: []byte(triple{key, 0, 1}.object(allColumns)), Timestamp: o.Start.Add(minute * time.Minute).UnixMilli(),
+					Value: []byte(triple{key, 0, 1}.object(allColumns)), Timestamp: at.UnixMilli(),
 				})
 				must(t, err)
 				must(t, job.Settle(t.Context()))
