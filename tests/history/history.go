@@ -2,6 +2,7 @@
 package history
 
 import (
+	"crypto/rand"
 	"crypto/sha256"
 	"errors"
 	"fmt"
@@ -49,7 +50,7 @@ func LinkOnce(commit string, added []byte, link func(binary string) error) (stri
 		return binary, err
 	}
 
-	partial := fmt.Sprintf("%s.%d", binary, os.Getpid())
+	partial := binary + "." + rand.Text() // parallel tests may link the same release
 	if err := link(partial); err != nil {
 		return "", err
 	}
