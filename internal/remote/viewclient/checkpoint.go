@@ -37,6 +37,7 @@ type latest struct {
 	seen stamp
 }
 
+// note remembers s if its checkpoint is higher than the remembered one, or is of another epoch.
 func (l *latest) note(s stamp) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -45,7 +46,10 @@ func (l *latest) note(s stamp) {
 	}
 }
 
-// require makes query wait for the remembered checkpoint, or for wanted if that is higher.
+// require makes query wait for the remembered checkpoint, or for wanted if that is higher. The
+// remembered checkpoint goes with its epoch, so that an instance in another epoch ignores it.
+// wanted comes from the caller's MinCheckpoint and has no epoch. It is 0 if the caller waits for no
+// checkpoint.
 func (l *latest) require(query url.Values, wanted uint64) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -1,5 +1,10 @@
 // Package viewclient reads the views of a running job over HTTP. Package weir exports View, and
 // weir sql uses Client. sdk/protocol/views.openapi.yaml describes the routes.
+//
+// Every reply shows the view at one committed checkpoint, and names that checkpoint with its epoch.
+// The epoch changes when the job starts with a new ledger and numbers its checkpoints again, so
+// checkpoint numbers can be compared only within one epoch. A refusal is a response with an error;
+// see Error.
 package viewclient
 
 import (
@@ -58,10 +63,12 @@ func (e *Error) Error() string { return e.Message }
 
 // Client sends requests to the routes of a job's views.
 type Client struct {
-	// bases has the URL of the routes on each instance. A request begins with the index preferred.
+	// bases has the URL of the routes on each instance. preferred is the index in bases of the
+	// instance that a request tries first.
 	bases     []string
 	preferred atomic.Int64
-	// silentUntil has a time for each of bases, or nil if that instance has never been silent.
+	// silentUntil has, for each of bases, the time until which leaveBehind avoids that instance,
+	// because a connection to it was slow to fail. The entry is nil if that has never happened.
 	silentUntil []atomic.Pointer[time.Time]
 	token       string
 	http        http.Client
@@ -109,15 +116,18 @@ type request struct {
 	view     string
 	query    url.Values
 	body     []byte
-	// wait is the timeout in query.
+	// wait is how long the caller lets the instance wait for a checkpoint or an offset. It is 0 for
+	// the instance's default. query carries it as the parameter timeout.
 	wait time.Duration
 }
 
-// call decodes the reply to r.
+// call sends r, to several instances if necessary, and decodes the JSON of the response into reply.
 func (c *Client) call(ctx context.Context, r request, reply any) error {
 	return c.failOver(ctx, r, func(r request) error { return c.callOnce(ctx, r, reply) })
 }
 
+// callOnce is call for the one instance that r names. If a reply with rows says that the instance
+// is behind, the reply is still used, but later requests prefer another instance.
 func (c *Client) callOnce(ctx context.Context, r request, reply any) error {
 	ctx, cancel := context.WithTimeout(ctx, r.wait+maxSilence)
 	defer cancel()
@@ -171,6 +181,7 @@ func (c *Client) open(ctx context.Context, r request, mediaType string) (io.Read
 	return nil, refusal
 }
 
+// prepare builds the HTTP request for r. Without a query, it asks for the list of all views.
 func (c *Client) prepare(ctx context.Context, r request) (*http.Request, error) {
 	method, target := http.MethodGet, c.bases[r.instance]
 	if r.body != nil {

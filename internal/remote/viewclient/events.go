@@ -55,6 +55,7 @@ type stream struct {
 	instance int64
 	body     io.ReadCloser
 	lines    *bufio.Scanner
+	// watchdog calls cancel when it fires. It runs only while the client waits for the instance.
 	watchdog *time.Timer
 	cancel   context.CancelCauseFunc
 }
@@ -67,6 +68,8 @@ func (c *Client) openStream(ctx context.Context, r request) (s *stream, err erro
 	return s, err
 }
 
+// openStreamOnce opens a stream at the one instance that r names. A watchdog cancels the request if
+// the response, or any later read, takes longer than maxSilence.
 func (c *Client) openStreamOnce(ctx context.Context, r request) (*stream, error) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	watchdog := time.AfterFunc(maxSilence, func() { cancel(fmt.Errorf("no data for %s", maxSilence)) })
@@ -95,7 +98,9 @@ func (s *stream) close() {
 	_ = s.body.Close() // nothing was written
 }
 
-// readEvent returns the next whole event. A stream has no regular end.
+// readEvent returns the next whole event, which ends at an empty line. It ignores comments and
+// unknown fields. The server has no event that ends a stream, so the end of the input is a
+// connectionError.
 func readEvent(lines *bufio.Scanner) (e event, _ error) {
 	for len(e.data) <= maxBytes && lines.Scan() {
 		if len(lines.Bytes()) == 0 && e.data != nil {

@@ -31,6 +31,7 @@ func (c *Client) Export(ctx context.Context, view string, to io.Writer) (AsOf, e
 	}
 }
 
+// writeRows writes the row of each change in a changes event on a line of its own.
 func writeRows(to io.Writer, e event) error {
 	changes, err := e.changes()
 	if err != nil {

@@ -12,12 +12,13 @@ import (
 )
 
 const (
-	// defaultWait is that of the server.
+	// defaultWait is the server's default timeout for a read. It limits the retries of a request
+	// that sets no timeout.
 	defaultWait = 10 * time.Second
 	// connectLimit ends the wait for an address that is silent, such as that of a deleted pod.
 	connectLimit = 2 * time.Second
-	// quickRounds is how often each URL is tried if no instance asks for patience. One URL can lead to
-	// several instances.
+	// A round tries each URL once. quickRounds is the most rounds if no instance has responded with
+	// 503. A repeat can help even then, because one URL can lead to several instances.
 	quickRounds = 5
 	// The pause between two rounds doubles from minRoundPause to maxRoundPause.
 	minRoundPause, maxRoundPause = 10 * time.Millisecond, 500 * time.Millisecond
@@ -25,8 +26,10 @@ const (
 	slowFailure, silentTime = 500 * time.Millisecond, 30 * time.Second
 )
 
-// failOver sends r to each URL in turn until one answers. After a 503, it goes on for the wait of r.
-// It returns the last 503 in preference to other errors.
+// failOver calls send with each URL in turn, until a call succeeds or fails in a way that another
+// instance cannot fix. It makes up to quickRounds rounds over all URLs. Once an instance has
+// responded with 503, as one does while it loads the view, the rounds go on until the wait of r is
+// used up. When the rounds end, failOver returns the last 503 in preference to other errors.
 func (c *Client) failOver(ctx context.Context, r request, send func(request) error) (err error) {
 	deadline, pause := time.Now().Add(cmp.Or(r.wait, defaultWait)), minRoundPause
 	r.instance = c.preferred.Load()
@@ -40,10 +43,13 @@ func (c *Client) failOver(ctx context.Context, r request, send func(request) err
 				return err
 			}
 
+			// The instance sent no refusal, and the connection was slow to fail.
 			if refusal.Status == 0 && time.Since(began) >= slowFailure {
 				c.silentUntil[r.instance].Store(new(time.Now().Add(silentTime)))
 			}
 			r.instance = c.leave(r.instance)
+			// The reason timeout means that the instance has already waited as long as the request
+			// allows.
 			if ctx.Err() != nil || refusal.Reason == "timeout" {
 				return err
 			}
@@ -72,7 +78,9 @@ func (c *Client) leave(instance int64) int64 {
 	return next
 }
 
-// leaveBehind leaves an instance that is behind, but not for a silent one, which would delay a read.
+// leaveBehind is for an instance whose checkpoint may be older than that of others. It makes
+// requests begin with the next instance that does not count as silent, because a silent one would
+// delay a read. If all others are silent, requests stay with the given instance.
 func (c *Client) leaveBehind(instance int64) {
 	count := int64(len(c.bases))
 	for step := range count {
@@ -85,7 +93,8 @@ func (c *Client) leaveBehind(instance int64) {
 	}
 }
 
-// waitUntil shortens the timeout in the query, if it has one.
+// waitUntil sets the timeout in the query to the time that is left until deadline, so that a
+// repeated request does not start the wait again. It does nothing if the caller set no timeout.
 func (r request) waitUntil(deadline time.Time) {
 	if r.wait > 0 {
 		r.query.Set("timeout", max(time.Until(deadline), 0).String())
@@ -104,7 +113,7 @@ func withConnectLimit(parent context.Context) context.Context {
 	})
 }
 
-// refusalOf returns the zero Error if err is none.
+// refusalOf returns the Error that err wraps, or the zero Error if it wraps none.
 func refusalOf(err error) Error {
 	if refusal, ok := errors.AsType[*Error](err); ok {
 		return *refusal

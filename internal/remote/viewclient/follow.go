@@ -59,6 +59,7 @@ type follower[R any] struct {
 	yield  func(Update[R], error) bool
 }
 
+// run connects again after each temporary error, with a growing pause. It returns any other error.
 func (f *follower[R]) run(ctx context.Context) error {
 	for {
 		err := f.connect(ctx)
@@ -75,6 +76,9 @@ func (f *follower[R]) run(ctx context.Context) error {
 	}
 }
 
+// isTemporary reports whether a repeat of the request may succeed. That holds for status 429, for
+// the statuses from 502 on, and for a failed connection, unless the server's certificate was
+// rejected.
 func isTemporary(err error) bool {
 	if refusal, ok := errors.AsType[*Error](err); ok {
 		return refusal.Status >= http.StatusBadGateway || refusal.Status == http.StatusTooManyRequests
@@ -82,6 +86,8 @@ func isTemporary(err error) bool {
 	return errors.As(err, new(connectionError)) && !errors.As(err, new(*tls.CertificateVerificationError))
 }
 
+// connect opens one stream, and yields its updates until it fails or the caller stops. The stream
+// continues after the last update that was yielded.
 func (f *follower[R]) connect(ctx context.Context) error {
 	if f.resume != "" {
 		f.query.Set("resume", f.resume)
@@ -140,6 +146,8 @@ func (v *View[R]) appendChanges(changes []Change[R], e event) ([]Change[R], erro
 	return changes, nil
 }
 
+// completed ends the update u with its checkpoint event. The ID of that event is the position from
+// which a later stream resumes.
 func (v *View[R]) completed(u Update[R], checkpoint event) (Update[R], error) {
 	var s stamp
 	if err := checkpoint.decode(&s); err != nil {

@@ -14,6 +14,8 @@ type Where map[string]any
 
 var hasComparison = regexp.MustCompile(`\.(eq|gte?|lte?|prefix)$`)
 
+// parameters returns the filters as query parameters of the form column.comparison=value. A value
+// is written as JSON, but a string has no quotes.
 func (w Where) parameters() (url.Values, error) {
 	query := url.Values{}
 	for name, value := range w {
@@ -64,6 +66,7 @@ func (q Query) parameters() (url.Values, error) {
 
 // Wait is a condition that a read waits for.
 type Wait struct {
+	// after names an input record as topic:partition:offset. Each Wait sets only one of its fields.
 	after      string
 	checkpoint uint64
 	timeout    time.Duration

@@ -97,6 +97,12 @@ type rowsReply struct {
 	Next string
 }
 
+// read sends r with the conditions in waits, and decodes the rows of the reply.
+//
+// It may need a second request. If the remembered checkpoint is at least the one that the caller
+// waits for, the request names only the remembered one. An instance in a new epoch ignores that
+// number, and may reply too early. Its reply replaces the remembered checkpoint, so the second
+// request names the caller's.
 func (v *View[R]) read(ctx context.Context, r request, waits []Wait) (Page[R], error) {
 	wanted := r.addWaits(waits)
 	reply, err := v.ask(ctx, r, wanted)
@@ -116,6 +122,8 @@ func (v *View[R]) read(ctx context.Context, r request, waits []Wait) (Page[R], e
 	return page, nil
 }
 
+// ask requests rows from a checkpoint that is no older than wanted or than earlier replies; see
+// latest.require. It remembers the checkpoint of the reply.
 func (v *View[R]) ask(ctx context.Context, r request, wanted uint64) (reply rowsReply, _ error) {
 	v.latest.require(r.query, wanted)
 	if err := v.client.call(ctx, r, &reply); err != nil {
@@ -125,7 +133,8 @@ func (v *View[R]) ask(ctx context.Context, r request, wanted uint64) (reply rows
 	return reply, nil
 }
 
-// row returns nil for null. A time without an offset is in UTC.
+// row decodes one row, and returns nil for null. A time.Time cannot be decoded from a date or from
+// a time without an offset. So if decoding fails, row tries again with such values written in UTC.
 func (v *View[R]) row(text json.RawMessage) (*R, error) {
 	if isNull(text) {
 		return nil, nil
