@@ -1,5 +1,9 @@
-// Package failing holds the errors of a table's rows until the checkpoint. One input record can make a row
-// and take it back, and the error of such a row must not count.
+// Package failing holds the errors of a table's rows until the checkpoint. One input record can
+// make a row and take it back, and the error of such a row must not count.
+//
+// For example, a step divides by a column that is 0 in a new row. The step rejects the record,
+// which normally applies on_error at once. Rows holds the failure instead. If the row is updated or
+// deleted before the checkpoint, the failure is cancelled, and on_error never applies to it.
 package failing
 
 import (
@@ -40,6 +44,8 @@ type Failure struct {
 	Record record.Record
 	Cause  error
 
+	// id is the encoded ID of the row, group is the key group of its key, and bytes is what the
+	// failure adds to Rows.Bytes.
 	id    string
 	group record.KeyGroup
 	bytes int
@@ -48,7 +54,8 @@ type Failure struct {
 // Rows has the failures of one step, oldest first. Its operator calls Begin, End, HasHeld and Retract,
 // which do nothing on a nil Rows. Its subtask calls the other methods.
 type Rows struct {
-	// Corrected, unless it is nil, gets each failure that another input record than its own cancels.
+	// Corrected, unless it is nil, is called for a failure that a later input record cancels. It is
+	// not called if the same input record has made the row and taken it back.
 	Corrected func(*Failure)
 
 	// current and group are the arguments of Begin, while active is true.
@@ -61,6 +68,8 @@ type Rows struct {
 	replaced   *Failure
 	replacedBy input
 
+	// order has each *Failure, oldest first. byID has the same elements by their encoded ID, and
+	// bytes is their total size.
 	order list.List
 	byID  map[string][]*list.Element
 	bytes int
@@ -86,7 +95,8 @@ func (f *Rows) End() {
 	}
 }
 
-// Retract cancels the error of a row that the record by updates or deletes, if the row has one.
+// Retract cancels the oldest failure of the row id, if it has one. The parameter by is the record
+// that updates or deletes the row.
 func (f *Rows) Retract(by *record.Record, id ID) {
 	if f != nil && f.bytes > 0 {
 		f.retract(by, id)
@@ -106,8 +116,10 @@ func (f *Rows) retract(by *record.Record, id ID) {
 	}
 }
 
-// Replaced returns the rejected record of the failure that r has just cancelled for the same key, or nil. The
-// row has then been failing since that record.
+// Replaced is for a record r that is being rejected. If the same input record has just cancelled a
+// failure with the same key, one failing row has replaced another. Replaced then returns the
+// rejected record of the earlier failure, since which the row has been failing. Otherwise it
+// returns nil.
 func (f *Rows) Replaced(r *record.Record) *record.Record {
 	if f.replaced == nil || f.replacedBy != inputOf(r) || !bytes.Equal(f.replaced.Record.Key, r.Key) {
 		return nil
@@ -115,7 +127,8 @@ func (f *Rows) Replaced(r *record.Record) *record.Record {
 	return &f.replaced.Record
 }
 
-// Hold keeps a copy of a rejected record, and calls End. It reports false without a Begin.
+// Hold keeps a copy of a rejected record with its error, calls End, and reports true. Outside Begin
+// and End it keeps nothing and reports false, and the rejection counts at once.
 func (f *Rows) Hold(r *record.Record, cause error) bool {
 	if !f.active {
 		return false
@@ -139,6 +152,7 @@ type copiedError struct {
 func (e *copiedError) Error() string { return e.text }
 func (e *copiedError) Unwrap() error { return e.cause }
 
+// add appends a failure with its own copy of r. id is an encoded ID.
 func (f *Rows) add(id string, group record.KeyGroup, r *record.Record, cause error) {
 	plain := *r
 	plain.Stamp = nil    // nothing sorts a rejected record

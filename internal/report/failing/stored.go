@@ -10,8 +10,9 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
-// A stored failure is its record, with the key group of its ID and a last header. The value of that
-// header is storedMark, the ID and the failing column after their lengths, and the text of the error.
+// A checkpoint stores a failure as its rejected record, with the key group of its ID and one more
+// header. The value of that last header has four parts: storedMark, the ID, the failing column, and
+// the text of the error. The ID and the column are each preceded by their length.
 const storedMark = record.InternalPrefix + "failed"
 
 // Stored returns the failures as records for a checkpoint.
@@ -40,6 +41,8 @@ func IsStored(records []record.Record) bool {
 	return ok
 }
 
+// parse reads the last header of a stored failure. cause has the column and the text of the error,
+// still encoded. ok is false if r has no such header.
 func parse(r *record.Record) (id, cause []byte, ok bool) {
 	if len(r.Headers) == 0 {
 		return nil, nil, false

@@ -33,6 +33,7 @@ func (b *Backfill) plus(other *Backfill) *Backfill {
 func (s *Status) backfillWait(o *Operator) *Wait {
 	for _, table := range s.Operators {
 		shared := slices.IndexFunc(table.Sources, func(name string) bool { return slices.Contains(o.Sources, name) })
+		// The backfill concerns o if the table has a source in common with o, or is o itself.
 		if table.Backfill != nil && (shared >= 0 || table.Operator == o.Operator) {
 			w := &Wait{Reason: WaitBackfill, Partition: -1, Text: fmt.Sprintf(
 				"A recomputation is passing the rows of %s to its new and changed readers: %d keys are left.",

@@ -8,6 +8,9 @@ import (
 	"github.com/weirstream/weir/internal/broker/subscription"
 )
 
+// This file has the checks that find the bottleneck of a running job from the loads of its nodes
+// and from its lags. diagnose gives their order.
+
 const (
 	// waitShare is the share of time from which a wait is a bottleneck, and busyShare the same for
 	// the work of a subtask.
@@ -58,6 +61,8 @@ func greatest(s *Status, value func(Load) float64) Load {
 	return slices.MaxFunc(s.Loads, func(a, b Load) int { return cmp.Compare(value(a), value(b)) })
 }
 
+// bottleneck returns a finding that blames the node with the given ID. format and args give the
+// reason.
 func bottleneck(s *Status, id, advice, format string, args ...any) *Diagnosis {
 	n := nodeOf(s, id)
 	name := StepName(s, n.Name)
@@ -89,7 +94,9 @@ func longestWait(s *Status) *Diagnosis {
 	}
 }
 
-// slowWrites blames the sink with the most unacknowledged records, because all sinks share a buffer.
+// slowWrites explains a wait for Kafka that takes the given share of the time. It blames the sink
+// with the most unacknowledged records, because all sinks share a buffer and therefore wait
+// together. The advice names a quota if a broker has recently throttled the writes.
 func slowWrites(s *Status, share float64) *Diagnosis {
 	l := greatest(s, func(l Load) float64 {
 		if l.KafkaWait == 0 {
@@ -116,6 +123,8 @@ func recordsSentTo(s *Status, id string) (records int64) {
 		if e.To != id || e.Kind != RecordEdge {
 			continue
 		}
+		// An operator with branches has a step for each, which counts the records of that branch
+		// alone.
 		branch := e.From + "." + cmp.Or(e.Branch, "main")
 		if i := slices.IndexFunc(s.Operators, func(o Operator) bool { return o.Operator == branch }); i >= 0 {
 			records += s.Operators[i].RecordsOut
@@ -126,6 +135,9 @@ func recordsSentTo(s *Status, id string) (records int64) {
 	return records
 }
 
+// busyProcessor finds subtasks that compute nearly all the time, and blames the busiest node. If at
+// most half of the subtasks are that busy, the load is uneven, so the advice is to look for a hot
+// key.
 func busyProcessor(s *Status) *Diagnosis {
 	var busy []Subtask
 	for _, t := range s.Subtasks {
@@ -166,11 +178,15 @@ func sourceBackpressure(s *Status) (share float64) {
 	return share
 }
 
-// isLarge allows for the records of two checkpoints, which become visible all at once.
+// isLarge reports whether a lag, in offsets, is worth a finding for a node that handles perSecond
+// records. It allows for the records of two checkpoints, because committed records become visible
+// all at once.
 func isLarge(s *Status, lag int64, perSecond float64) bool {
 	return lag >= largeLag && float64(lag) > perSecond*(largeLagSeconds+2*s.Checkpoints.IntervalSeconds)
 }
 
+// slowDelivery finds a sink whose destination is far behind the sink's topic. The records that the
+// sink has read and holds back on purpose (Delivery.Buffered) do not count.
 func slowDelivery(s *Status) *Diagnosis {
 	lags, to := map[string]int64{}, map[string]string{}
 	for _, d := range s.Deliveries {
@@ -198,6 +214,8 @@ func slowFetch(s *Status) *Diagnosis {
 		if n.Kind != SourceNode || !isLarge(s, lags[n.Name], l.OutPerSecond) {
 			continue
 		}
+		// Kafka is not to blame if the job has paused the source, or has not processed what it
+		// fetched. If some subtasks report no load, the cause is unknown.
 		if measuredSubtasks(s) < len(s.Subtasks) || isPaused(s, n.Name) ||
 			slices.ContainsFunc(s.Subtasks, func(t Subtask) bool { return t.Prefetch.Full }) {
 			return &Diagnosis{Level: Degraded, Text: fmt.Sprintf("Source %s lags by %d offsets.", n.Name, lags[n.Name])}

@@ -13,7 +13,8 @@ import (
 const dominantReloads = 0.15
 
 // cacheMisses returns a finding of the given level for the operator whose cache misses dominate
-// most, among those that are occupied for at least the given share of the time.
+// most, among those that are occupied for at least the given share of the time. An operator is
+// occupied while it computes or waits for its state to be stored. One without input is ignored.
 func cacheMisses(s *Status, level Level, occupied float64) *Diagnosis {
 	var worst OperatorState
 	var node string

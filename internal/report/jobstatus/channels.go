@@ -45,7 +45,8 @@ func (s *Status) CondenseChannels() {
 	}
 }
 
-// appendCondensed reorders channels, which may include earlier sums.
+// appendCondensed appends the fullest channels of one edge to kept, and then one entry that sums up
+// the others. An entry that is a sum already always goes into the new sum. It reorders channels.
 func appendCondensed(kept []Channel, edge string, channels []*Channel) []Channel {
 	most := len(kept) + fullestChannels
 	slices.SortStableFunc(channels, func(a, b *Channel) int { return cmp.Compare(b.Bytes, a.Bytes) })

@@ -11,8 +11,9 @@ type Delivery struct {
 	// -1 and 0 until a database has reported its stored offset.
 	Cursor int64 `json:"cursor"`
 	Lag    int64 `json:"lag"`
-	// Buffered is the part of Lag that has been read. It waits for the next roll of files, or follows a
-	// change that a database has parked.
+	// Buffered is the part of Lag that has been read. Such a record waits until its file is closed,
+	// or follows a parked change: one that a constraint of the database has refused, and that the
+	// sink will try again.
 	Buffered int64 `json:"buffered,omitempty"`
 	// Records counts the records that the destination has acknowledged.
 	Records int64 `json:"records"`

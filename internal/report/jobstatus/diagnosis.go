@@ -65,6 +65,8 @@ func diagnose(s *Status) *Diagnosis {
 	return &Diagnosis{Level: Healthy, Text: "No bottleneck: records are flowing."}
 }
 
+// measuredSubtasks returns the number of subtasks that report their load. The subtasks on an
+// instance of an earlier release report none.
 func measuredSubtasks(s *Status) int {
 	if len(s.Loads) == 0 {
 		return 0
@@ -94,6 +96,9 @@ func notRunning(s *Status) *Diagnosis {
 	return d
 }
 
+// unavailableService finds a service that an instance with subtasks cannot use. If a sink delivers
+// to the service, the finding blames the sink's node. Otherwise it also tells how many records wait
+// in the job.
 func unavailableService(s *Status) *Diagnosis {
 	for _, service := range s.Services {
 		if !slices.ContainsFunc(service.Outages, func(o Outage) bool { return !hasNoSubtasks(s, o.Instance) }) {
@@ -144,6 +149,8 @@ func affected(s *Status, outages []Outage) string {
 	}
 }
 
+// blockedDelivery finds the first partition whose delivery has an error, and counts the other
+// failing partitions of the same sink.
 func blockedDelivery(s *Status) *Diagnosis {
 	i := slices.IndexFunc(s.Deliveries, func(d Delivery) bool { return d.Error != "" })
 	if i < 0 {
@@ -163,6 +170,8 @@ func blockedDelivery(s *Status) *Diagnosis {
 		Text: fmt.Sprintf("Sink %s cannot deliver %s: %s", d.Sink, which, quotedUpTo(d.Error, maxRefusalBytes))}
 }
 
+// expiringInput finds input that a restore of the last checkpoint would need, and that Kafka's
+// retention has deleted or is about to delete.
 func expiringInput(s *Status) *Diagnosis {
 	r := cmp.Or(s.input(InputGone), s.input(InputUrgent))
 	if r == nil {
@@ -181,6 +190,8 @@ func expiringInput(s *Status) *Diagnosis {
 // overdueSeconds is the least time in one phase that makes a checkpoint overdue.
 const overdueSeconds = 10
 
+// overdueCheckpoint reports the oldest checkpoint in progress, if it has been in its phase for
+// overdueSeconds and for at least one checkpoint interval.
 func overdueCheckpoint(s *Status) *Diagnosis {
 	if len(s.Checkpoints.InProgress) == 0 {
 		return nil

@@ -32,7 +32,8 @@ func DiskSpace(d Disk) string {
 	return text
 }
 
-// addDisks adds the disks of one instance, unless s has them. It leaves the array of s.Disks alone.
+// addDisks adds the disks of one instance, unless s has them. It does not write to the array behind
+// s.Disks, which other copies of the status may share.
 func (s *Status) addDisks(more []Disk) {
 	if len(more) > 0 && !slices.ContainsFunc(s.Disks, func(d Disk) bool { return d.Instance == more[0].Instance }) {
 		s.Disks = slices.Concat(s.Disks, more)

@@ -31,7 +31,8 @@ func (o *Output) add(part Output) {
 	}
 }
 
-// noteRetry sets Checkpoints.Error from the last retry, unless a commit has followed it.
+// noteRetry sets Checkpoints.Error from the last retry, unless a commit has followed it. It also
+// ignores a retry from before the current attempt.
 func (s *Status) noteRetry() {
 	r, c := s.LastRetry, s.Checkpoints.Committed
 	if r != nil && r.Time.After(s.AttemptStarted) && (c == nil || r.Time.After(c.CurrentAt())) {

@@ -6,7 +6,8 @@ import (
 	"slices"
 )
 
-// addFailingStore notes that another instance cannot write. It leaves the map of s alone.
+// addFailingStore adds the store of another instance to s.FailingStores, if that instance cannot
+// write. It copies the map, which other copies of the status may share.
 func (s *Status) addFailingStore(of *Status) {
 	if of.Store.FailingSince.IsZero() {
 		return
@@ -32,6 +33,8 @@ func failingStore(s *Status) *Diagnosis {
 	return nil
 }
 
+// failedWrite describes the failing write of one instance. where names that instance, and is empty
+// for this one.
 func failedWrite(store Store, where string) *Diagnosis {
 	what := "checkpoint store"
 	if store.InStateDir {

@@ -5,7 +5,8 @@ import (
 	"time"
 )
 
-// firstResultGrace exceeds the default of time.idle, so that a quiet topic is recognized as such.
+// firstResultGrace is how long an operator may have input and no result before it gets a hint. It
+// exceeds the default of time.idle, so that a quiet topic is recognized as such.
 const firstResultGrace = 15 * time.Second
 
 // SilenceDetector finds the operators that have input, and hold all their results for the watermark. Such
@@ -15,7 +16,8 @@ const firstResultGrace = 15 * time.Second
 type SilenceDetector struct {
 	// since has the time at which each step was first seen with input.
 	since map[string]time.Time
-	told  map[silence]bool
+	// told has the hints that Observe has returned already.
+	told map[silence]bool
 }
 
 type silence struct {
@@ -29,6 +31,8 @@ func (d *SilenceDetector) Observe(s *Status) (hints []string) {
 		d.since, d.told = map[string]time.Time{}, map[silence]bool{}
 	}
 	for _, o := range s.Operators {
+		// A hint needs a known reason to wait, and an operator that has input but has never had a
+		// result.
 		if o.Wait == nil || o.Wait.Reason == WaitUnreported || o.RecordsOut > 0 || s.received(o) == 0 {
 			continue
 		}

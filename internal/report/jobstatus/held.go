@@ -26,6 +26,8 @@ func heldWithin(s *Status, o *Operator, ofSources Watermark) *Wait {
 	upstream := upstreamOf(s, stepname.Owner(o.Operator))
 	for _, holder := range s.Operators {
 		r := holder.Retries
+		// The holder has events that wait, its own watermark is behind the sources too, and it is o
+		// or feeds o.
 		if r != nil && r.Keys > 0 && holder.Watermark.compare(ofSources) < 0 && slices.Contains(upstream, holder.Operator) {
 			return &Wait{Reason: WaitRetry, Partition: -1, Text: fmt.Sprintf(
 				"Events that wait for a retry in %s hold the watermark back for all keys (events: %d, keys: %d). "+

@@ -50,8 +50,9 @@ func (s *Status) input(level InputLevel) *InputRisk {
 	return nil
 }
 
-// RetentionWarning describes unprocessed input that Kafka has deleted or will soon delete. The
-// text begins with joined. It is empty if there is no such input.
+// RetentionWarning describes unprocessed input that Kafka has deleted or will soon delete, or
+// returns "" if there is none. joined is put before the text, to connect it to the caller's
+// sentence.
 func RetentionWarning(s *Status, joined string) string {
 	const longer = "raise the topic's retention.ms or retention.bytes now"
 	if r := s.input(InputGone); r != nil {

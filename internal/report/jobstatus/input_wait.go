@@ -40,7 +40,8 @@ func progressOf(s *Status) (p progress) {
 	return p
 }
 
-// Observe takes a completed status of the whole job, and returns Recent.NoProgressSeconds.
+// Observe takes a completed status of the whole job, and returns Recent.NoProgressSeconds. A lag
+// behind an open transaction does not count as input, because the job cannot read it.
 func (d *ProgressDetector) Observe(s *Status) float64 {
 	isReadable := func(p SourcePartition) bool { return p.Lag > 0 && p.TransactionWaitSeconds == 0 }
 	if s.Waiting() == 0 && !slices.ContainsFunc(s.Sources, isReadable) {
@@ -53,8 +54,10 @@ func (d *ProgressDetector) Observe(s *Status) float64 {
 	return s.Time.Sub(d.since).Seconds()
 }
 
-// InputWaits returns how long the input of each source has been held up, by the source's name in the
-// pipeline. A backlog that the job is working off is not held up.
+// InputWaits returns how long the input of each source has been held up, by the source's name in
+// the pipeline. A backlog that the job is working off is not held up. A partition is held up by an
+// open transaction, by a broker that fails or returns nothing, or by a job that has input and makes
+// no progress.
 func InputWaits(s *Status) map[string]time.Duration {
 	waits, ofJob := map[string]time.Duration{}, int64(recentOf(s).NoProgressSeconds)
 	for _, p := range s.Sources {
@@ -77,7 +80,9 @@ func waitingInput(s *Status) *Diagnosis {
 	return cmp.Or(unservedSource(s), noProgress(s))
 }
 
-// noProgress leaves the cause to the diagnosis. It returns nil if that is a finding of its own.
+// noProgress finds a job that has processed none of its input for inputWaitSeconds. It adds the
+// cause that diagnose finds. If that cause has the level Blocked, the verdict has a separate
+// finding for it, and noProgress returns nil.
 func noProgress(s *Status) *Diagnosis {
 	waited := recentOf(s).NoProgressSeconds
 	if waited < inputWaitSeconds {

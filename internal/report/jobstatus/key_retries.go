@@ -29,6 +29,8 @@ func (r *KeyRetries) plus(other *KeyRetries) *KeyRetries {
 	}
 }
 
+// fullOfRetries finds an operator that has stopped taking input, because too many events wait for a
+// retry.
 func fullOfRetries(s *Status) *Diagnosis {
 	for _, o := range s.Operators {
 		if r := o.Retries; r != nil && r.Full {
@@ -44,6 +46,8 @@ func fullOfRetries(s *Status) *Diagnosis {
 	return nil
 }
 
+// waitingRetries finds an operator in which events wait for a retry, but which still takes input.
+// fullOfRetries reports one that does not.
 func waitingRetries(s *Status) *Diagnosis {
 	for _, o := range s.Operators {
 		r := o.Retries

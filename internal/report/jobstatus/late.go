@@ -59,6 +59,8 @@ func (s *Status) lateDroppedText(o Operator) string {
 // done no harm, as when the records arrived while their window was still open.
 func (s *Status) explainDelay(n Notice, cause notice.Cause) string {
 	c := s.clock(n.Node)
+	// A delayed change of a table that is read by event time always gets a text. It is never
+	// counted as late, but the records in between may have joined the old row.
 	if c == nil || c.Time == nil || !c.ReadAsOf && s.LateBehind(c.Source) == 0 {
 		return ""
 	}
@@ -128,7 +130,8 @@ const wrongTime = 365 * 24 * time.Hour
 
 // disorderRemedy suggests a value for the disorder of a source. It takes the value from the
 // histogram of the delays. It uses mostSeconds, the longest delay, if the histogram suggests no
-// increase, or if a producer with a fast clock has distorted it.
+// increase, or if a producer with a fast clock has distorted it. For a value above wrongTime, it
+// advises to check the event times instead.
 func (s *Status) disorderRemedy(c *SourceClock, mostSeconds float64) string {
 	enough, share := c.Behind.covering(), "99.9% of"
 	if enough <= c.Time.DisorderSeconds || s.notice(c.Source, notice.FastClock).Count > 0 {

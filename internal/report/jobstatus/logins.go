@@ -15,8 +15,8 @@ type RefusedLogin struct {
 	Error string `json:"error"`
 }
 
-// setRefusedLogins replaces the entries of one instance with those in its status. It leaves the
-// array of s alone.
+// setRefusedLogins replaces the entries of one instance with those in its status. It copies
+// s.RefusedLogins first, because other copies of the status may share the array.
 func (s *Status) setRefusedLogins(of *Status) {
 	isOwn := func(r RefusedLogin) bool { return r.Instance == of.Instance }
 	s.RefusedLogins = slices.DeleteFunc(slices.Clone(s.RefusedLogins), isOwn)
@@ -27,8 +27,8 @@ func (s *Status) setRefusedLogins(of *Status) {
 	}
 }
 
-// refusedLogin ignores short refusals, because a broker that limits the rate of logins causes those
-// at each of its restarts.
+// refusedLogin finds the longest run of refused logins. It ignores a short one, because a broker
+// that limits the rate of logins causes those at each of its restarts.
 func refusedLogin(s *Status) *Diagnosis {
 	var longest RefusedLogin
 	for _, r := range s.RefusedLogins {

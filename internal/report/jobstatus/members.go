@@ -8,7 +8,9 @@ import (
 // tolerantSize is the size of the smallest cluster that survives the loss of an instance.
 const tolerantSize = 3
 
-// missingMembers finds the instances that a cluster has lost.
+// missingMembers finds the instances that a cluster has lost. An ephemeral cluster forgets its
+// absent members, so it is reported only once it has fewer than cluster.expect and too few to
+// survive another loss.
 func missingMembers(s *Status) *Diagnosis {
 	d := &Diagnosis{Level: Degraded}
 	switch {
@@ -26,7 +28,9 @@ func missingMembers(s *Status) *Diagnosis {
 	return d
 }
 
-// impairedMembers finds the instances that are connected, but cannot do their work.
+// impairedMembers finds the instances that are connected, but cannot do their work. Such an
+// instance is excluded because it cannot run the job, or is not excluded although it cannot reach a
+// broker or a destination. operationWarnings reports the other exclusions.
 func impairedMembers(s *Status) *Diagnosis {
 	var texts []string
 	for _, m := range s.Members {

@@ -272,7 +272,9 @@ func (s *Status) operator(name string) Operator {
 // has received that many with minPerSide on each side.
 const minUnmatched, minPerSide = 100, 10
 
-// explainNoMatch describes a join that has had no match in any subtask. left counts its left records.
+// explainNoMatch describes a join that has had no match in any subtask. left counts its left
+// records. It returns "" once the join has had a match. Unless the input has ended, it also returns
+// "" while there are too few records to judge by, or while a table of the join is still loading.
 func (s *Status) explainNoMatch(left Notice, ended bool) string {
 	count := func(cause notice.Cause) int64 { return s.notice(left.Node, cause).Count }
 	right := count(notice.RightBeforeMatch)

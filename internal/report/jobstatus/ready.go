@@ -66,7 +66,9 @@ func (s *Status) reason() string {
 	return "no cause is known"
 }
 
-// because completes a sentence with what is known of the cause.
+// because returns the end of a sentence with what is known of the cause, or "". It prefers
+// s.Reason. A running job without a Reason is explained by a failing checkpoint store, or else by
+// its oldest checkpoint in progress. The last resort is the error of the latest failed attempt.
 func (s *Status) because() string {
 	if s.Reason == "" && s.State == Running && s.Store.Error != "" {
 		return "; " + s.Store.Error

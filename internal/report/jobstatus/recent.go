@@ -103,6 +103,7 @@ func (c RecordCount) isLoss() bool {
 	return c.Cause == causeRejected || c.Cause == causeRemoved
 }
 
+// lossText describes a loss in a clause, such as "totals dropped 3 records with an error".
 func (c RecordCount) lossText(s *Status) string {
 	if c.Cause == causeRemoved {
 		return fmt.Sprintf("Kafka has removed records of %s before sink %s read them",

@@ -25,7 +25,8 @@ func (s *Status) AddRedaction(text, redacted string) {
 	s.Redactions[text] = redacted
 }
 
-// addRedactions adds those of another status. It leaves the map of s alone.
+// addRedactions adds the redactions of another status. It makes a new map, because other copies of
+// s may share the old one.
 func (s *Status) addRedactions(more map[string]string) {
 	if len(more) > 0 {
 		all := maps.Clone(more)

@@ -56,6 +56,8 @@ func WithViews(g *Graph, script *Script) *Graph {
 		s := statements[n.ID]
 		i, hasView := latestView[s]
 		switch {
+		// Only the operators of a table, a view or an INSERT are grouped. Any other node is a box
+		// of its own.
 		case n.Kind != OperatorNode || s == nil || s.Kind == "":
 			all.put(n.ID, n.ID)
 		case hasView && all.canJoin(n.ID, grouped.Views[i].Nodes[0]):
@@ -70,8 +72,9 @@ func WithViews(g *Graph, script *Script) *Graph {
 	return &grouped
 }
 
-// boxes is a graph whose nodes are put into boxes, in topological order. A box has the ID of its
-// first node.
+// boxes keeps WithViews from forming a cycle. A box is what is drawn as one node: a GraphView, or a
+// single node outside all views. Nodes are put into boxes in topological order, and a box has the
+// ID of its first node.
 type boxes struct {
 	// inputs and boxOf are by node, and readers has the other boxes that read each box.
 	inputs  map[string][]string
@@ -96,7 +99,8 @@ func (b boxes) put(node, box string) {
 	}
 }
 
-// canJoin reports whether no input of node is downstream of box.
+// canJoin reports whether no input of node is downstream of box. Otherwise records would leave the
+// box and come back to it, which is a cycle.
 func (b boxes) canJoin(node, box string) bool {
 	downstream := map[string]bool{}
 	for next := []string{box}; len(next) > 0; next = next[1:] {

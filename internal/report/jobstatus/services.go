@@ -25,7 +25,8 @@ func CallFailures() []CallFailure { return []CallFailure{CallNotNow, CallMisconf
 type Service struct {
 	// Operator is the name of the operator, or SINK.deliver.
 	Operator string `json:"operator"`
-	// Calls and Events count the attempts that had events, including the failed ones.
+	// Calls counts the calls that carried events, including the failed ones. Events counts their
+	// events.
 	Calls  int64 `json:"calls"`
 	Events int64 `json:"events"`
 	// Retries and Failures include the calls with no keys, which are the only ones during an outage.

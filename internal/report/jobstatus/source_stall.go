@@ -18,6 +18,8 @@ func longestStall(s *Status, seconds func(SourcePartition) int64) (worst SourceP
 	return worst
 }
 
+// unavailableSource finds the partition whose fetches have failed for longest. It skips those
+// without an Error, which each instance reports only for its longest outage.
 func unavailableSource(s *Status) *Diagnosis {
 	p := longestStall(s, func(p SourcePartition) int64 {
 		if p.Error == "" {
@@ -33,6 +35,9 @@ func unavailableSource(s *Status) *Diagnosis {
 			p.Partition, p.Topic, rounded(float64(p.UnavailableSeconds)), quoted(p.Error))}
 }
 
+// openTransaction finds the partition that has waited longest for a producer's open transaction. A
+// bounded run, which cannot end meanwhile, reports the wait after stallSeconds. Any other job
+// reports it after inputWaitSeconds.
 func openTransaction(s *Status) *Diagnosis {
 	p := longestStall(s, func(p SourcePartition) int64 { return p.TransactionWaitSeconds })
 	if p.TransactionWaitSeconds < stallSeconds || s.Bounded == nil && p.TransactionWaitSeconds < inputWaitSeconds {
@@ -54,6 +59,8 @@ func hasHangingTransaction(s *Status) bool {
 	})
 }
 
+// unservedSource finds a partition whose broker responds to fetches, but does not return the
+// committed records that it has.
 func unservedSource(s *Status) *Diagnosis {
 	p := longestStall(s, func(p SourcePartition) int64 { return p.UnservedSeconds })
 	if p.UnservedSeconds < inputWaitSeconds {

@@ -54,9 +54,14 @@ func (s *Status) worded(file, script string) string {
 	return file
 }
 
-// timeSettings names the settings of a source's event time, and some of their values.
+// timeSettings has the words for the settings of a source's event time, as a message to the author
+// of the job needs them. ahead, idle, follow, unit and disorder name settings. never is the value
+// of idle that turns idleness off, and followClock is follow with the value clock. seconds is the
+// advice for event times that are given in seconds.
 type timeSettings struct{ ahead, idle, never, follow, followClock, unit, seconds, disorder string }
 
+// timeSettings returns the words for the source c: keys of a pipeline file, or the options of a
+// table in a script.
 func (s *Status) timeSettings(c *SourceClock) timeSettings {
 	if key := c.timeKey(); !s.isSQL() {
 		return timeSettings{
@@ -93,7 +98,8 @@ func (s *Status) emit(value string) string {
 const convertSeconds = "compute the WATERMARK column with TO_TIMESTAMP_LTZ(seconds, 0)"
 
 // watermarkRemedy tells the author of a script which delay in the WATERMARK would cover the late
-// records. enough is that delay in seconds.
+// records. enough is that delay in seconds. share tells how many of the records it covers, such as
+// "all".
 func watermarkRemedy(c *SourceClock, enough float64, share string) string {
 	return fmt.Sprintf("In the WATERMARK of %s, subtract INTERVAL '%.0f' SECOND instead of '%.10g' SECOND "+
 		"to cover %s its records; results then wait that long.",

@@ -241,7 +241,8 @@ const (
 	CheckSuperseded CheckResult = "superseded"
 )
 
-// AddShare merges the status of another instance into s.
+// AddShare merges the status of another instance into s. The share of an instance is the part of
+// the job that it runs.
 func (s *Status) AddShare(of *Status) {
 	s.Sources, s.Subtasks = append(s.Sources, of.Sources...), append(s.Subtasks, of.Subtasks...)
 	s.Channels, s.States = append(s.Channels, of.Channels...), append(s.States, of.States...)

@@ -95,6 +95,7 @@ func VerdictOf(s *Status) *Verdict {
 	return judge(s)
 }
 
+// judge computes the verdict. The first finding decides its kind and its level.
 func judge(s *Status) *Verdict {
 	all := findings(s)
 	if len(all) == 0 {
@@ -115,6 +116,9 @@ func judge(s *Status) *Verdict {
 	return v
 }
 
+// findings returns all reasons why a job is not healthy, the most serious first. A job that is not
+// running gets only the checks that can explain a start which does not finish, and that of the
+// disks.
 func findings(s *Status) (all []Finding) {
 	add := func(kind VerdictKind, d *Diagnosis) {
 		if d != nil {
@@ -140,6 +144,7 @@ func findings(s *Status) (all []Finding) {
 	if len(all) == 0 { // a warning often repeats another finding
 		add(VerdictWarning, firstWarning(s))
 	}
+	// waitingInput has already reported a transaction that hangs.
 	if !hasHangingTransaction(s) {
 		add(VerdictWarning, openTransaction(s))
 	}
@@ -153,6 +158,7 @@ func findings(s *Status) (all []Finding) {
 // are shorter, so their errors come first.
 const hangingSinkSeconds = 120
 
+// blockedSink finds a sink whose delivery fails, or whose destination hangs without an error.
 func blockedSink(s *Status) *Diagnosis {
 	if failing := blockedDelivery(s); failing != nil {
 		return failing
@@ -180,7 +186,8 @@ const (
 	failureWindow = 15 * time.Minute
 )
 
-// hasCommitted reports whether the current attempt has committed a checkpoint.
+// hasCommitted reports whether the current attempt has committed a checkpoint. A checkpoint that it
+// has only restored, or that an earlier attempt committed, does not count.
 func hasCommitted(s *Status) bool {
 	c := s.Checkpoints.Committed
 	return c != nil && !c.Restored && !c.Time.Before(s.AttemptStarted)
@@ -190,7 +197,8 @@ func notCommitting(s *Status) *Diagnosis {
 	return cmp.Or(failingStore(s), failingOutput(s), failingAttempts(s), overdueCommit(s))
 }
 
-// overdueCommit does not count the time in which the job was stopped, restoring or idle.
+// overdueCommit finds an attempt that has committed nothing for too long. It does not count the
+// time in which the job was stopped, restoring or idle.
 func overdueCommit(s *Status) *Diagnosis {
 	waited := recentOf(s).RunningSeconds
 	if hasCommitted(s) {
@@ -206,6 +214,8 @@ func overdueCommit(s *Status) *Diagnosis {
 	return d
 }
 
+// awaitedCommit finds an attempt before its first commit, unless notCommitting has a finding that
+// is more serious.
 func awaitedCommit(s *Status) *Diagnosis {
 	if hasCommitted(s) || notCommitting(s) != nil {
 		return nil
@@ -227,7 +237,8 @@ func addOverdueCheckpoint(s *Status, d *Diagnosis) {
 	}
 }
 
-// failingAttempts finds a job whose attempts end before any of them is overdue.
+// failingAttempts finds a job with at least failureLoop recent failures since its last commit.
+// overdueCommit misses such a job if each attempt ends before its commit is overdue.
 func failingAttempts(s *Status) *Diagnosis {
 	var committed time.Time
 	if c := s.Checkpoints.Committed; c != nil {

@@ -12,7 +12,7 @@ type View struct {
 	State    ViewState `json:"state"`
 	// Declared is true if the view is loaded before its first read.
 	Declared bool `json:"declared,omitempty"`
-	// Loaded is the share that the latest load has read.
+	// Loaded is the progress of the latest load of the view, from 0 to 1.
 	Loaded float64 `json:"loaded"`
 	// AgeSeconds is the age of the checkpoint that a ready view serves.
 	AgeSeconds float64 `json:"age_seconds,omitempty"`

@@ -99,7 +99,9 @@ func (s *Status) meet(a, b sourcedPartition) bool {
 	})
 }
 
-// waitOf returns nil if no partition holds the operator back.
+// waitOf returns nil if no partition holds the operator back. Otherwise it returns the first reason
+// that applies: a backfill, partitions that have not reported, a table that is loading, records
+// that wait within the job, or the partition with the lowest watermark.
 func (s *Status) waitOf(o *Operator) *Wait {
 	if w := s.backfillWait(o); w != nil {
 		return w
@@ -125,6 +127,7 @@ func (s *Status) waitOf(o *Operator) *Wait {
 		return w
 	}
 	w := s.explain(p)
+	// The operator is behind even its slowest partition, and a full channel may be the reason.
 	if i := slices.IndexFunc(s.Channels, func(c Channel) bool { return c.Full }); i >= 0 &&
 		o.Watermark.compare(p.Watermark) < 0 {
 		w.Text += fmt.Sprintf(" The operator has not got that far, and the buffer %q is full: "+
@@ -164,6 +167,8 @@ func (s *Status) explain(p sourcedPartition) *Wait {
 		"If that lasts, look for full buffers and retries in weir status --verbose.", holds)
 }
 
+// explainPause names what a paused partition waits for: a table that is loading, or else the
+// slowest active partition that feeds the same operator. holds is the start of the text.
 func (s *Status) explainPause(p sourcedPartition, holds string) *Wait {
 	if table, found := s.firstPartition(func(other sourcedPartition) bool { return other.Loading }); found && !p.of.Table {
 		return table.wait(WaitLoading, "%s: it is paused. %s", holds, loadingText(table))
@@ -178,7 +183,9 @@ func (s *Status) explainPause(p sourcedPartition, holds string) *Wait {
 		holds, behind, behind.Watermark)
 }
 
-// explainCaughtUp explains a partition that is read to its end.
+// explainCaughtUp explains a partition that is read to its end. holds is the start of the text. The
+// text of each case describes its situation. An idle timeout of 0 means that the partition never
+// becomes idle.
 func (s *Status) explainCaughtUp(p sourcedPartition, holds string) *Wait {
 	t, keys := p.of.Time, s.timeSettings(p.of)
 	if t == nil {
@@ -202,6 +209,7 @@ func (s *Status) explainCaughtUp(p sourcedPartition, holds string) *Wait {
 			"%s, its greatest event time minus the %s of %v. Only a newer record in this partition moves it, because "+
 				"no idle timeout is set; if the partition can be quiet, set %s to a duration such as 10s.",
 			holds, keys.disorder, duration.Format(disorder), keys.idle)
+	// The watermark is higher than the partition's own records could have made it.
 	case !p.Idle && p.Watermark.Time != nil && p.Watermark.Time.After(p.Greatest.Time.Add(-disorder)):
 		return p.wait(WaitData, "%s: idleness or its start has raised it, and its greatest event time is only %s. "+
 			"It moves on with a newer record, or once the partition is idle.", holds, p.Greatest)

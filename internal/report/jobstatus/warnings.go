@@ -32,8 +32,9 @@ func presentWarnings(s *Status) []string {
 	return slices.DeleteFunc(slices.Clone(s.Warnings), func(w string) bool { return slices.Contains(s.PastWarnings, w) })
 }
 
-// addWarnings adds the warnings that s does not have yet. A warning is past unless it is present in
-// one of the two. addWarnings changes no memory that s shares.
+// addWarnings adds the warnings of another status that s does not have yet. A warning stays in
+// PastWarnings only if neither status has it as a present warning. addWarnings changes no memory
+// that s shares.
 func (s *Status) addWarnings(of *Status) {
 	present := slices.Concat(presentWarnings(s), presentWarnings(of))
 	for _, w := range of.Warnings {
@@ -48,6 +49,9 @@ func (s *Status) addWarnings(of *Status) {
 // throttleMemory is how long a quota is a finding after its last wait.
 const throttleMemory = time.Minute
 
+// operationWarnings returns the warnings about running the job, as opposed to its records: repeated
+// failures, excluded instances, failed preloads, input near its retention, failed savepoints, and
+// quotas.
 func operationWarnings(s *Status) (texts []string) {
 	failures := failuresWithin(s, failureWindow)
 	if len(failures) >= failureLoop && len(failuresWithin(s, Recently)) > 0 { // the job recovers from fewer by design
@@ -90,6 +94,7 @@ func retentionText(r InputRisk) string {
 	return fmt.Sprintf("Retention %s records of %s that %s needs", verb, r.Topic, reader)
 }
 
+// noticeWarnings returns the texts of the notices that are warnings and still apply.
 func noticeWarnings(s *Status) (texts []string) {
 	for _, n := range s.Notices {
 		if n.Warning && stillApplies(s, n) {

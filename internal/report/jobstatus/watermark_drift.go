@@ -42,6 +42,8 @@ func (d *DriftDetector) Observe(s *Status) (drifts []Drift) {
 
 	for _, o := range s.Operators {
 		in, waits := inputOf(s, o)
+		// A distance needs a partition that the operator waits for, its watermark as a time, and an
+		// event time that was read. Streams are not read while a table is loading.
 		if !waits || in.holder.Loading || in.holder.Watermark.Time == nil || in.greatest.Time == nil {
 			continue
 		}
@@ -55,6 +57,8 @@ func (d *DriftDetector) Observe(s *Status) (drifts []Drift) {
 		d.trails[o.Operator] = t
 
 		lost := now.delay - t.first.delay
+		// A drift must have lasted for several periods, and have cost more than stallGrace in
+		// total.
 		if t.losses >= driftPeriods && t.current.delay-t.first.delay > stallGrace {
 			within := now.at.Sub(t.first.at)
 			drifts = append(drifts, Drift{Operator: o.Operator, LostSeconds: lost.Seconds(), Seconds: within.Seconds()})
@@ -74,6 +78,9 @@ type distance struct {
 	starved bool
 }
 
+// distanceOf measures how far the watermark of o is behind at s.Time. The watermark is starved if
+// its partition is read to the end while other input is ahead, and backpressure does not explain
+// that.
 func distanceOf(s *Status, o Operator, in timedInput) distance {
 	watermark := *in.holder.Watermark.Time
 	d := distance{
@@ -128,6 +135,8 @@ func (t *trail) add(now distance, period time.Duration) {
 	t.previous, t.current = t.current, now
 }
 
+// driftingWatermark reports the first drift for which a single partition is to blame. It reports
+// none while a watermark is stalled, which is the more serious finding.
 func driftingWatermark(s *Status) *Diagnosis {
 	if stalledWatermark(s) != nil {
 		return nil

@@ -40,12 +40,15 @@ func (d *StallDetector) Observe(s *Status) (stalls []Stall) {
 
 	for _, o := range s.Operators {
 		in, waits := inputOf(s, o)
+		// A watermark may stand still if the job is only busy, or if no input is ahead of it.
 		if !waits || heldByBackpressure(s, o) || !in.isAhead(0) {
 			continue
 		}
 
 		now := hold{since: s.Time, watermark: in.holder.Watermark, read: readFrom(s, in.holder)}
 		last, known := before[o.Operator]
+		// The hold goes on only while the watermark is unchanged. It starts again while the job
+		// reads a backlog of the partition, whose later records may still move the watermark.
 		catchesUp := !in.holder.CaughtUp && now.read != last.read
 		if known && !catchesUp && now.watermark.compare(last.watermark) == 0 {
 			now.since = last.since
@@ -69,7 +72,8 @@ type timedInput struct {
 	disorder, idle time.Duration
 }
 
-// inputOf returns false if the operator waits for no partition.
+// inputOf sums up the input of o. waits is false if the operator waits for no single partition, or
+// if its whole input is quiet.
 func inputOf(s *Status, o Operator) (in timedInput, waits bool) {
 	if o.Wait == nil || o.Wait.Reason == WaitQuiet {
 		return in, false
@@ -100,6 +104,8 @@ func heldByBackpressure(s *Status, o Operator) bool {
 // period to become idle, and follows the others after another.
 func (in *timedInput) patience() time.Duration { return stallGrace + 2*in.idle }
 
+// add includes one source of the operator. The changes of a table that is read by event time do not
+// count for greatest.
 func (in *timedInput) add(c *SourceClock) {
 	if c.Time == nil {
 		return
@@ -114,7 +120,8 @@ func (in *timedInput) add(c *SourceClock) {
 	}
 }
 
-// isAhead reports whether the input leads the watermark by more than its disorder and margin.
+// isAhead reports whether the input leads the watermark by more than its disorder and margin. A
+// table that is loading counts as behind the input only if an open transaction blocks it.
 func (in *timedInput) isAhead(margin time.Duration) bool {
 	switch watermark := in.holder.Watermark.Time; {
 	case in.holder.Loading: // streams are not read meanwhile, so their event times are unknown
@@ -136,6 +143,7 @@ func readFrom(s *Status, p sourcedPartition) int64 {
 	return 0
 }
 
+// stalledWatermark reports the first stall for which a single partition is to blame.
 func stalledWatermark(s *Status) *Diagnosis {
 	for _, stall := range recentOf(s).Stalls {
 		if w := s.operator(stall.Operator).Wait; w != nil && w.Partition >= 0 {

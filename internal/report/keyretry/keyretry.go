@@ -1,4 +1,7 @@
 // Package keyretry connects an operator whose keys wait for a retry with its subtask and the status.
+//
+// An operator with the option retry tries a failed event again after the delays of a schedule. The
+// later events of the same key wait behind that event.
 package keyretry
 
 import (
@@ -24,6 +27,7 @@ type Monitor struct {
 	// Next is the time of the next try in epoch milliseconds, or math.MaxInt64 if none is scheduled.
 	Next atomic.Int64
 
+	// skipped is the sum of the durations passed to Skip.
 	skipped time.Duration
 }
 

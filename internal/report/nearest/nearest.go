@@ -3,7 +3,9 @@ package nearest
 
 import "strings"
 
-// Match returns the known name nearest to name, or "" when none is near enough to be meant.
+// Match returns the known name nearest to name, or "" when none is near enough to be meant. It
+// ignores case, and allows one edit for every three bytes of name, but at least one. If no name is
+// that near, it looks for one that differs only by a suffix; see extended.
 func Match(name string, known []string) string {
 	best, bestDistance := "", max(1, len(name)/3)+1
 	for _, k := range known {
@@ -56,6 +58,8 @@ func HintBehind(prefix, name string, known []string) string {
 
 // distance is the number of insertions, deletions, replacements and swaps of neighbours between a and b.
 func distance(a, b string) int {
+	// Entry j of row i is the distance between a[:i] and b[:j]. last is row i-1, and before is row
+	// i-2.
 	before, last := make([]int, len(b)+1), make([]int, len(b)+1)
 	for j := range last {
 		last[j] = j
@@ -69,6 +73,7 @@ func distance(a, b string) int {
 				cost = 0
 			}
 			row[j] = min(last[j]+1, row[j-1]+1, last[j-1]+cost)
+			// The last two bytes are swapped, as in "form" and "from", which counts as one edit.
 			if i > 1 && j > 1 && a[i-1] == b[j-2] && a[i-2] == b[j-1] {
 				row[j] = min(row[j], before[j-2]+1)
 			}

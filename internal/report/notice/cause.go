@@ -53,7 +53,8 @@ const (
 	MatchCut
 	// VersionExpired counts the rows that found no version of a table, and were older than its history.
 	VersionExpired
-	// WindowCut counts the records of windows that will be skipped, while those are still open.
+	// WindowCut counts the records of windows that will be skipped because a source starts inside
+	// them. It grows while those windows are still open.
 	WindowCut
 	// WindowSkipped counts the rows that were not written because a source starts inside their window.
 	// WindowPartial counts those that were written although their window may lack records.
@@ -63,10 +64,12 @@ const (
 	// LateRemoval counts the rows that were replaced or deleted after that.
 	LateChange
 	LateRemoval
-	// FailedInCopy counts the records that failed in a step that runs twice, in the copy that leaves
-	// on_error and on_late to the other one.
+	// FailedInCopy counts the records that failed in a step that runs twice, once sorted by event
+	// time and once unsorted. Only one copy applies on_error and on_late. The other one counts this
+	// cause.
 	FailedInCopy
-	// Epoch counts the event times in 1970 that are recent times in a larger unit.
+	// Epoch counts the event times in 1970 that would be recent times in a larger unit, as when
+	// seconds are read as milliseconds.
 	Epoch
 	// EncodingInDoubt counts the change events with a time or a decimal that may mean something else.
 	EncodingInDoubt
@@ -76,14 +79,15 @@ const (
 	FutureTime
 	// ClockSkew is counted only by earlier releases, for a TTL over sources whose clocks disagreed.
 	ClockSkew
-	// HistoryMixed counts the records of a join that are a TTL behind the others by both times.
+	// HistoryMixed counts the records that reached a join while its sources were more than a TTL
+	// apart. The rows that such a record should match may have expired.
 	HistoryMixed
 	// NullKeyPart counts the records that reached deduplicate with a null in their key.
 	NullKeyPart
 	// RankedAsText counts the expressions that compare numbers as text, once in each subtask.
 	RankedAsText
-	// KeyMoved counts the changes of a table without event time whose key has its row or its
-	// tombstone from another partition.
+	// KeyMoved counts the changes of a table without event time whose key has a stored row or
+	// tombstone from another partition. That happens after partitions are added to the topic.
 	KeyMoved
 	// DeleteDropped counts the tombstones for which the key of an upserting sink has no result.
 	DeleteDropped
@@ -101,16 +105,20 @@ const (
 	TableBehind
 	// DeletionForgotten counts the deleted rows that a lookup has forgotten early, at one of its limits.
 	DeletionForgotten
-	// UnsettledHeld counts the rows of a netted sink at each checkpoint that has waited for them in vain.
-	// UnsettledWritten counts those that were written although they may show a part of a change.
+	// A sink with net changes holds its rows until a settled checkpoint. UnsettledHeld counts the
+	// held rows at each checkpoint that was not settled. UnsettledWritten counts the rows that
+	// could not be held, and may be intermediate results.
 	UnsettledHeld
 	UnsettledWritten
 	// DeletedEarly counts the tombstones that could not wait for a settled checkpoint.
 	DeletedEarly
-	// SplitByTTL counts, at each checkpoint, the records that wait for a TTL before a sink which waits
-	// for settled checkpoints.
+	// SplitByTTL counts, at each checkpoint, the records of a backlog that still wait to be sorted
+	// for a TTL, upstream of a sink that waits for settled checkpoints. The sink may then write
+	// intermediate results.
 	SplitByTTL
-	// SplitByQuiet counts the changes that a sorted table could not merge with the others of their time.
+	// SplitByQuiet counts the changes whose event time the watermark had passed while the input was
+	// quiet. A table that is sorted by time could not merge them with the other changes of that
+	// time.
 	SplitByQuiet
 	// ErrorReplaced counts the failing rows that a later input record replaced before on_error applied.
 	ErrorReplaced
@@ -123,6 +131,7 @@ const (
 	RightBeforeMatch
 	FirstMatch
 
+	// causes is the number of causes.
 	causes
 )
 

@@ -38,6 +38,7 @@ type Counters struct {
 }
 
 type counter struct {
+	// count is the number of occurrences, and most is the greatest value passed to Measure.
 	count, most atomic.Int64
 	example     atomic.Pointer[Example]
 	// fresh is true from Keep until the example is logged.
@@ -111,6 +112,7 @@ func (r *Registry) Of(node string) *Counters {
 
 // Reading is the state of one counter.
 type Reading struct {
+	// Node names the source, the step or the sink.
 	Node  string
 	Cause Cause
 	// Most is the greatest value of Counters.Measure.

@@ -34,6 +34,8 @@ type credentialsReport struct {
 
 // Watch checks the files at once, and then in the background until stop is called.
 func (c *Credentials) Watch(files secret.Inventory, instance string, logger *slog.Logger) (stop func()) {
+	// logged has the time at which each current warning was last logged. A warning that goes away
+	// is forgotten, so it is logged at once if it comes back.
 	logged := map[string]time.Time{}
 	check := func() {
 		report, current := checkCredentials(files, instance, time.Now()), map[string]time.Time{}
@@ -66,7 +68,8 @@ func CredentialWarnings(files secret.Inventory, instance string) []string {
 	return checkCredentials(files, instance, time.Now()).warnings
 }
 
-// checkCredentials names the instance in each warning, because all instances show it.
+// checkCredentials reads the files, and warns of each one that is unusable and of each certificate
+// that expires soon. A warning names the instance, because all instances of a cluster show it.
 func checkCredentials(files secret.Inventory, instance string, now time.Time) *credentialsReport {
 	r := new(credentialsReport)
 	all := slices.Clone(files.Secrets)

@@ -25,14 +25,18 @@ func fillNotices(s *jobstatus.Status, subtasks []*task.Stats) {
 	}
 }
 
-// The least time between two lines about one cause in one node.
+// The least time between two lines about one cause in one node: for a warning, and for a line at
+// the level Info.
 const warningInterval, noteInterval = time.Minute, 15 * time.Minute
 
-// examineInterval is the time between two looks at the job for counts that were not worth a line.
-// Such counts stay due for as long as the job is idle.
+// A notice is due if its count has grown and its last line is not recent. The status of the whole
+// job may then show that it needs no line, as for delays that made no record late. Such a notice
+// stays due. examineInterval is the least time between two requests for that status while the due
+// counts are unchanged.
 const examineInterval = 5 * time.Second
 
-// NoticeLog tells the notices of the subtasks of this instance, with examples. One goroutine uses it.
+// NoticeLog logs the notices of the subtasks of this instance, with examples. One goroutine uses
+// it.
 type NoticeLog struct {
 	logger   *slog.Logger
 	plan     *topology.Plan
@@ -59,8 +63,8 @@ func NewNoticeLog(logger *slog.Logger, plan *topology.Plan, subtasks []*task.Sta
 }
 
 // Observe logs each notice whose count in this instance has grown since its last line, unless that
-// line is recent. job is called only then. It returns the status of the whole job, because a record
-// may be late in another instance than the one that knows the cause.
+// line is recent. It calls job only if there is such a notice. job returns the status of the whole
+// job, because a record may be late in another instance than the one that knows the cause.
 func (l *NoticeLog) Observe(now time.Time, job func() jobstatus.Status) {
 	var own jobstatus.Status
 	fillNotices(&own, l.subtasks)
@@ -81,6 +85,8 @@ func (l *NoticeLog) Observe(now time.Time, job func() jobstatus.Status) {
 		if cause, _ := notice.Parse(n.Cause); cause.IsDelay() {
 			late = s.LateBehind(n.Node)
 		}
+		// Skip a notice that is not due in this instance, one that needs no attention, and a delay
+		// after whose last line no further record was late.
 		if due[key] == 0 || n.Text == "" || late > 0 && late == l.logged[key].late {
 			continue
 		}
@@ -121,6 +127,7 @@ func (l *NoticeLog) line(n jobstatus.Notice) notice.Line {
 	if e.Source >= 0 && int(e.Source) < len(l.plan.Sources) {
 		line.Topic, line.Partition, line.Offset = l.plan.Sources[e.Source].Topic, e.Partition, e.Offset
 	}
+	// For a join that never matches, a key of each side shows how the two differ.
 	if cause == notice.LeftBeforeMatch {
 		line.Example = "the left key " + e.Text
 		if right := l.example(n.Node, notice.RightBeforeMatch).Text; right != "" {

@@ -28,6 +28,7 @@ func FillOperators(
 				Late: step.Late.Load(), BufferedBytes: step.Buffered.Load(), Place: plan.Place(plan.Steps[i].Name),
 				Location: topology.PlannedNames(plan).Locate(plan.Steps[i].Owner.Name, nil),
 			}
+			// A watermark is shown only for a step that uses it, and that has a source to move it.
 			if plan.Steps[i].Timed && len(feeding[i]) > 0 {
 				o.Watermark, o.Sources = jobstatus.WatermarkOf(step.Watermark.Load()), feeding[i]
 			}
@@ -69,6 +70,8 @@ func feedingSources(plan *topology.Plan) [][]string {
 	return feeding
 }
 
+// clockOf describes the event time of the partitions of a source that one subtask reads. from is
+// that subtask's status of the source, whose durations are in milliseconds.
 func clockOf(
 	source *topology.Source, from *task.SourceStatus, backlog func(string, int32) Backlog,
 ) jobstatus.SourceClock {

@@ -19,6 +19,7 @@ func Text(s string) string {
 	out := make([]byte, 0, len(s))
 	for len(s) > 0 {
 		r, size := utf8.DecodeRuneInString(s)
+		// RuneError with a size of 1 is an invalid byte, and not the character U+FFFD itself.
 		if unsafe(r) || r == utf8.RuneError && size == 1 {
 			quoted := strconv.Quote(s[:size])
 			out = append(out, quoted[1:len(quoted)-1]...)

@@ -77,8 +77,8 @@ func (e *privateError) Redacted() string {
 	return Mark
 }
 
-// Text returns an error with the text and the redacted text of err, which does not wrap err. It is
-// for quoting an error without taking on its class.
+// Text returns an error with the text and the redacted text of err, which does not wrap err. Use it
+// to quote an error that errors.Is and errors.As must not find.
 func Text(err error) error { return &textError{err.Error(), Error(err)} }
 
 type textError struct{ text, redacted string }

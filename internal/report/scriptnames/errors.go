@@ -10,8 +10,9 @@ import (
 // hashedField matches the name of a field that the compiler has made from a hash.
 var hashedField = regexp.MustCompile(`^\w+\$[0-9a-f]{12}(\$\w+)*$`)
 
-// Failure returns the error of a step for the header weir.error. A column replaces a field that is
-// named by a hash. Other fields keep their names, because the IDs of weir dlq list depend on them.
+// Failure returns the error of a step for the header weir.error of a dead letter. If the error
+// names a field whose name is a hash, the result names the script's column instead. Other fields
+// keep their names, because the IDs of weir dlq list depend on them.
 func (n *Names) Failure(step string, err error) error {
 	field, cause := columnerror.Split(err)
 	if n == nil || !hashedField.MatchString(field) {
@@ -20,7 +21,8 @@ func (n *Names) Failure(step string, err error) error {
 	return columnerror.Wrap(n.Column(step, field), cause)
 }
 
-// Explain returns the error of a step for a message. A column replaces any generated field.
+// Explain returns the error of a step for a message. Unlike Failure, it replaces the name of any
+// field that the step computes by the script's column. It also words ErrKeylessRow for a script.
 func (n *Names) Explain(step string, err error) error {
 	if errors.Is(err, ErrKeylessRow) && n.Of(step).Line > 0 {
 		return keylessRowError{}
@@ -32,7 +34,9 @@ func (n *Names) Explain(step string, err error) error {
 	return n.Failure(step, err)
 }
 
-// Refusal is an error that carries the stored step whose records keep an edit from starting.
+// Refusal is an error that keeps an edited job from starting, because of the records that the
+// checkpoint stores for one step. The interface lets a caller that knows the script rename that
+// step in the message.
 type Refusal interface {
 	error
 	// Step returns the name of that step.

@@ -1,5 +1,9 @@
 // Package scriptnames translates between the steps of a SQL job and the views, tables and columns of
 // its script. Messages and commands use it. A checkpoint stores only the Place of each operator.
+//
+// A script is compiled to the sources, operators and sinks of a pipeline, which are called items
+// here. One view can need several items. A column is a name in the script, and a field is its name
+// in the records. The compiler generates the names of some fields, which a message should not show.
 package scriptnames
 
 import (
@@ -18,7 +22,8 @@ type Names struct {
 	Tables map[string]*Table
 	// File is the name of the script, or that of the pipeline file that contains it.
 	File string
-	// former has the places of the stored operators.
+	// former has the places that a checkpoint has stored, by the name of the operator. They
+	// describe the operators that an edit has removed from the script; see WithFormer.
 	former map[string]Place
 }
 
@@ -74,7 +79,8 @@ type KeyColumn struct {
 	Type         types.Type
 }
 
-// Of returns the item that a step belongs to.
+// Of returns the item that a step belongs to. Without a script, or for an unknown step, the item
+// has only View, which is the name of the step.
 func (n *Names) Of(step string) Item {
 	if n == nil {
 		return Item{View: step}
@@ -86,6 +92,8 @@ func (n *Names) Of(step string) Item {
 	return Item{View: step}
 }
 
+// find looks for the operator, source or sink that owns a step: in the script, and then among the
+// removed operators.
 func (n *Names) find(step string) (Item, bool) {
 	owner := stepname.Owner(step)
 	if item, ok := n.Items[owner]; ok {
@@ -95,7 +103,8 @@ func (n *Names) find(step string) (Item, bool) {
 	return Item{View: place.View, Clause: place.Clause}, ok
 }
 
-// Places returns the place of each item that is not its own view.
+// Places returns the places for a checkpoint to store. It leaves out an item that has the name of
+// its view, because Of falls back to that name.
 func (n *Names) Places() map[string]Place {
 	if n == nil {
 		return nil
@@ -132,7 +141,8 @@ func (n *Names) Has(view string) bool {
 	return false
 }
 
-// Key returns the columns in the key of a step, or nil if they are unknown.
+// Key returns the columns in the key of a step, or nil if they are unknown. The step NAME.rows
+// stores the results of the item NAME, so it has the key of those.
 func (n *Names) Key(step string) []KeyColumn {
 	item := n.Of(step)
 	if step == stepname.Owner(step)+stepname.Rows || item.Key == nil {

@@ -6,9 +6,10 @@ import "github.com/weirstream/weir/internal/sql/types"
 // stored, and the readers of its rows need the declaration.
 type Table struct {
 	Name string
-	// Alias is the view that is inserted whole, or empty.
+	// Alias is the name of a view that the script inserts whole into the table. Readers may use it
+	// in place of Name. It is empty if there is no such view.
 	Alias string
-	// Columns has the physical columns, with those of Key.
+	// Columns has the physical columns, including the columns of the key.
 	Columns []types.Member
 	Key     []KeyColumn
 	// BareKey is true if the key of a record is the value of its only column.

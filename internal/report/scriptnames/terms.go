@@ -2,8 +2,9 @@ package scriptnames
 
 import "cmp"
 
-// options has the words of a script for the options of verbs that the verdict on an edit can name.
-// An entry has no article if the messages supply one.
+// options translates the options of verbs into the words of a script. The messages that tell
+// whether an edited job can keep its state name these options. An entry has no article if those
+// messages supply one.
 var options = map[string]string{
 	"join.between":   "time bound",
 	"join.broadcast": "whether the JOIN has a key",

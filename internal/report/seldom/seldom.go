@@ -16,8 +16,9 @@ const Every = 5 * time.Second
 // were left out. The zero value is ready. Any goroutine may use it.
 type Log struct {
 	// told says that a line was written and Over was not called since.
-	told    atomic.Bool
-	mu      sync.Mutex
+	told atomic.Bool
+	mu   sync.Mutex
+	// last is when Warn wrote its last line, and skipped counts the calls left out since then.
 	last    time.Time
 	skipped int
 	// began is when the failures began, and tries counts them.
@@ -51,6 +52,8 @@ func (l *Log) Over(logger *slog.Logger, msg string, args ...any) {
 		append(args, "after", after.Round(time.Millisecond), "tries", tries)...)
 }
 
+// due counts one failure, and reports whether a line is to be written for it. If so, skipped is the
+// number of failures that were left out before it.
 func (l *Log) due(now time.Time) (skipped int, due bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
