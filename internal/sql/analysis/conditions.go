@@ -7,6 +7,9 @@ import (
 	"github.com/weirstream/weir/internal/sql/relation"
 )
 
+// This file has the operations on conditions with which Guards carries a condition upstream, from
+// the step that states it to the step whose errors it excuses.
+
 // commonConditions returns the conditions that are in each of the lists.
 func commonConditions(lists [][]*expr.Expr) []*expr.Expr {
 	if len(lists) == 0 {
@@ -55,7 +58,10 @@ func overInput(conditions []*expr.Expr, columns []relation.Column) (rewritten []
 	return rewritten
 }
 
-// inlined returns e with the values of columns in place of their fields, or nil.
+// inlined returns e with the values of columns in place of their fields. If the column total is
+// price * n, then total > 0 becomes price * n > 0. It returns nil if e reads anything but those
+// columns with their own types, such as the key of the record, or if the text would exceed
+// maxGuardBytes.
 func inlined(e *expr.Expr, columns []relation.Column) *expr.Expr {
 	if e.Op == expr.Field || e.Op == expr.Part {
 		i := slices.IndexFunc(columns, func(c relation.Column) bool { return c.Field == e.Name })

@@ -10,13 +10,15 @@ import (
 // Equalities tells which expressions have the same value in each record of a relation. After
 // JOIN ... ON a.id = b.auction, those two columns do. It maps the text of an expression to its class.
 //
-// The kinds of joins and ranks must not depend on this fact, because running jobs have their state.
+// The planner must not use these equalities to choose the kind of a join or a rank. Running jobs
+// have stored their state for the kinds that were chosen without them.
 type Equalities map[string]*valueClass
 
 // valueClass stands for the value that some expressions share. Classes are compared by address.
 type valueClass struct{ _ byte }
 
-// classOf gives e a class of its own if it has none.
+// classOf returns the class of e, and gives e a class of its own if it has none. An expression that
+// depends on more than the record, such as NOW(), gets a new class each time, so it equals nothing.
 func (q Equalities) classOf(e *expr.Expr) *valueClass {
 	if q[e.Text] == nil || !e.Repeatable() {
 		q[e.Text] = new(valueClass)
@@ -34,8 +36,9 @@ func (q Equalities) merge(a, b *expr.Expr) {
 	}
 }
 
-// EqualitiesOf derives the fact for r. Each call has new classes, which keeps the sides of a self-join
-// apart. relation.MaxBranches limits the work.
+// EqualitiesOf returns the equalities in the records of r. It knows none for a source, a union, or
+// a step that gives a table the key of a sink (relation.Rekey). Each call has new classes, which
+// keeps the sides of a self-join apart. relation.MaxBranches limits the work.
 func EqualitiesOf(r *relation.Relation) Equalities {
 	switch {
 	case r.Query != nil:
@@ -94,7 +97,8 @@ func equalitiesOfPairs(j *relation.Join) Equalities {
 		}
 	}
 
-	// The other kinds compare with the key of a table's record, and not with its columns.
+	// Only an inner join has both values in each result. The kinds other than Regular and Interval
+	// compare with the key of a table's record, and not with its columns.
 	if j.Type != syntax.Inner || j.Kind != relation.Regular && j.Kind != relation.Interval {
 		return out
 	}

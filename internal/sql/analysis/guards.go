@@ -70,7 +70,8 @@ func isKeyedBy(s *relation.Side, in *relation.Relation, field string) bool {
 	})
 }
 
-// guarding returns the guards to write for e, which needs none if it cannot fail.
+// guarding returns those of the conditions that can serve as guards of e. It returns nil if e
+// cannot fail, and so needs none.
 func guarding(e *expr.Expr, conditions []*expr.Expr) []*expr.Expr {
 	if !e.CanFail() {
 		return nil
@@ -95,7 +96,8 @@ func (g *Guards) OfKey(r *relation.Relation, side *relation.Side) []*expr.Expr {
 	return guarding(side.Key, g.toMatch(r, side))
 }
 
-// KeyPart returns a part of the key of a side as a value of the side's input, or nil, and its guards.
+// KeyPart rewrites one part of the key of a side as an expression over the side's input, and
+// returns it with its guards. value is nil if the part cannot be rewritten; see inlined.
 func (g *Guards) KeyPart(
 	r *relation.Relation, side *relation.Side, part *expr.Expr,
 ) (value *expr.Expr, guards []*expr.Expr) {
@@ -121,6 +123,7 @@ func (g *Guards) OfCarried(r *relation.Relation, side *relation.Side, c relation
 }
 
 // OfColumn returns the guards of a column of the query r, if all readers are joins on that column.
+// Any other reader may need the value itself, so an error in it must count.
 func (g *Guards) OfColumn(r *relation.Relation, c relation.Column) []*expr.Expr {
 	for _, reader := range g.readers[r] {
 		if j := reader.Join; j == nil || !isKeyedBy(j.Left, r, c.Field) && !isKeyedBy(j.Right, r, c.Field) {
@@ -130,7 +133,8 @@ func (g *Guards) OfColumn(r *relation.Relation, c relation.Column) []*expr.Expr 
 	return guarding(c.Value, overInput(g.required(r), r.Columns))
 }
 
-// required returns conditions over the records of r. A record that fails one affects no result.
+// required returns the conditions that all readers of r demand of its records, directly or further
+// downstream. A record that does not meet one of them affects no result.
 func (g *Guards) required(r *relation.Relation) []*expr.Expr {
 	if common, done := g.known[r]; done {
 		return common
@@ -175,7 +179,8 @@ func (g *Guards) toMatch(r *relation.Relation, side *relation.Side) []*expr.Expr
 	return append(impliedByAll(side, own), g.afterJoin(r, side)...)
 }
 
-// toCount returns the conditions that a row of side must meet to affect any result.
+// toCount returns the conditions that a row of side must meet to affect any result. If the join
+// emits the rows of side that have no match, a row counts even if it fails ON.
 func (g *Guards) toCount(r *relation.Relation, side *relation.Side) []*expr.Expr {
 	j := r.Join
 	keepsUnmatched := j.Type == syntax.Full || side == j.Left && (j.Type == syntax.Left || j.Type == syntax.Anti)
@@ -185,8 +190,11 @@ func (g *Guards) toCount(r *relation.Relation, side *relation.Side) []*expr.Expr
 	return g.toMatch(r, side)
 }
 
-// afterJoin returns the conditions on side that follow the join r. If the join fills side with nulls,
-// a condition such as id IS NULL does not count: the row that it excludes still hides another result.
+// afterJoin returns the conditions on side that the steps after the join r demand.
+//
+// An outer join fills side with nulls where it finds no match, and a condition that accepts nulls
+// is then left out. In a LEFT JOIN b ... WHERE b.id IS NULL, a row of b with an id fails the
+// condition. It matters all the same, because its match removes the result with nulls.
 func (g *Guards) afterJoin(r *relation.Relation, side *relation.Side) []*expr.Expr {
 	j := r.Join
 	filled := j.Type == syntax.Full || j.Type == syntax.Left && side == j.Right

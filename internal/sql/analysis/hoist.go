@@ -82,6 +82,7 @@ func (h *Hoister) rewrite(e *expr.Expr, conditions []*expr.Expr) *expr.Expr {
 	}
 
 	e = expr.New(e.Op, e.Name, e.Type, args...)
+	// The arguments of a user call are the name of the function and the ROW of its parameters.
 	if expr.IsUserCall(e) && h.canCompute(e.Args[1]) {
 		return expr.New(expr.Field, h.Prefix+h.resultOf(e, conditions), e.Type)
 	}
@@ -111,6 +112,11 @@ func predicate(name string, args ...*expr.Expr) *expr.Expr {
 }
 
 // reachedIf returns the conditions under which e computes the argument that follows earlier.
+//
+// The arguments of CASE and IF alternate between a WHEN and its THEN. CASE OF has its operand
+// before those, and each WHEN is a value to compare with it. A THEN is reached if its own WHEN is
+// true and no earlier one is. OR, AND and COALESCE stop at the first argument that decides the
+// result.
 func reachedIf(e *expr.Expr, earlier []*expr.Expr) (conditions []*expr.Expr) {
 	for i, arg := range earlier {
 		isWhen := e.Calls("CASE", "IF") && i%2 == 0
@@ -132,6 +138,8 @@ func reachedIf(e *expr.Expr, earlier []*expr.Expr) (conditions []*expr.Expr) {
 	return conditions
 }
 
+// canCompute reports whether an earlier step can compute e: e reads only fields of the stream, and
+// has no call of a user's function left in it.
 func (h *Hoister) canCompute(e *expr.Expr) bool {
 	return !e.Contains(func(part *expr.Expr) bool {
 		return expr.IsUserCall(part) || part.Op == expr.Field && h.FieldOf(part.Name) == ""
@@ -176,7 +184,9 @@ func (h *Hoister) resultOf(call *expr.Expr, conditions []*expr.Expr) string {
 	return c.Field
 }
 
-// shared returns the earlier call whose result c may read, or nil.
+// shared returns the earlier call whose result c may read, or nil. A call with a site needs a
+// result that no other site has taken, unless Separates is false. It prefers the result of its own
+// site.
 func (h *Hoister) shared(c HoistedCall) (found *HoistedCall) {
 	for i := range h.Calls {
 		switch earlier := &h.Calls[i]; {
@@ -195,8 +205,9 @@ func (c HoistedCall) covers(other HoistedCall) bool {
 	return expr.SameText(c.call, other.call) && len(unmet(c.conditions, other.conditions)) == 0
 }
 
-// fieldFor returns Field and Repeats of a new call. Checkpoints store the fields, so a further repeat
-// renames no other call.
+// fieldFor returns Field and Repeats of a new call. The first of several equal calls is named by
+// its function and a hash of its arguments. Each repeat has that name with a number from 2 on.
+// Checkpoints store the fields, so an edit that adds a repeat must rename no other call.
 func (h *Hoister) fieldFor(c HoistedCall) (field, repeats string) {
 	c = h.overFirstResults(c)
 	first := slices.IndexFunc(h.Calls, func(earlier HoistedCall) bool {

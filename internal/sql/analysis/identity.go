@@ -37,7 +37,9 @@ func IdentifyingColumns(r *relation.Relation) (columns []int) {
 	return columns
 }
 
-// identifies reports whether no two current rows of r agree in all known values.
+// identifies reports whether no two current rows of r agree in all known values. That holds if the
+// values include the key of r, or identify the input rows that r passes on. It is false for a
+// stream, which may repeat a row.
 func (known readSet) identifies(r *relation.Relation) bool {
 	given := slices.DeleteFunc(slices.Clone(r.Columns), func(c relation.Column) bool {
 		return c.Read == nil || !known[c.Read.Text]
@@ -80,6 +82,7 @@ func (known readSet) identifiesPairs(j *relation.Join) bool {
 			implied[c.Left.Text] = true
 		}
 	}
+	// A join on the key of the right table has at most one result for each left row.
 	hasOneMatch := j.Kind == relation.Tables
 	return implied.identifiesSide(j.Left) && (hasOneMatch || implied.identifiesSide(j.Right))
 }

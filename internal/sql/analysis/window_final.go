@@ -36,7 +36,7 @@ type finalStep struct {
 	bounds []relation.Column
 }
 
-// NewFinalWindows returns the facts for a pipeline in which only some steps may become final.
+// NewFinalWindows returns a FinalWindows in which a step closes only if allows returns true for it.
 func NewFinalWindows(allows func(step *relation.Relation) bool) *FinalWindows {
 	return &FinalWindows{
 		allows: allows, steps: map[*relation.Relation]finalStep{}, known: map[*relation.Relation][]relation.Column{},
@@ -89,7 +89,9 @@ func keepsTimesApart(e *expr.Expr) bool {
 	return e.Op == expr.Call && slices.Contains([]string{"ROW", "KEY_OBJECT", "JSON_TIME", "toMillis"}, e.Name)
 }
 
-// step decides whether and when r closes, and caches the result.
+// step decides whether and when r closes, and caches the result. A regular join can close even if
+// its result is a stream. Any other step must have rows that change. A rank that only gives rows
+// the key of a sink (Rekey, LatestWins) never closes.
 func (f *FinalWindows) step(r *relation.Relation) finalStep {
 	s, done := f.steps[r]
 	switch {
@@ -109,6 +111,7 @@ func (f *FinalWindows) step(r *relation.Relation) finalStep {
 	return s
 }
 
+// group returns how a GROUP BY closes, from the window bounds among the parts of its key.
 func (f *FinalWindows) group(r *relation.Relation) finalStep {
 	var parts []relation.Column
 	for _, part := range r.Key {
@@ -119,6 +122,7 @@ func (f *FinalWindows) group(r *relation.Relation) finalStep {
 	return finalByKey(parts)
 }
 
+// rank returns how a ranking closes, from the window bounds in its PARTITION BY.
 func (f *FinalWindows) rank(r *relation.Relation) finalStep {
 	var parts []relation.Column
 	inputs := f.over(r.Rank.Input, r.Rank.Input.Columns)
@@ -164,6 +168,7 @@ func (f *FinalWindows) regularJoin(j *relation.Join) finalStep {
 // final at the same time.
 func (f *FinalWindows) tableJoin(j *relation.Join) finalStep {
 	table := j.Right.Input
+	// A KeyForm of 0 means that the key is a ROW of its parts.
 	if j.Kind != relation.Tables || table.KeyForm != 0 {
 		return finalStep{}
 	}
@@ -258,6 +263,7 @@ func (f *FinalWindows) ofColumn(r *relation.Relation, i int) (t eventtime.Timing
 	return t
 }
 
+// appendBound appends the column that read reads, if its timing t is that of a window bound.
 func appendBound(bounds []relation.Column, read *expr.Expr, t eventtime.Timing) []relation.Column {
 	if !t.IsWindowBound() {
 		return bounds

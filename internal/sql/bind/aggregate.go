@@ -78,7 +78,9 @@ func distinctCall(
 // PercentileCall names the aggregate of PERCENTILE.
 const PercentileCall = "percentile_cont"
 
-// bindPercentile checks PERCENTILE or MEDIAN. Each fraction of an ARRAY becomes an aggregate of its own.
+// bindPercentile checks PERCENTILE or MEDIAN. Each fraction of an ARRAY becomes an aggregate of its
+// own. MEDIAN(x) is PERCENTILE(x, 0.5). For a group without values, the result is null, and not an
+// array of nulls.
 func bindPercentile(b *Binder, names Resolver, e *syntax.Expr) *expr.Expr {
 	isMedian := e.Text == "MEDIAN"
 	switch {
@@ -116,6 +118,7 @@ func bindPercentile(b *Binder, names Resolver, e *syntax.Expr) *expr.Expr {
 	return b.Apply(e.Pos, "CASE", b.Apply(e.Pos, "IS NULL", results[0]), expr.Null(), b.Apply(e.Pos, "ARRAY", results...))
 }
 
+// percentileAt returns the aggregate for one fraction, which must be a literal from 0 to 1.
 func percentileAt(b *Binder, value, fraction *expr.Expr) *expr.Expr {
 	call := b.Apply(fraction.Pos, "PERCENTILE", value, fraction)
 	if call.Has(expr.HasError) {
@@ -143,6 +146,7 @@ func GroupingOf(column *expr.Expr) *expr.Expr {
 
 // groupingBits checks a call of GROUPING. The last argument has the lowest bit.
 func groupingBits(b *Binder, names Resolver, e *syntax.Expr) (bits *expr.Expr) {
+	// Each argument takes one bit of a BIGINT, which must stay positive.
 	const most = 63
 	if len(e.Args) == 0 || len(e.Args) > most || e.Distinct || e.Filter != nil {
 		return b.Fail(e.Pos, "%s takes 1 to %d columns of GROUP BY, and neither DISTINCT nor FILTER", e.Text, most)

@@ -23,8 +23,11 @@ func (q *arrayQuery) overAllElements(e *expr.Expr) *expr.Expr {
 		return q.Fail(q.query.Pos, "the subquery selects a single element beside an aggregate; use MAX or ARRAY_AGG for it")
 	case e.Op != expr.AggregateCall:
 		return q.scope.capturedAs(e)
+	// The argument reads only the enclosing row. In SQL, such an aggregate belongs to the enclosing
+	// query.
 	case !e.Args[0].Constant() && !e.Contains(isOfElement):
 		return q.Refuse(q.query.Pos, "an aggregate of the enclosing query in a subquery", "compute it in a view")
+	// MAX_BY and MIN_BY have been rewritten as a max or a min of a ROW; see derived.go.
 	case e.Type.IsNested() && (e.Name == "min" || e.Name == "max"):
 		return q.Refuse(q.query.Pos, "MAX_BY or MIN_BY in a subquery over an array", joinUnnest)
 	}

@@ -21,9 +21,11 @@ type arrayQuery struct {
 	at    syntax.Pos
 	query *syntax.Select
 	scope *elementScope
+	// where is the checked WHERE clause, or TRUE if there is none.
 	where *expr.Expr
 }
 
+// joinUnnest is the advice for what such a subquery does not support.
 const joinUnnest = "write FROM t, UNNEST(t.list) in the enclosing query"
 
 func boolLiteral(text string) *expr.Expr {
@@ -82,6 +84,7 @@ func openArrayQuery(b *Binder, names Resolver, e *syntax.Expr) *arrayQuery {
 		b.Unsupported(s.Pos, "GROUP BY, HAVING, OVER or WITH in a subquery over an array", joinUnnest)
 	case s.Contains(syntax.IsSubquery):
 		b.Unsupported(s.Pos, "a subquery over a table inside one over an array", joinUnnest)
+	// After the array come the operands of the comparison, as in (a, b) IN (SELECT ...).
 	case len(e.Args) > 2:
 		b.Unsupported(e.Pos, "comparing several values with a subquery over an array", "use EXISTS with WHERE")
 	case scope.declare(b, s.From):
@@ -110,6 +113,7 @@ func (q *arrayQuery) item(exists bool) *expr.Expr {
 	var values []*expr.Expr
 	for _, item := range q.query.Items {
 		e := item.Expr
+		// A plain * or alias.* selects all columns of the element.
 		if e.Kind == syntax.Star && e.Args == nil && (e.Table.Text == "" || q.scope.isAlias(e.Table)) {
 			values = append(values, q.scope.columns...)
 			continue
@@ -157,7 +161,9 @@ func (q *arrayQuery) rows(value *expr.Expr) *expr.Expr {
 	return q.apply("ARRAY_SLICE", rows, expr.IntLiteral(1), expr.IntLiteral(order.Limit))
 }
 
-// sorted returns the values in the order of ORDER BY, or null if there are none. Ties keep their order.
+// sorted returns the values in the order of ORDER BY, or null if there are none. Ties keep their
+// order. Each element becomes a ROW of its value v and its sort terms k1, k2 and so on. The count
+// of 0 turns off the test of SORTED_VALUES for a list that was cut at its limit.
 func (q *arrayQuery) sorted(value *expr.Expr) *expr.Expr {
 	pairs := []*expr.Expr{expr.StringLiteral("v"), value}
 	var directions []byte
@@ -182,7 +188,9 @@ func (q *arrayQuery) sortTerm(e *syntax.Expr, value *expr.Expr) *expr.Expr {
 	return q.PerRow(q.Bind(q.scope, e), "ORDER BY")
 }
 
-// anyRow is true if the comparison of operand with one of rows is. Otherwise it is null if one is null.
+// anyRow returns the expression for operand <comparison> ANY (rows). It is true if the comparison
+// is true for one of the rows. Otherwise it is null if the comparison is null for one, and else
+// false.
 func (q *arrayQuery) anyRow(operand *expr.Expr, comparison string, rows *expr.Expr) *expr.Expr {
 	if rows.Has(expr.HasError) {
 		return rows

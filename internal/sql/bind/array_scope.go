@@ -58,7 +58,9 @@ func (s *elementScope) declare(b *Binder, f *syntax.From) bool {
 	return true
 }
 
-// Resolve implements Resolver.
+// Resolve implements Resolver. A name reads a column of the element if there is one. Any other
+// name, and a call that refers to the window or the processing time of the enclosing row, is
+// checked in the enclosing query and captured.
 func (s *elementScope) Resolve(b *Binder, e *syntax.Expr) *expr.Expr {
 	switch window, _ := syntax.WindowCall(e); {
 	case syntax.IsCallOf(e, "ROW"):
@@ -66,8 +68,10 @@ func (s *elementScope) Resolve(b *Binder, e *syntax.Expr) *expr.Expr {
 	case window != nil, syntax.CallsProcTime(e):
 	case !syntax.IsColumnName(e):
 		return nil
+	// A misspelled name is looked up here too, so that the error suggests the element's column.
 	case s.isAlias(e.Table), e.Table.Text == "" && (s.has(e.Name) || s.isMisspelled(e)):
 		return s.column(b, e.Name)
+	// In a.b, a may be a column of the element with the field b, or a table of the enclosing query.
 	case s.has(e.Table) && s.isKnownOutside(e):
 		return b.Fail(e.Pos, "both the elements and the enclosing query have %s; "+
 			"give its table another alias, or put the alias of UNNEST before it", e.Table.Text)
@@ -95,6 +99,7 @@ func (s *elementScope) isKnownOutside(e *syntax.Expr) bool {
 	case *elementScope:
 		return outer.isAlias(e.Table) || outer.isKnownOutside(e)
 	case QueryNames:
+		// A Binder of its own keeps the errors of this test out of the script's report.
 		trial := Binder{Report: &syntax.Report{}}
 		return !trial.Bind(outer, e).Has(expr.HasError)
 	}

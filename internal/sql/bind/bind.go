@@ -40,14 +40,18 @@ type OuterNames interface {
 // nothing more is reported.
 type Binder struct {
 	*syntax.Report
+	// Weight is the sum of expr.Expr.Weight over the expressions checked so far. The weight of an
+	// expression is about the length of its text with all views written out.
 	Weight int
-	Zone   expr.Zone
+	// Zone is the session's time zone.
+	Zone expr.Zone
 	// Around has the columns of the queries that enclose the current subquery.
 	Around []OuterNames
 	// SuppliesValues is true once an expression has needed a value that an operator supplies, such as
 	// the seed of RAND(); see expr.IsSupplied.
 	SuppliesValues bool
-	// Digits is nil outside a script, where a cast has the very type that it states.
+	// Digits decides whether timestamps keep their digits below a millisecond. It is nil outside a
+	// script, where a cast has the very type that it states.
 	Digits *syntax.Digits
 }
 
@@ -108,6 +112,7 @@ func (b *Binder) Bind(names Resolver, e *syntax.Expr) *expr.Expr {
 		bound = b.Member(b.Bind(names, e.Args[0]), e.Name)
 	case e.Function != nil, e.InFrom:
 		bound = bindUserCall(b, names, e)
+	// Only a call such as RAND() or UUID() has a site.
 	case e.Site != "":
 		bound = bindUnrepeatable(b, names, e)
 	case e.Kind == syntax.Call:
@@ -126,7 +131,8 @@ func (b *Binder) Bind(names Resolver, e *syntax.Expr) *expr.Expr {
 	return b.Place(e.Pos, bound)
 }
 
-// Condition returns an expression that is true if e is true, and never null.
+// Condition returns an expression that is true if e is true, and never null. It accepts a BOOLEAN
+// or an untyped NULL. clause names the place for the error message, such as WHERE.
 func (b *Binder) Condition(names Resolver, e *syntax.Expr, clause string) *expr.Expr {
 	bound := b.Bind(names, e)
 	if k := bound.Type.Kind; k != types.Boolean && k != types.Null && !bound.Has(expr.HasError) {
@@ -135,7 +141,8 @@ func (b *Binder) Condition(names Resolver, e *syntax.Expr, clause string) *expr.
 	return b.Apply(e.Pos, "IS TRUE", bound)
 }
 
-// PerRow refuses an aggregate in e.
+// PerRow returns e, or reports an error if e has an aggregate or a call with OVER. place names the
+// part of the query that is computed from a single row.
 func (b *Binder) PerRow(e *expr.Expr, place string) *expr.Expr {
 	if e.Has(expr.HasOver) {
 		return b.MisplacedOver(e.Pos)
@@ -174,6 +181,7 @@ func (b *Binder) explicitCast(e *syntax.Expr, arg *expr.Expr) *expr.Expr {
 		return b.Refuse(e.Pos, "casting "+arg.Type.String()+" to STRING in a time zone", "cast its times one by one")
 	case e.Text == "TRY_CAST":
 		return b.tryCast(e.Pos, arg, e.Type)
+	// The text names an implied cast from a string to a time, which must stay that kind of cast.
 	case implied.Explicit(e.Text) != e.Text && readsAsTime(arg, e.Type):
 		converted := b.impliedCast(e.Text, arg, e.Type)
 		if converted.Op == expr.Cast {
@@ -184,6 +192,8 @@ func (b *Binder) explicitCast(e *syntax.Expr, arg *expr.Expr) *expr.Expr {
 	return expr.New(expr.Cast, "CAST", e.Type, b.Zone.Towards(arg, e.Type))
 }
 
+// call checks the call of a built-in function. It passes window functions and each kind of
+// aggregate on to their own checks, and applies the session's zone to a scalar function.
 func (b *Binder) call(names Resolver, e *syntax.Expr) *expr.Expr {
 	f := function.Find(e.Text)
 	switch {
@@ -214,7 +224,10 @@ func (b *Binder) call(names Resolver, e *syntax.Expr) *expr.Expr {
 	return b.inZone(b.Apply(e.Pos, e.Text, args...))
 }
 
-// Apply checks the call of a known function, and converts the arguments.
+// Apply returns the call of a known function with arguments that are checked already. The
+// function's type rule gives the type of the result and the type that each argument must have, and
+// Apply adds the casts to those. If an argument is invalid, so is the result, without a further
+// error.
 func (b *Binder) Apply(at syntax.Pos, name string, args ...*expr.Expr) *expr.Expr {
 	wanted := make([]function.Arg, len(args))
 	for i, arg := range args {
@@ -237,6 +250,7 @@ func (b *Binder) Apply(at syntax.Pos, name string, args ...*expr.Expr) *expr.Exp
 	converted := slices.Clone(args)
 	for i, arg := range args {
 		to := wanted[i].Type
+		// The cast to a common type could change whether two nested values are equal.
 		if arg.Type.IsNested() && comparesArgument(f.Name, i, len(args)) && b.distorts(arg.Type, to) {
 			return b.Refuse(at, "comparing "+arg.Type.String()+" as "+to.String(), "give the members one type with CAST")
 		}

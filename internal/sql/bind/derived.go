@@ -37,7 +37,8 @@ func (l aggregateCall) arguments(names Resolver) (args []*expr.Expr) {
 	return args
 }
 
-// store returns the call of a function of the verb.
+// store returns the aggregate that the operator keeps in its state: the verb's function name over
+// item, with the result type t. With OVER, it covers the frame.
 func (l aggregateCall) store(name string, t types.Type, item *expr.Expr) *expr.Expr {
 	switch {
 	case item.Has(expr.HasError):

@@ -20,6 +20,8 @@ import (
 // when the limit has cut it.
 func (l aggregateCall) list(names Resolver) *expr.Expr {
 	e, args := l.call, l.arguments(names)
+	// The terms of ORDER BY are the last arguments, and terms is the index of the first one. The
+	// parser gives the JSON aggregates a first argument that tells whether nulls are written.
 	terms := len(args) - len(e.Listing.By)
 	if e.Text == "JSON_ARRAYAGG" || e.Text == "JSON_OBJECTAGG" {
 		return l.document(names, args[0].Name == "TRUE", args[1:terms], args[terms:])
@@ -32,6 +34,7 @@ func (l aggregateCall) list(names Resolver) *expr.Expr {
 
 	value := checked.Args[0]
 	item := l.item(value, args[terms:])
+	// ARRAY_AGG keeps null values, unless it has IGNORE NULLS. LISTAGG and COLLECT skip them.
 	if e.Text != "ARRAY_AGG" || e.Listing.IgnoreNulls {
 		item = l.unlessNull(value, item)
 	}
@@ -95,7 +98,8 @@ func (l aggregateCall) filtered(names Resolver, item *expr.Expr) *expr.Expr {
 	return l.Apply(l.call.Pos, "CASE", condition, item, expr.Null())
 }
 
-// item returns the ROW for the state. Its last fields are the terms.
+// item returns the ROW that the list stores for one input row. Its field v is the value, and k1, k2
+// and so on are the terms of ORDER BY.
 func (l aggregateCall) item(value *expr.Expr, terms []*expr.Expr) *expr.Expr {
 	pairs := []*expr.Expr{expr.StringLiteral("v"), value}
 	for i, term := range terms {
@@ -104,6 +108,7 @@ func (l aggregateCall) item(value *expr.Expr, terms []*expr.Expr) *expr.Expr {
 			return term
 		case l.call.Distinct && !expr.SameText(term, value):
 			return l.Fail(term.Pos, "with DISTINCT, ORDER BY takes only the argument of %s", l.call.Text)
+		// A first term that is the scalar value itself needs no field, because v is in its place.
 		case i > 0 || term.Type.IsNested() || !expr.SameText(term, value):
 			pairs = append(pairs, expr.StringLiteral(fmt.Sprint("k", i+1)), l.Sortable(term.Pos, term))
 		}
@@ -139,7 +144,8 @@ func (l aggregateCall) collect(item *expr.Expr) *expr.Expr {
 	return l.Apply(at, "SORTED_VALUES", list, size, expr.StringLiteral(directions.String()))
 }
 
-// sortLetters are those of SORTED_VALUES.
+// sortLetters has the letter by which SORTED_VALUES knows each direction. A capital puts nulls
+// first.
 var sortLetters = map[syntax.Direction]byte{
 	{}: 'a', {NullsFirst: true}: 'A', {Descending: true}: 'd', {Descending: true, NullsFirst: true}: 'D',
 }

@@ -23,6 +23,8 @@ func (b *Binder) Find(what string, name syntax.Name, names []string) int {
 	return -1
 }
 
+// suggest returns the end of the error for an unknown name: a similar name, a likely mistake, or
+// the list of all names if it is short.
 func suggest(what string, name syntax.Name, names []string) string {
 	const mostListed = 12
 	switch hint := nearest.Hint(name.Text, names); {
@@ -45,7 +47,8 @@ func withoutDerived(names []string) []string {
 	})
 }
 
-// DerivedMark starts the qualifier of a derivedTable.
+// DerivedMark starts the alias of a subquery that a rewrite in package check generates. A script
+// cannot name its columns.
 const DerivedMark = "$derived"
 
 // QualifyAlias names a ROW_NUMBER that is written in QUALIFY.

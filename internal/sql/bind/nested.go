@@ -28,7 +28,8 @@ func (b *Binder) Member(of *expr.Expr, name syntax.Name) *expr.Expr {
 	return expr.Invalid()
 }
 
-// Row checks ROW(...) in a script. In a canonical text, that call is a key.
+// Row checks ROW(...) in a script, and returns a NAMED_ROW whose fields are EXPR$0, EXPR$1 and so
+// on. The name ROW is not kept, because in a canonical text that call builds the key of a record.
 func (b *Binder) Row(names Resolver, e *syntax.Expr) *expr.Expr {
 	var args []*expr.Expr
 	for i, arg := range e.Args {
@@ -89,6 +90,8 @@ func formatsNestedInstant(from, to types.Type) bool {
 	if !from.IsNested() {
 		return false
 	}
+	// The whole value becomes one string, and has an instant among its members or as the key of a
+	// map.
 	if !to.IsNested() && (from.Holds(types.TimestampLTZ) || from.Key().Kind == types.TimestampLTZ) {
 		return true
 	}
@@ -114,8 +117,9 @@ func comparesArgument(name string, i, count int) bool {
 	return slices.Contains([]string{"=", "<>", "IN", "IS DISTINCT FROM", "NULLIF", "ITEM"}, name)
 }
 
-// distorts reports whether the members of a nested value would compare in another way than scalars
-// do after a cast. Such a cast rounds decimals, and ignores the session's zone.
+// distorts reports whether a cast of a nested value, made for a comparison, would give another
+// result than comparing its members as scalars. Such a cast rounds a decimal to a smaller scale,
+// and turns a local time into an instant without the session's zone.
 func (b *Binder) distorts(from, to types.Type) bool {
 	if !from.IsNested() {
 		return to.Kind == types.Decimal && to.Scale < from.Scale ||

@@ -51,7 +51,9 @@ type overBinder struct {
 	// names does not allow a further OVER.
 	names Resolver
 	e     *syntax.Expr
-	// partition, time, unit and preceding describe the window.
+	// partition and time are the checked PARTITION BY and ORDER BY. unit is ROWS or RANGE.
+	// preceding is the distance to the start of the frame, in rows or in milliseconds, or
+	// Unbounded.
 	partition []*expr.Expr
 	time      *expr.Expr
 	unit      string
@@ -71,6 +73,8 @@ func bindOver(b *Binder, names Resolver, e *syntax.Expr) *expr.Expr {
 	switch f := e.Frame; {
 	case f == nil:
 		return b.Fail(e.Pos, "%s needs OVER (PARTITION BY ... ORDER BY time)", e.Text)
+	// The clause allows no OVER, or the call names a window that the parser has not filled in from
+	// a WINDOW clause.
 	case !inQuery || s.InsideOver() == nil || f.Base.Text != "":
 		return b.MisplacedOver(e.Pos)
 	case len(f.By) != 1 || f.By[0].Descending:
@@ -107,6 +111,8 @@ func (b *Binder) RefuseOverOrder(at syntax.Pos, name string) *expr.Expr {
 
 func (o *overBinder) value(e *syntax.Expr) *expr.Expr { return o.Storable(o.Bind(o.names, e)) }
 
+// function checks the function before OVER, once the partition and the time are set. It is an
+// aggregate, LAG or LEAD, or a rank. Only the aggregates use the frame.
 func (o *overBinder) function() *expr.Expr {
 	switch e, known := o.e, slices.Concat(RunningAggregates, derivedAggregates, overNeighbours, overRanks); {
 	case slices.Contains(RunningAggregates, e.Text):
@@ -171,13 +177,15 @@ func (o *overBinder) neighbour() *expr.Expr {
 		}
 		t, rest = common, append(rest, o.Zone.Cast(fallback, common))
 	}
+	// An offset of 0 is the current row, which needs no window.
 	if offset == 0 {
 		return expr.New(expr.Cast, "CAST", t, o.Zone.Towards(value, t))
 	}
 	return o.over(name, t, append([]*expr.Expr{o.Zone.Cast(value, t)}, rest...)...)
 }
 
-// frame sets the unit and the bounds.
+// frame sets the unit and the bounds. Without a frame clause, the frame is a RANGE from the first
+// row to the current one.
 func (o *overBinder) frame() {
 	f := o.e.Frame
 	o.unit = cmp.Or(f.Unit, "RANGE")

@@ -22,7 +22,9 @@ var extensible = []string{
 	"COUNT", "SUM", "AVG", "MIN", "MAX", "FIRST_VALUE", "LAST_VALUE", "COUNT_IF", "BOOL_OR", "BOOL_AND",
 }
 
-// frameEnd sets following.
+// frameEnd sets o.following if the frame ends after the current row. Each further row needs a call
+// of lead, so their number must be fixed and small. RANGE and UNBOUNDED FOLLOWING are therefore
+// refused. So is DISTINCT, whose partial result does not tell whether a further value is new.
 func (o *overBinder) frameEnd() {
 	e, f := o.e, o.e.Frame
 	if f.Following == nil && !f.Endless {

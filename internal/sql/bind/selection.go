@@ -31,7 +31,9 @@ type Selection struct {
 // outerField returns the name of a further argument, by its index among those.
 func outerField(i int) string { return fmt.Sprint("outer", i+1) }
 
-// SelectionOf checks the texts among the arguments of SELECTED_VALUES.
+// SelectionOf checks the texts among the arguments of SELECTED_VALUES. args[0] is the array,
+// args[1] and args[2] are the literals with the condition and the value, and the rest are the
+// values of the enclosing row.
 func SelectionOf(args []*expr.Expr) (s Selection, err *syntax.Error) {
 	s.Fields = []string{expr.ElementField, expr.PositionField}
 	declared := []types.Type{args[0].Type.Element(), types.Of(types.Int)}
@@ -61,6 +63,8 @@ func SelectionOf(args []*expr.Expr) (s Selection, err *syntax.Error) {
 	return s, nil
 }
 
+// readsOnlyFields reports whether e depends on nothing but fields: not on the clock, a secret or a
+// user's function, and not on the key or the metadata of the record.
 func readsOnlyFields(e *expr.Expr) bool {
 	return e.Repeatable() && !e.Contains(func(part *expr.Expr) bool { return part.Op == expr.Part })
 }

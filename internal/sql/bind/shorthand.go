@@ -29,6 +29,7 @@ func (b *Binder) shorthand(names Resolver, e *syntax.Expr) *expr.Expr {
 	case "DATE_TRUNC":
 		return b.dateTrunc(names, e)
 	case "POSITION":
+		// POSITION with a start is the same as LOCATE.
 		if len(e.Args) == 3 {
 			locate := *e
 			locate.Text = "LOCATE"
@@ -48,6 +49,7 @@ func (b *Binder) shorthand(names Resolver, e *syntax.Expr) *expr.Expr {
 }
 
 // dateTrunc returns FLOOR for a call of DATE_TRUNC, or nil if e has the clauses of an aggregate.
+// The two differ for weeks, which start on Monday for DATE_TRUNC and on Sunday for FLOOR.
 func (b *Binder) dateTrunc(names Resolver, e *syntax.Expr) *expr.Expr {
 	switch {
 	case e.Distinct || e.Filter != nil || e.Frame != nil:

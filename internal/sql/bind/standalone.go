@@ -17,6 +17,8 @@ func Standalone(text syntax.Source, fields Fields) (*expr.Expr, *syntax.Error) {
 	return standalone(text, fields)
 }
 
+// standalone parses and checks one expression outside a query, and returns its first error. The
+// expression is computed for each record, so it cannot have an aggregate.
 func standalone(text syntax.Source, fields Resolver) (*expr.Expr, *syntax.Error) {
 	parsed, err := syntax.ParseExpr(text)
 	if err != nil {
@@ -33,7 +35,8 @@ func standalone(text syntax.Source, fields Resolver) (*expr.Expr, *syntax.Error)
 	return e, nil
 }
 
-// Resolve implements Resolver.
+// Resolve implements Resolver. It handles the reads of a field and of the other parts of a record,
+// each with an optional ::TYPE. A stated type replaces the declared one, and is no cast.
 func (fields Fields) Resolve(b *Binder, e *syntax.Expr) *expr.Expr {
 	var stated types.Type
 	if e.Kind == syntax.Cast && e.Text == "::" {
@@ -42,6 +45,7 @@ func (fields Fields) Resolve(b *Binder, e *syntax.Expr) *expr.Expr {
 	if e.Kind == syntax.Call && (e.Text == "KEY" || e.Text == "VALUE" || e.Text == "METADATA") {
 		return b.part(e, stated)
 	}
+	// This call has only one valid form, which reads the Kafka timestamp.
 	if syntax.IsCallOf(e, implied.KafkaMetadata) {
 		if stated.Kind == types.Invalid || len(e.Args) != 1 || e.Args[0].Text != "timestamp" {
 			return b.Fail(e.Pos, "expected %s('timestamp')::TIMESTAMP_LTZ(3)", e.Text)
@@ -82,6 +86,7 @@ func (b *Binder) part(e *syntax.Expr, stated types.Type) *expr.Expr {
 		arg := expr.New(expr.Literal, e.Args[0].Text, e.Args[0].Type)
 		_, isMetadata := expr.MetadataKinds[arg.Name]
 		selects := arg.Type.Kind == types.Int || arg.Type.Kind == types.String
+		// KEY takes the position or the name of a part of the key. METADATA takes a known name.
 		if e.Text == "KEY" && selects || e.Text == "METADATA" && (isMetadata || arg.Name == expr.Tombstone) {
 			return expr.New(expr.Part, e.Text, stated, arg)
 		}
@@ -113,6 +118,8 @@ func Canonical(text string) (*expr.Expr, *syntax.Error) {
 type canonicalNames struct{}
 
 func (names canonicalNames) Resolve(b *Binder, e *syntax.Expr) *expr.Expr {
+	// The script's declaration of the function is not available here, so the stated type is its
+	// result.
 	if e.Kind == syntax.Cast && e.Text == "::" && syntax.IsCallOf(e.Args[0], expr.UserCall) {
 		var args []*expr.Expr
 		for _, arg := range e.Args[0].Args {

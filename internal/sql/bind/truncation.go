@@ -14,7 +14,9 @@ import (
 // AVG of the integers 1 and 2 is 1, and so is 3 / 2. This file warns where a script shows that it
 // expects 1.5, as in ROUND(AVG(n), 1).
 
-// withTruncation returns bound, which is the checked call e. It marks a call that drops a fraction.
+// withTruncation returns bound, which is the checked call e. If e is an AVG or a division of
+// integers, it returns a copy with a Truncation, which has the call as written and with the cast
+// that keeps the fraction. The warning comes only where the result is used as if it had a fraction.
 func withTruncation(e *syntax.Expr, bound *expr.Expr) *expr.Expr {
 	if e.Text != "AVG" && e.Text != "/" || !bound.Type.IsInteger() {
 		return bound
@@ -93,6 +95,7 @@ func WarnOfLostFraction(b *Binder, value *expr.Expr, to types.Type) {
 	}
 }
 
+// hasFraction reports whether t is a floating-point type, or a DECIMAL with digits after the point.
 func hasFraction(t types.Type) bool {
 	return t.IsNumber() && !t.IsInteger() && (t.Kind != types.Decimal || t.Scale > 0)
 }

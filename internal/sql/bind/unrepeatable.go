@@ -13,6 +13,8 @@ import (
 // when it was new. So a call such as RAND() is treated like a call of a user's function. One
 // operator then supplies its value as a field, and stores it with a row that can change.
 
+// bindUnrepeatable checks a call whose value does not follow from its arguments: RAND,
+// RAND_INTEGER, UUID or CURRENT_WATERMARK.
 func bindUnrepeatable(b *Binder, names Resolver, e *syntax.Expr) *expr.Expr {
 	var args []*expr.Expr
 	for _, arg := range e.Args {
@@ -36,6 +38,7 @@ func bindUnrepeatable(b *Binder, names Resolver, e *syntax.Expr) *expr.Expr {
 
 // random checks RAND or RAND_INTEGER. Unless the seed comes from the row, each row gets a random one.
 func random(b *Binder, e *syntax.Expr, args []*expr.Expr) *expr.Expr {
+	// The forms are RAND([seed]) and RAND_INTEGER([seed,] bound).
 	if hasSeed := len(args) > 1 || len(args) == 1 && e.Text == "RAND"; hasSeed {
 		seeded := b.Apply(e.Pos, e.Text, args...)
 		if seeded.Has(expr.HasError) || !args[0].Constant() {
@@ -51,6 +54,8 @@ func random(b *Binder, e *syntax.Expr, args []*expr.Expr) *expr.Expr {
 	return b.Apply(e.Pos, e.Text, append([]*expr.Expr{seed}, args...)...)
 }
 
+// currentWatermark checks CURRENT_WATERMARK, whose only argument must be the event time of the
+// query's rows. All its calls have the same site, so they share one value for each row.
 func currentWatermark(b *Binder, names Resolver, at syntax.Pos, args []*expr.Expr) *expr.Expr {
 	s, inQuery := names.(QueryNames)
 	if !inQuery || len(args) != 1 || !s.IsEventTime(args[0]) {

@@ -35,6 +35,7 @@ func bindUserCall(b *Binder, names Resolver, e *syntax.Expr) *expr.Expr {
 		}
 
 		value = b.Zone.Cast(value, param.Type)
+		// The type has times or bytes, which the function gets as the strings of JSON output.
 		if param.Type.Written() != param.Type {
 			value = b.Apply(e.Pos, "JSON_TIME", value, expr.StringLiteral("T"))
 		}

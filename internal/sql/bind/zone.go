@@ -24,6 +24,7 @@ func (b *Binder) inZone(call *expr.Expr) *expr.Expr {
 		return call
 	}
 	switch last := len(args) - 1; {
+	// The seconds since the epoch are the same in every zone.
 	case slices.Contains(localParts, call.Name) && args[0].Text != "'EPOCH'":
 		args[last] = z.ToLocal(args[last])
 	case call.Name == "TIMESTAMPDIFF" && z.Shifts(args[1]) != z.Shifts(args[2]):
@@ -38,7 +39,8 @@ func (b *Binder) inZone(call *expr.Expr) *expr.Expr {
 	return b.Apply(at, strings.ToUpper(call.Name), args...)
 }
 
-// roundInZone is FLOOR or CEIL of a TIMESTAMP_LTZ.
+// roundInZone is FLOOR or CEIL of a TIMESTAMP_LTZ. It rounds the local time, because a day, and in
+// some zones an hour, starts at another instant than in UTC.
 func (b *Binder) roundInZone(call *expr.Expr) *expr.Expr {
 	unit, _ := types.UnitOf(call.Args[1].Name)
 	if unit.Digits > 0 { // offsets are whole seconds
@@ -57,7 +59,9 @@ func (b *Binder) roundInZone(call *expr.Expr) *expr.Expr {
 	return expr.CastTo(moved, call.Type)
 }
 
-// tryCast is TRY_CAST in the session's zone.
+// tryCast is TRY_CAST in the session's zone. The conversion between zones has no form that returns
+// null for a bad value. So TRY_CAST in UTC tests the value first, and only a valid one is
+// converted.
 func (b *Binder) tryCast(at syntax.Pos, arg *expr.Expr, to types.Type) *expr.Expr {
 	inUTC := expr.New(expr.Cast, "TRY_CAST", to, arg)
 	if b.Zone.Towards(arg, to) == arg {
