@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/weirstream/weir/sidecar/internal/instance/mutablenotes"
 	"github.com/weirstream/weir/sidecar/internal/instance/settings"
 )
 
@@ -48,7 +49,7 @@ func (r *reader) loadHistories(ctx context.Context) error {
 	ctx, cancel := r.starting(ctx)
 	defer cancel()
 
-	texts, err := r.catalog.Notes(lossNotes).Texts(ctx)
+	texts, err := mutablenotes.Of(r.catalog, lossNotes).Texts(ctx)
 	if err != nil {
 		return err
 	}
@@ -87,21 +88,25 @@ func (p *partition) saveHistory(ctx context.Context) error {
 	ctx, cancel := r.starting(ctx)
 	defer cancel()
 
-	notes := r.catalog.Notes(lossNotes)
-	key := fmt.Sprintf("%s %s %d", r.Key, r.sink.Topic, p.number)
-	if err := notes.Remove(ctx, key); err != nil {
+	if err := p.storeHistory(ctx, now); err != nil {
 		return fmt.Errorf("updating notes/losses in the checkpoint store: %w", err)
-	}
-
-	if now != (history{}) {
-		text, err := json.Marshal(lossNote{lossNoteVersion, r.Key, r.sink.Topic, p.number, now})
-		if err != nil {
-			return err
-		}
-		if err := notes.Create(ctx, key, string(text)); err != nil {
-			return err
-		}
 	}
 	p.savedHistory = now
 	return nil
+}
+
+// storeHistory replaces the note of the partition, or removes it if the history is empty.
+func (p *partition) storeHistory(ctx context.Context, h history) error {
+	r := p.reader
+	notes := mutablenotes.Of(r.catalog, lossNotes)
+	key := fmt.Sprintf("%s %s %d", r.Key, r.sink.Topic, p.number)
+	if h == (history{}) {
+		return notes.Remove(ctx, key)
+	}
+
+	text, err := json.Marshal(lossNote{lossNoteVersion, r.Key, r.sink.Topic, p.number, h})
+	if err != nil {
+		return err
+	}
+	return notes.Replace(ctx, key, string(text))
 }

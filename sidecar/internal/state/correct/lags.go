@@ -60,6 +60,7 @@ func (l Lags) noteTopic(ctx context.Context, topic string, lag int64, ends []int
 		return err
 	}
 
+	// A crash after the removal leaves no note, which proves nothing. That is safer than the outdated one.
 	if err := l.notes().Remove(ctx, topic); err != nil {
 		return err
 	}

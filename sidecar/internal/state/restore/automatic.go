@@ -6,6 +6,7 @@ import (
 
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/internal/instance/mutablenotes"
 	"github.com/weirstream/weir/sidecar/internal/instance/settings"
 	"github.com/weirstream/weir/sidecar/internal/instance/status"
 	"github.com/weirstream/weir/sidecar/internal/state/stored"
@@ -64,17 +65,12 @@ func (a automaticSavepoint) lastRevision(ctx context.Context) (string, error) {
 	case last.Written != nil:
 		return last.Written.Revision, nil
 	}
-	return a.catalog.Notes(revisionNote).Get(ctx, revisionNote)
+	return mutablenotes.Of(a.catalog, revisionNote).Get(ctx, revisionNote)
 }
 
 // noteRevision leaves the work to the next attempt after an error.
 func (a automaticSavepoint) noteRevision(ctx context.Context, own string) {
-	notes := a.catalog.Notes(revisionNote)
-	err := notes.Remove(ctx, revisionNote)
-	if err == nil {
-		err = notes.Create(ctx, revisionNote, own)
-	}
-	if err != nil {
+	if err := mutablenotes.Of(a.catalog, revisionNote).Replace(ctx, revisionNote, own); err != nil {
 		a.settings.Logger.Warn("cannot note the revision in the checkpoint store, so the next edit may keep no savepoint",
 			"error", err)
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/internal/instance/mutablenotes"
 	"github.com/weirstream/weir/topology"
 )
 
@@ -65,10 +66,10 @@ func WithoutDeleted(g *topology.Graph, planned []topology.Source, positions []re
 func ConfirmAfter(missing time.Duration) time.Duration { return missing / 2 }
 
 // Deletions holds a Deletion in the checkpoint store until no checkpoint has its topic any more.
-type Deletions struct{ notes checkpoint.Notes }
+type Deletions struct{ notes mutablenotes.Notes }
 
 // DeletionsOf returns the deletions of a job.
-func DeletionsOf(c *checkpoint.Catalog) Deletions { return Deletions{c.Notes("deletions")} }
+func DeletionsOf(c *checkpoint.Catalog) Deletions { return Deletions{mutablenotes.Of(c, "deletions")} }
 
 // Put stores d in place of any other deletion of its source. No end of the same topic becomes
 // lower, because d may come from a replaced coordinator.
@@ -89,10 +90,7 @@ func (all Deletions) Put(ctx context.Context, d Deletion) error {
 	if err != nil {
 		return err
 	}
-	if err := all.Remove(ctx, d.Source); err != nil {
-		return err
-	}
-	return all.notes.Create(ctx, d.Source, string(text))
+	return all.notes.Replace(ctx, d.Source, string(text))
 }
 
 // Get returns the deletion of a source, or nil.

@@ -9,6 +9,7 @@ import (
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/internal/formats/duration"
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/internal/instance/mutablenotes"
 	"github.com/weirstream/weir/topology"
 )
 
@@ -36,7 +37,7 @@ func StartsOf(g *topology.Graph) Starts {
 // ReadStarts returns the starts with which the job has last run. Without a note, each source counts
 // as having had the default start.
 func ReadStarts(ctx context.Context, catalog *checkpoint.Catalog) (Starts, error) {
-	text, err := catalog.Notes(startsKind).Get(ctx, startsKey)
+	text, err := mutablenotes.Of(catalog, startsKind).Get(ctx, startsKey)
 	if err != nil {
 		return nil, err
 	}
@@ -48,13 +49,8 @@ func ReadStarts(ctx context.Context, catalog *checkpoint.Catalog) (Starts, error
 
 // Write stores s as the starts with which the job runs.
 func (s Starts) Write(ctx context.Context, catalog *checkpoint.Catalog) error {
-	notes := catalog.Notes(startsKind)
-	if err := notes.Remove(ctx, startsKey); err != nil {
-		return err
-	}
-
 	text, _ := json.Marshal(s) // strings cannot fail to be written
-	return notes.Create(ctx, startsKey, string(text))
+	return mutablenotes.Of(catalog, startsKind).Replace(ctx, startsKey, string(text))
 }
 
 // Ignored returns a warning for each source of g that has another start than in s, but continues from
