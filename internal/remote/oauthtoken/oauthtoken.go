@@ -85,6 +85,7 @@ func rewrite(body []byte) (strict []byte, ok bool) {
 // because the claim only tells when to get the next token.
 func claimedExpiry(token string) time.Time {
 	parts := strings.Split(token, ".")
+	// A JWT has a header, a payload and a signature. Any other token is opaque.
 	if len(parts) != 3 {
 		return time.Time{}
 	}

@@ -16,15 +16,18 @@ type callers struct {
 		sync.Mutex
 		// stopped says that nothing may be added any more.
 		stopped bool
+		// pending has the running handshakes, oldest first.
 		pending []*handshake
-		open    map[io.Closer]Hello
+		// open has the connections that have passed the handshake, each with its caller's hello.
+		open map[io.Closer]Hello
 	}
 }
 
 // handshake is an incoming connection that has not said who it is.
 type handshake struct {
 	conn io.Closer
-	// reason is why it was ended from outside, empty where it was not. It is guarded by callers.mu.
+	// reason is ReasonHandshakes if the connection was closed to make room for a newer handshake,
+	// and otherwise empty. It is guarded by callers.mu.
 	reason Reason
 }
 
@@ -47,6 +50,8 @@ func (c *callers) begin(conn io.Closer) *handshake {
 	return h
 }
 
+// enter is the locked part of begin. tooMuch is a connection that begin must close, or nil: the
+// oldest handshake at the limit, or conn itself after stop.
 func (c *callers) enter(conn io.Closer) (h *handshake, tooMuch io.Closer) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -64,7 +69,7 @@ func (c *callers) enter(conn io.Closer) (h *handshake, tooMuch io.Closer) {
 	return h, tooMuch
 }
 
-// end forgets a handshake that failed, and returns why it was ended from outside, if it was.
+// end forgets a handshake that has failed, and returns its field reason.
 func (c *callers) end(h *handshake) Reason {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -78,6 +83,7 @@ func (c *callers) admit(h *handshake, conn io.Closer, hello Hello) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.remove(h)
+	// A newer handshake or a stop has closed the connection while its hello was being checked.
 	if h.reason != "" || c.mu.stopped {
 		return refuse(ReasonHandshakes, "too many handshakes at once, or a stop: call again")
 	}
@@ -112,8 +118,10 @@ func (c *callers) stop() {
 		all = append(all, conn)
 	}
 	c.mu.Unlock()
+	// The lock is not held, because Conn.Close calls c.closed. The connections close in parallel,
+	// because each may block for the timeout farewell.
 	var closing sync.WaitGroup
-	for _, conn := range all { // unlocked, as Close calls closed; in parallel, as each may take farewell
+	for _, conn := range all {
 		closing.Go(func() { _ = conn.Close() })
 	}
 	closing.Wait()

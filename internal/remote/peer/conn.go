@@ -13,15 +13,17 @@ const farewell = 200 * time.Millisecond
 // Conn is a connection after its handshake.
 type Conn struct {
 	net.Conn
-	// raw is the TCP connection below all.
-	raw    net.Conn
-	peer   Hello
+	// raw is the TCP connection, below TLS if that is used.
+	raw  net.Conn
+	peer Hello
+	// closed is called once by Close. It frees the slot of an incoming connection.
 	closed func()
 	// refused counts and logs why the connection is not wanted any more.
 	refused func(error)
-	once    sync.Once
-	err     error
-	// blamed says that Refuse was called.
+	// once guards Close, and err is the result of the first call.
+	once sync.Once
+	err  error
+	// blamed makes sure that only the first call of Refuse is counted.
 	blamed sync.Once
 }
 

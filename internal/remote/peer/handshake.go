@@ -19,7 +19,8 @@ func (n *Node) hello(kind string, attempt int64) Hello {
 	}
 }
 
-// greet is the accepting side of a handshake. It sends any *RefusedError to the dialer.
+// greet is the accepting side of a handshake. It sends any *RefusedError to the dialer. On success
+// it returns the connection and the handler for its kind.
 func (n *Node) greet(ctx context.Context, pending *handshake, raw net.Conn) (*Conn, func(*Conn), error) {
 	if err := raw.SetDeadline(time.Now().Add(n.opts.HandshakeTimeout)); err != nil {
 		return nil, nil, err
@@ -48,7 +49,9 @@ func (n *Node) greet(ctx context.Context, pending *handshake, raw net.Conn) (*Co
 	return conn, handler, nil
 }
 
-// reply answers a hello: by ours where err is nil, else by the refusal, if err is one.
+// reply answers a caller's hello. It sends this node's hello if err is nil, and the refusal if err
+// is a *RefusedError. After any other error, such as an unreadable hello, it sends nothing. Having
+// sent an answer, it lifts the deadline of the handshake.
 func (n *Node) reply(conn net.Conn, hello Hello, err error) error {
 	own := n.hello(hello.Kind, 0)
 	a := answer{Hello: &own}
@@ -69,7 +72,8 @@ func (n *Node) reply(conn net.Conn, hello Hello, err error) error {
 }
 
 // judge returns an error if the peer's hello is unacceptable. decode has already checked its
-// version.
+// version. The peer must belong to the same job and have another instance ID. With the same ID, it
+// is either this very process or a duplicate instance.
 func (n *Node) judge(hello Hello, raw net.Conn) error {
 	switch {
 	case hello.Job != n.opts.Job:
@@ -82,6 +86,7 @@ func (n *Node) judge(hello Hello, raw net.Conn) error {
 		return refuse(ReasonSelf, "instance %q has called itself at %s", hello.Instance, hello.Address)
 	}
 	other := hello.Address
+	// If both advertise the same address, only the remote address shows where the duplicate is.
 	if other == n.opts.Advertise {
 		other = raw.RemoteAddr().String()
 	}
@@ -147,6 +152,7 @@ func (n *Node) introduce(ctx context.Context, raw net.Conn, own Hello) (*Conn, e
 	if err != nil {
 		return nil, err
 	}
+	// stop fails if ctx has ended, and then raw is being closed.
 	if !stop() {
 		return nil, ctx.Err()
 	}

@@ -43,7 +43,8 @@ const (
 )
 
 const (
-	magic      = "weir"
+	magic = "weir"
+	// headerSize covers the magic, the version and the length of the JSON.
 	headerSize = len(magic) + 2 + 4
 	// maxBody bounds the JSON of a frame, in bytes.
 	maxBody = 4 << 10
@@ -67,7 +68,7 @@ var errFrame = errors.New("this is no hello of Weir: is the address that of anot
 
 // Hello is the handshake message in which one side identifies itself.
 type Hello struct {
-	// Version is the protocol's; the frame carries it.
+	// Version is the version of the protocol. It travels in the frame's header, not in the JSON.
 	Version uint16 `json:"-"`
 	Job     string `json:"job"`
 	// Instance is the id of the instance, Address where it says that it can be reached.
@@ -88,6 +89,8 @@ type Hello struct {
 	Level int `json:"level,omitempty"`
 }
 
+// check returns an error if a required field is empty, a text is too long, or the attempt is
+// negative.
 func (h Hello) check() error {
 	for _, f := range []struct{ name, value string }{
 		{"job", h.Job}, {"instance", h.Instance}, {"address", h.Address}, {"process", h.Process}, {"kind", h.Kind},

@@ -19,14 +19,18 @@ import (
 
 // Node is this instance's end of all connections.
 type Node struct {
-	opts     Options
+	opts Options
+	// process is the random ID that this node sends as Hello.Process.
 	process  string
 	listener net.Listener
-	certs    *certificates
-	callers  *callers
-	refused  seldom.Log
-	accepts  seldom.Log
-	mu       struct {
+	// certs is nil without TLS.
+	certs   *certificates
+	callers *callers
+	// refused and accepts limit the rate of the warnings about refusals and about failures of
+	// Accept.
+	refused seldom.Log
+	accepts seldom.Log
+	mu      struct {
 		sync.Mutex
 		handlers map[string]func(*Conn)
 	}
@@ -50,6 +54,7 @@ func Listen(opts Options) (*Node, error) {
 		return nil, fmt.Errorf("port for peers: %w", err)
 	}
 	n.opts.Advertise = orDefault(opts.Advertise, n.listener.Addr().String())
+	// A trial hello finds an invalid job name, ID or address before any peer does.
 	if err := n.hello("none", 0).check(); err != nil {
 		return nil, errors.Join(err, n.listener.Close())
 	}
@@ -98,6 +103,9 @@ func (n *Node) Serve(ctx context.Context) error {
 // Close closes the port of a node that is not served.
 func (n *Node) Close() error { return n.listener.Close() }
 
+// accept starts a goroutine in running for each incoming connection, until ctx ends or the listener
+// fails permanently. It outlasts a lack of file descriptors and a connection that was aborted
+// before Accept returned it.
 func (n *Node) accept(ctx context.Context, running *sync.WaitGroup) error {
 	for {
 		conn, err := n.listener.Accept()
@@ -136,7 +144,8 @@ func (n *Node) serve(ctx context.Context, pending *handshake, raw net.Conn) {
 	handler(conn)
 }
 
-// tell counts and logs a refusal. ended is why the handshake was ended from outside, if it was.
+// tell counts and logs a refused connection. ended is the reason if this node has closed the
+// connection to make room for a newer handshake. If it is empty, the reason follows from err.
 func (n *Node) tell(raw net.Conn, ended Reason, err error) {
 	reason := ended
 	var refusal *RefusedError

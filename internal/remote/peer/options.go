@@ -20,7 +20,8 @@ type Options struct {
 	// Pipeline is sent to every peer. This package leaves its comparison to the users of the
 	// connection.
 	Pipeline string
-	// TLS secures every connection; nil is plaintext, which is refused beyond loopback unless Plaintext says so.
+	// TLS secures every connection. If it is nil, only loopback addresses may be used, unless
+	// Plaintext is true.
 	TLS       *TLS
 	Plaintext bool
 	// DialTimeout bounds the opening of a connection without its handshake; 2 s where zero.
@@ -33,7 +34,7 @@ type Options struct {
 	MaxHandshakes int
 	// MaxConnections is how many incoming connections are open at most, handshakes not counted; 1,024 where zero.
 	MaxConnections int
-	// Logger gets a line for every refusal, at most one in seldom.Every.
+	// Logger gets a warning for each refusal, but at most one per interval of seldom.Every.
 	Logger *slog.Logger
 	// Refused, where it is set, is called for every incoming connection that was refused; it must be quick.
 	Refused func(Reason)

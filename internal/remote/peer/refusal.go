@@ -6,7 +6,7 @@ import "fmt"
 // caller: they never change.
 type Reason string
 
-// The reasons, in the order in which they are checked.
+// The reasons. The last three arise after the handshake, and are passed to Conn.Refuse.
 const (
 	// ReasonHandshakes and ReasonConnections mean that the accepting side has reached a limit.
 	// ReasonTimeout means that the handshake timed out.
@@ -20,9 +20,10 @@ const (
 	// ReasonVersion is another version of the protocol, ReasonJob another job.
 	ReasonVersion Reason = "version"
 	ReasonJob     Reason = "job"
-	// ReasonDuplicate is an instance that called another one of the same id. ReasonInUse is an id
-	// that is connected from another address: perhaps that connection has only not been noticed to
-	// be dead. ReasonSelf is an instance that called itself.
+	// ReasonDuplicate means that the caller has the same instance ID as the accepting side.
+	// ReasonInUse means that the caller's ID is already connected from another address. That older
+	// connection may be dead without anyone having noticed yet. ReasonSelf means that an instance
+	// has called itself.
 	ReasonDuplicate Reason = "duplicate"
 	ReasonInUse     Reason = "in_use"
 	ReasonSelf      Reason = "self"

@@ -40,7 +40,8 @@ func (c *certificates) current() *tls.Config {
 	return config
 }
 
-// parse makes a configuration that serves both ends: each verifies the other's chain and name.
+// parse makes a configuration that serves both ends: each verifies the other's chain and name. pem
+// has the contents of the files CA, Cert and Key, in that order.
 func (t TLS) parse(pem [][]byte) (*tls.Config, error) {
 	pool, err := secret.ParseAuthorities(t.CA, pem[0])
 	if err != nil {
@@ -56,6 +57,8 @@ func (t TLS) parse(pem [][]byte) (*tls.Config, error) {
 	return t.config(*pair, pool), nil
 }
 
+// config returns the settings for mutual TLS. ServerName makes only the dialer check the role, so
+// VerifyConnection checks it on the accepting side too.
 func (t TLS) config(pair tls.Certificate, pool *x509.CertPool) *tls.Config {
 	return &tls.Config{
 		MinVersion:   tls.VersionTLS13,

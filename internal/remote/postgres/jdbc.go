@@ -6,6 +6,10 @@ import (
 	"strings"
 )
 
+// Users may give the URL that they have for PostgreSQL's JDBC driver. This file translates its
+// parameters for the Go driver, drops those that do not matter, and refuses those that would be
+// unsafe to ignore.
+
 // The parameters of the JDBC driver that stay in a URL although the Go driver does not know them.
 const (
 	// ServerType is any, primary, secondary, preferPrimary or preferSecondary.
@@ -71,7 +75,8 @@ var (
 	}
 )
 
-// withoutJDBC returns a JDBC URL in the form of PostgreSQL, and any other text unchanged.
+// withoutJDBC returns a JDBC URL in the form of PostgreSQL, and any other text unchanged. The short
+// form jdbc:postgresql:DATABASE means a database on localhost.
 func withoutJDBC(text string) string {
 	text = strings.TrimPrefix(text, "jdbc:")
 	database, found := strings.CutPrefix(text, "postgresql:")
@@ -86,7 +91,9 @@ func (p parameter) isNeedless() bool {
 	return slices.Contains(needless, p.name) || slices.Contains(needless, p.String())
 }
 
-// fromJDBC returns p with the name and the spelling that the Go driver expects.
+// fromJDBC returns p with the name and the spelling that the Go driver expects. It returns an error
+// for an unsupported parameter. The caller has already dropped the harmless values of those, which
+// needless lists.
 func (p parameter) fromJDBC() (parameter, error) {
 	if fix := unsupported[p.name]; fix != "" {
 		return p, fmt.Errorf("has a value of %s that is not supported; %s", p.name, fix)
@@ -109,7 +116,10 @@ func (p parameter) fromJDBC() (parameter, error) {
 	return p, nil
 }
 
-// resolveJDBC replaces the parameters whose meaning depends on others.
+// resolveJDBC replaces ssl, sslfactory and readOnlyMode, whose meaning depends on other parameters.
+// As in the JDBC driver, ssl=true without an sslmode verifies the server fully, unless the factory
+// is the one that validates nothing. Java's default factory stands for the system's authorities.
+// readOnlyMode=ignore cancels readOnly.
 func (list parameters) resolveJDBC() parameters {
 	mode, factory := list.get("sslmode"), list.get("sslfactory")
 	if mode == "" && list.get("ssl") == "true" {

@@ -67,6 +67,8 @@ func parseParameters(query string) (kept parameters, _ error) {
 		switch {
 		case text == "", found && given.isNeedless():
 			continue
+		// Only ssl may stand without a value. Any other such text may be the rest of a value with
+		// an unescaped &.
 		case !found && name != "ssl":
 			return nil, errEscape
 		}
@@ -83,11 +85,15 @@ func parseParameters(query string) (kept parameters, _ error) {
 	return kept.resolveJDBC(), nil
 }
 
+// isKnown reports whether the name is valid; see driverWords. A name with a percent escape passes
+// without being decoded.
 func (p parameter) isKnown() bool {
 	return strings.ContainsAny(p.name, "_.%") || choices[p.name] != nil ||
 		slices.Contains(driverWords, p.name) || slices.Contains(serverWords, Fold(p.name))
 }
 
+// check returns an error for an unknown name or an invalid value. position counts the parameters
+// from 1, and lets an error point to one without quoting it.
 func (p parameter) check(position int) error {
 	switch valid := choices[p.name]; {
 	case !p.isKnown(): // its name may be a part of the password

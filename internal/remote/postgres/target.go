@@ -16,16 +16,26 @@ import (
 // maxNameBytes is the length at which PostgreSQL silently cuts a name.
 const maxNameBytes = 63
 
-// Target is the compiled key postgres of a sink: a URL and the fields of a sqltable.Spec. It does not
-// embed that type, because topology.SinkNode has published these fields.
+// Target is the compiled postgres section of a sink: a URL and the fields of a sqltable.Spec, where
+// each is documented. It does not embed that type, because topology.SinkNode has made these fields
+// public API.
 type Target struct {
-	URL            URL
+	URL URL
+	// Table takes the records. Rejects takes those that the server refuses, and may be zero.
 	Table, Rejects Name
-	Key, Fields    []schema.Field
-	KeyFormat      string
-	Batch          int
-	Timeout        time.Duration
+	// Key has the columns that take the record's key, and Fields has the known fields of the
+	// values.
+	Key, Fields []schema.Field
+	KeyFormat   string
+	// Batch is the most records in a transaction, and Timeout limits its duration.
+	Batch   int
+	Timeout time.Duration
 
+	// TextKey is true if the pipeline computes the keys as strings. Open is true if a value may
+	// have fields besides Fields, and Declared is true if sources have declared Fields. CutsTimes
+	// drops the digits of a time that a column cannot keep, and RefusesTimes forbids rounding them.
+	// Create permits creating the table and adding columns. SeveralClusters permits writing a table
+	// that has records of a topic of the same name in another Kafka cluster.
 	TextKey, Open, Declared, CutsTimes, Create, SeveralClusters, RefusesTimes bool
 }
 

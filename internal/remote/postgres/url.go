@@ -53,6 +53,8 @@ func (u URL) CheckWritable() error {
 }
 
 var (
+	// hostAndPort matches a host, which may be empty or an IPv6 address in brackets, and then an
+	// optional colon and port. These are its two groups.
 	hostAndPort = regexp.MustCompile(`^(\[[^\]]+\]|[^:\[\]\s]*)(:\d{1,5})?$`)
 
 	errEscape = errors.New("has a reserved character in the user, the password or a parameter; " +
@@ -72,12 +74,14 @@ func ParseURL(text string) (URL, error) {
 		return URL{}, errEscape
 	}
 	if login, after, found := strings.Cut(rest, "@"); found {
+		// An unescaped /, ? or @ in a password makes it ambiguous where the host begins.
 		if strings.ContainsAny(login, "/?") || strings.Contains(after, "@") {
 			return URL{}, errEscape
 		}
 		rest = after
 	}
 	rest, query, _ := strings.Cut(rest, "?")
+	// In db&password=x, the password would become a part of the database's name.
 	if strings.Contains(Fold(rest), "password=") {
 		return URL{}, errors.New("has a password before the ?, expected DATABASE?user=USER&password=PASSWORD")
 	}

@@ -87,6 +87,8 @@ func NewText(setting, path, first string, check func(string) error) *Text {
 	f := New(Source{Setting: setting, Paths: []string{path}}, func(contents [][]byte) (string, error) {
 		text := Trim(contents[0])
 		var err error
+		// A file that has become empty is probably being rewritten. One that was empty at the start
+		// is a valid empty text.
 		if text == "" && first != "" {
 			err = errEmpty
 		} else if check != nil {

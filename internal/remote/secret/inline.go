@@ -6,6 +6,9 @@ import (
 	"strings"
 )
 
+// A setting may hold PEM text in place of the name of a file. Such a text travels as a pseudo-path,
+// so that the code for files handles it too.
+
 // inlineMark begins a result of Inline. No path has that character.
 const inlineMark = "\x00"
 
@@ -27,6 +30,7 @@ var pemBlock = regexp.MustCompile(`(-----BEGIN [A-Z0-9 ]+-----)([A-Za-z0-9+/=\s]
 func Inline(text string) (string, error) {
 	var lines []string
 	for _, block := range pemBlock.FindAllStringSubmatch(text, -1) {
+		// The three groups are the BEGIN line, the base64 and the END line.
 		lines = append(lines, block[1], strings.Join(strings.Fields(block[2]), "\n"), block[3])
 	}
 	if lines == nil {

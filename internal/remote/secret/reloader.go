@@ -49,6 +49,9 @@ func (r *reloader) printPaths(s fmt.State) {
 	fmt.Fprint(s, names)
 }
 
+// refresh reads the files, parses them if they have changed, and logs a change. It returns the last
+// good value, whether there is one, and the reason why the files cannot be used at present. The
+// files are read without the lock, so a slow read holds up no other caller.
 func (r *reloader) refresh() (value any, loaded bool, err error) {
 	r.mu.Lock()
 	r.mu.reading++
@@ -74,14 +77,18 @@ func (r *reloader) refresh() (value any, loaded bool, err error) {
 	return value, loaded, err
 }
 
-// apply takes in the result of a read. It reports whether a loaded reloader has changed its value or
-// its failure. The lock is held.
+// apply takes in the result of a read, and parses the contents unless they equal the previous ones.
+// It reports whether there is a change to log, which requires that an earlier value was good. The
+// lock is held.
 func (r *reloader) apply(contents [][]byte, err error) (changed bool) {
 	wasLoaded, hadFailed := r.mu.loaded, r.mu.failure != nil
 	if err != nil {
+		// Only the first of several failed reads in a row is a change. Forgetting the contents
+		// makes the next successful read a change too.
 		changed, r.mu.contents = r.mu.contents != nil || !hadFailed, nil
 	} else {
 		if changed = !slices.EqualFunc(contents, r.mu.contents, bytes.Equal); changed {
+			// contents ends with the passwords of the stores, which parse does not get.
 			var value any
 			if value, r.mu.invalid = r.parse(contents[:len(r.source.Paths)]); r.mu.invalid == nil {
 				r.mu.value, r.mu.loaded = value, true

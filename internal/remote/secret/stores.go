@@ -49,6 +49,8 @@ func (s *Stores) OpenKeystore(path string, content []byte) ([]byte, error) {
 	return text, storeError(path, "keystore", err)
 }
 
+// storeError adds the path to err, and names the setting to check if a password is wrong. store is
+// "truststore" or "keystore".
 func storeError(path, store string, err error) error {
 	const advice = "%s: %w; check %s_password, which Kafka calls ssl.%[3]s.password"
 	switch {
@@ -62,7 +64,8 @@ func storeError(path, store string, err error) error {
 	return fmt.Errorf("%s: %w", path, err)
 }
 
-// newPEM returns a File whose contents open converts to PEM before parse gets them.
+// newPEM returns a File that may be in PEM or one of Java's stores. open converts the content of
+// each path to PEM, and parse gets the results.
 func newPEM[T any](s Source, open func(string, []byte) ([]byte, error), parse func([][]byte) (T, error)) *File[T] {
 	return New(s, func(contents [][]byte) (none T, err error) {
 		pem := make([][]byte, len(contents))

@@ -55,7 +55,8 @@ func (c ClientTLS) Config(serverName string) (*tls.Config, error) {
 	return config, nil
 }
 
-// material is the content of the files. Equal contents give equal values.
+// material is the parsed content of the files. A File returns the same pointer until its content
+// changes, so == on two materials detects a rotation.
 type material struct {
 	roots *x509.CertPool
 	pair  *tls.Certificate

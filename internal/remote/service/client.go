@@ -37,7 +37,8 @@ type Client struct {
 	transport *http.Transport
 	stats     *Stats
 	tracer    *tracing.Tracer
-	// protobuf and partial are what the service has stated in its reply to the last probe.
+	// protobuf and partial are what the service has stated in its reply to the last probe. protobuf
+	// is true if it wants calls in Protobuf. For partial, see Partial.
 	protobuf, partial atomic.Bool
 }
 
@@ -59,7 +60,9 @@ func NewClient(e Endpoint, conns int, stats *Stats) *Client {
 // Close closes the connections. Calls in progress end through their contexts, and should end first.
 func (c *Client) Close() { c.transport.CloseIdleConnections() }
 
-// Partial reports whether the reply to the last successful Probe said "partial".
+// Partial reports whether the reply to the last successful Probe said "partial". Such a service can
+// stop in the middle of an entry if a timer is due before the next event, and say how many events
+// it has handled. Its entries may therefore have records of different times.
 func (c *Client) Partial() bool { return c.partial.Load() }
 
 // Probe makes the JSON call with no keys, and records what the service accepts.
@@ -95,6 +98,7 @@ func (c *Client) attempt(ctx context.Context, call *Call, enc *encoding, reply *
 	defer cancel()
 	span, traceparent := c.startSpan(call)
 	failure := c.exchange(limited, call, traceparent, enc, reply)
+	// The caller has given up. That is no failure of the service, so it is not counted.
 	if failure != nil && ctx.Err() != nil {
 		return ctx.Err()
 	}
@@ -115,6 +119,9 @@ func (c *Client) attempt(ctx context.Context, call *Call, enc *encoding, reply *
 	return failure
 }
 
+// exchange sends a call and decodes the response into reply. With a nil reply any 2xx status is a
+// success, and otherwise only 200 is. A service that answers Protobuf with 415 gets the call again
+// in JSON. The secrets of the request are hidden in errors and in the texts of rejections.
 func (c *Client) exchange(ctx context.Context, call *Call, traceparent []byte, enc *encoding, reply *Reply) *Error {
 	req, failure := c.newRequest(call, traceparent, enc)
 	if failure != nil {

@@ -59,6 +59,8 @@ func (e Endpoint) dial(ctx context.Context, network, address string) (net.Conn, 
 	return tcp.OrSystem(e.Network).Dial(ctx, network, address)
 }
 
+// dialTLS connects and makes the TLS handshake with the current content of the certificate files.
+// An unusable file is returned as an *Error, which request.classify passes on.
 func (e Endpoint) dialTLS(ctx context.Context, network, address string) (net.Conn, error) {
 	config, err := e.Watched().files.tls.Config(e.TLS.ServerName)
 	if err != nil {
@@ -81,8 +83,9 @@ func (e Endpoint) dialTLS(ctx context.Context, network, address string) (net.Con
 	return conn, nil
 }
 
-// refusedTLS reports whether one side has refused the other's certificate or protocol. With TLS 1.3,
-// the refusal of a client certificate arrives after the handshake.
+// refusedTLS reports whether one side has refused the other's certificate or protocol. With TLS
+// 1.3, the refusal of a client certificate arrives after the handshake. Package tls reports an
+// alert from the server as a net.OpError whose Op is "remote error".
 func refusedTLS(err error) bool {
 	var (
 		certificate *tls.CertificateVerificationError

@@ -39,8 +39,8 @@ type files struct {
 	tls     secret.ClientTLS
 }
 
-// Watched returns e with a memory of its files, which its copies share. While a file is missing or
-// invalid, they use its last good content.
+// Watched returns a copy of e that remembers the last good content of its header and TLS files, and
+// uses that while a file is missing or invalid. All copies of the result share that memory.
 func (e Endpoint) Watched() Endpoint {
 	if e.files == nil {
 		e.files = &files{headers: map[string]*secret.File[string]{}, tls: e.TLS.files()}
@@ -81,6 +81,7 @@ func (e Endpoint) String() string {
 	return text
 }
 
+// target returns the URL of the requests. HTTP needs one even if e has only a socket.
 func (e Endpoint) target() (*url.URL, error) {
 	if e.URL == "" && e.Socket != "" {
 		return ParseURL("http://localhost/")

@@ -65,6 +65,8 @@ func (e Endpoint) header(user *url.Userinfo) (http.Header, error) {
 	return h, nil
 }
 
+// headerFile returns the file with the value of a header. A byte order mark and surrounding white
+// space are not part of the value.
 func headerFile(name, path string) *secret.File[string] {
 	return secret.New(secret.Source{Setting: "header_files." + name, Paths: []string{path}},
 		func(contents [][]byte) (string, error) {
@@ -76,7 +78,8 @@ func headerFile(name, path string) *secret.File[string] {
 		})
 }
 
-// traceparent returns the first valid W3C trace context among the events, or nil.
+// traceparent returns the first valid W3C trace context among the events, or nil. If an event has
+// several such headers, only its last one counts.
 func (c *Call) traceparent() []byte {
 	for i := range c.Entries {
 		events := c.Entries[i].Events
@@ -97,6 +100,8 @@ func (c *Call) traceparent() []byte {
 
 var traceparentForm = regexp.MustCompile(`^[0-9a-f]{2}-[0-9a-f]{32}-[0-9a-f]{16}-[0-9a-f]{2}$`)
 
+// validTraceparent reports whether v has the form VERSION-TRACEID-PARENTID-FLAGS. W3C forbids the
+// version ff, and a trace ID (v[3:35]) or parent ID (v[36:52]) of only zeros.
 func validTraceparent(v []byte) bool {
 	zero := func(id []byte) bool { return len(bytes.TrimLeft(id, "0")) == 0 }
 	return len(v) == 55 && traceparentForm.Match(v) && string(v[:2]) != "ff" && !zero(v[3:35]) && !zero(v[36:52])

@@ -42,6 +42,7 @@ func closeList(dst []byte, bracket byte) []byte {
 	return append(dst, bracket)
 }
 
+// jsonEncoder appends the entries of one call. raw is Call.Raw: values are then sent in base64.
 type jsonEncoder struct {
 	raw bool
 	// idStart is the start of the member "id" for topic, up to the slash before the partition.
@@ -50,6 +51,8 @@ type jsonEncoder struct {
 	headers headerFilter
 }
 
+// entry appends a key with its state and events. A JSON string cannot hold a key that is not UTF-8,
+// so such a key goes into key_base64.
 func (e *jsonEncoder) entry(dst []byte, entry *Entry) []byte {
 	switch {
 	case entry.Key == nil:
@@ -96,6 +99,8 @@ func (e *jsonEncoder) event(dst []byte, event *Event) []byte {
 	return dst
 }
 
+// id appends the member "id" and a comma. It quotes the topic only when that changes, and drops the
+// closing quote, because the position continues the same string.
 func (e *jsonEncoder) id(dst []byte, id *ID) []byte {
 	if id.Topic != e.topic {
 		e.topic = id.Topic
@@ -105,7 +110,9 @@ func (e *jsonEncoder) id(dst []byte, id *ID) []byte {
 	return append(id.appendPosition(append(dst, e.idStart...)), '"', ',')
 }
 
-// appendHeaders appends the headers whose values are UTF-8, or the others, if there are any.
+// appendHeaders appends one object of headers: those whose values are UTF-8 if text is true, and
+// otherwise the rest, in base64. open is the JSON that begins the object. If there is no such
+// header, it appends nothing.
 func appendHeaders(dst []byte, open string, headers []record.Header, text bool) []byte {
 	start := len(dst)
 	for _, h := range headers {
@@ -128,6 +135,7 @@ func appendHeaders(dst []byte, open string, headers []record.Header, text bool) 
 	return closeList(dst, '}')
 }
 
+// appendValue appends JSON text without its byte order mark, or null if the text is empty.
 func appendValue(dst, value []byte) []byte {
 	value = lazyjson.TrimBOM(value)
 	if len(value) == 0 {

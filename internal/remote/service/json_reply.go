@@ -10,7 +10,11 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
-// The fields of the objects of a reply. In the first of each, null is not the same as absent.
+// The fields of the objects of a reply. Their order matters: jsonScanner.fields treats a null as
+// absent, except in the first field of each list. For example, "state":null deletes the state, and
+// "value":null is a tombstone.
+//
+// In the functions below, the default case of a switch handles the fields that no other case names.
 var (
 	replyFields     = []string{"keys", "accept", "partial"}
 	outcomeFields   = []string{"state", "emit", "timers", "reject", "handled", "retry"}
@@ -19,6 +23,8 @@ var (
 	retryFields     = []string{"of", "error"}
 )
 
+// jsonDecoder reads a reply in JSON. It appends results, headers, timers and rejections to the
+// lists in memory, from which Reply.addOutcome cuts those of each outcome.
 type jsonDecoder struct {
 	jsonScanner
 	memory *replyMemory
@@ -58,6 +64,7 @@ func decodeJSON(body []byte, call *Call, reply *Reply) error {
 	return reply.checkCount(call)
 }
 
+// outcome reads the service's answer for one entry of the call.
 func (d *jsonDecoder) outcome(o *Outcome) error {
 	return d.fields(outcomeFields, func(name string) (err error) {
 		switch name {
@@ -94,6 +101,8 @@ func (d *jsonDecoder) result() error {
 	return addItem(d.memory, &d.memory.results, r)
 }
 
+// resultField reads the value of one field of a result into r. The default case is key or
+// key_base64, of which a result may have only one.
 func (d *jsonDecoder) resultField(r *Result, name string) (err error) {
 	switch name {
 	case "value":
@@ -125,6 +134,8 @@ func (d *jsonDecoder) index() (int, error) {
 	return int(n), err
 }
 
+// unbase64 decodes into the reply's memory. encoded is not empty, so an empty result means that it
+// had only line breaks, which the decoder skips.
 func (d *jsonDecoder) unbase64(encoded []byte) ([]byte, error) {
 	start := len(d.memory.text)
 	text, err := base64.StdEncoding.AppendDecode(d.memory.text, encoded)

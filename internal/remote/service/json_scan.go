@@ -15,7 +15,8 @@ import (
 	"github.com/weirstream/weir/internal/report/nearest"
 )
 
-// jsonScanner reads JSON in one pass. Between its methods, at is never on white space.
+// jsonScanner reads JSON in one pass. The field at is the offset of the next token in data: every
+// method skips the white space after what it has read.
 type jsonScanner struct {
 	data []byte
 	at   int
@@ -26,6 +27,7 @@ type jsonScanner struct {
 // spaces has a bit for each character of white space.
 const spaces uint64 = 1<<' ' | 1<<'\t' | 1<<'\r' | 1<<'\n'
 
+// advance moves to the given offset, and then past any white space.
 func (s *jsonScanner) advance(to int) {
 	for to < len(s.data) && s.data[to] <= ' ' && spaces>>s.data[to]&1 != 0 {
 		to++
@@ -163,6 +165,7 @@ func parseInteger(text []byte) (int64, bool) {
 		exponent, _ = strconv.ParseInt(string(text[i+1:]), 10, 32)
 		text = text[:i]
 	}
+	// The exponent moves the point: 1.25e1 has 1+1 digits before it.
 	whole, _, _ := bytes.Cut(text, []byte("."))
 	n, ok := leadingDigits(text, int64(len(whole))+exponent)
 	if negative {
@@ -183,8 +186,9 @@ func parseDigits(text []byte) (n int64, ok bool) {
 	return n, len(text) <= maxDigits
 }
 
-// leadingDigits returns the number that the first count digits of a decimal form, padded with zeros.
-// It reports false if a later digit is not 0, or if the number is too large.
+// leadingDigits returns the integer that consists of the first count digits of decimal. It ignores
+// the point, and pads with zeros: 1.2 gives 12 for a count of 2, and 120 for 3. It reports false if
+// a later digit is not 0, or if the number is too large.
 func leadingDigits(decimal []byte, count int64) (n uint64, ok bool) {
 	const limit = math.MaxUint64/10 - 1
 	for _, c := range decimal {

@@ -11,10 +11,16 @@ const ceilingRounds = 32
 // It works like the congestion control of TCP. It starts with one call of one event, and returns
 // there after a timeout. In between, it changes one of the two limits after each round of replies,
 // depending on how much of the timeout the slowest reply has used.
+//
+// A round is a series of successful calls that began under the same limits. It ends when it has as
+// many replies as there are calls in flight. The time that a reply needs even at the least load
+// (base) is subtracted both from the slowest reply and from the timeout.
 type load struct {
-	timeout         time.Duration
+	timeout time.Duration
+	// maxCalls and batch are the configured upper bounds of calls and size.
 	maxCalls, batch int
-	// calls and size are the current limits. epoch counts their changes.
+	// calls is the current limit of calls in flight, and size that of the events in a call. epoch
+	// counts their changes.
 	calls, size, epoch int
 	// changedSize is true if the last change was to size, and grew is true if it was an increase.
 	changedSize, grew bool
@@ -42,14 +48,16 @@ type round struct {
 
 // ceiling keeps the load below the one that has caused a timeout.
 type ceiling struct {
-	// events limits calls times size, while replies take longer than latency.
+	// The limits stop growing once calls times size has reached events, unless the slowest reply of
+	// the round took no more than latency.
 	events  int
 	latency time.Duration
-	// rounds is the number of rounds that the ceiling will still hold back.
+	// rounds is the number of rounds in which the ceiling will still prevent growth.
 	rounds int
 }
 
-// ticket is what load has to know about the start of a call.
+// ticket has the values of load.epoch and load.timeouts at the start of a call. They show at its
+// end whether the limits have changed, or another call has timed out, in the meantime.
 type ticket struct{ epoch, timeouts int }
 
 // sample describes a call that has ended.
@@ -70,6 +78,8 @@ func (l *load) begin() ticket { return ticket{l.epoch, l.timeouts} }
 // timedOut returns to the least load. The service may go on with the abandoned call, so a smaller
 // reduction would only add further calls to its queue.
 func (l *load) timedOut(s sample) {
+	// The ceiling is half of the load that has failed. Of the calls that were in flight together,
+	// only the first to time out sets it, because the limits have been reset for the others.
 	if events := l.calls * l.size; events > 1 && s.timeouts == l.timeouts {
 		l.ceiling = ceiling{events: events / 2, latency: s.took / 4, rounds: ceilingRounds}
 	}
@@ -79,8 +89,12 @@ func (l *load) timedOut(s sample) {
 	l.changed()
 }
 
-// replied counts a successful call, and changes a limit if the call completes a round.
+// replied counts a successful call, and changes a limit if the call completes a round. A limit
+// shrinks if the slowest reply has used half of the available time. Otherwise, unless the load is
+// at the ceiling, a limit grows: by a quarter if that reply has used a quarter of the time, and
+// else to twice its value.
 func (l *load) replied(s sample) {
+	// A call that began under other limits says nothing about the current ones.
 	if s.epoch != l.epoch {
 		return
 	}
@@ -107,15 +121,17 @@ func (l *load) replied(s sample) {
 	l.round = round{}
 }
 
+// atCeiling reports whether a recent timeout forbids further growth; see ceiling.
 func (l *load) atCeiling() bool {
 	c := l.ceiling
 	return c.rounds > 0 && l.calls*l.size >= c.events && l.round.slowest > c.latency
 }
 
-// grow adds a part to one limit. The limits take turns, because some services gain from concurrency
-// and others from large calls. After an increase that has cost no time, the same limit grows again,
-// by at least half. A limit that the round has not reached stays as it is, so that light traffic
-// does not prepare an overload for the next burst.
+// grow raises one limit by 1/part of its value, and at least by 1. The limits take turns, because
+// some services gain from concurrency and others from large calls. If the last increase has slowed
+// the replies by no more than a sixteenth, the same limit grows again, by at least half. A limit
+// that the round has not reached stays as it is, so that light traffic does not prepare an overload
+// for the next burst.
 func (l *load) grow(part int) {
 	callsFirst := l.changedSize
 	if l.grew && l.round.slowest <= l.before+l.before/16 {
@@ -141,6 +157,8 @@ func (l *load) shrink() {
 	if l.calls*l.size == 1 {
 		return
 	}
+	// A limit of 1 cannot shrink. Otherwise size is chosen if the last change was an increase of
+	// size (both flags are true) or a reduction of calls (both are false).
 	if l.changedSize = l.calls == 1 || l.size > 1 && l.changedSize == l.grew; l.changedSize {
 		l.size -= max(l.size/5, 1)
 	} else {
@@ -150,4 +168,5 @@ func (l *load) shrink() {
 	l.changed()
 }
 
+// changed starts a new epoch and a new round, after a limit has changed.
 func (l *load) changed() { l.epoch, l.round = l.epoch+1, round{} }

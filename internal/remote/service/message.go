@@ -1,6 +1,11 @@
 // Package service calls a user's service over HTTP. It holds the messages of the protocol, their two
 // encodings, a client that classifies failures, and a throttle that adapts the load to the service.
 // docs/reference/protocol.md is the specification.
+//
+// A call is one request. It has an entry for each key, with the key's state and its events, which
+// are records or timers. The reply has an outcome for each entry. A probe is a call with no keys.
+// Weir sends it at the start and after a failure, and the reply to it states which optional
+// features the service supports.
 package service
 
 import "github.com/weirstream/weir/record"
@@ -107,6 +112,7 @@ func (o *Outcome) Covered(events int) int {
 
 // Retry asks that an event is tried again later, and that the later events of its key wait for it.
 type Retry struct {
+	// Of is the index of the event in its entry, and Error is the service's reason.
 	Of    int
 	Error string
 }
@@ -124,13 +130,15 @@ type Result struct {
 
 // Timer sets, replaces or cancels the timer with a name.
 type Timer struct {
-	Name   string
+	Name string
+	// At is when the timer fires, in epoch milliseconds. It is unused if Cancel is true.
 	At     int64
 	Cancel bool
 }
 
 // Rejection sends a handled event to on_error.
 type Rejection struct {
+	// Of is the index of the event in its entry, and Error is the service's reason.
 	Of    int
 	Error string
 	// Unexpected is true if the handler has failed, instead of refusing the event on purpose.

@@ -41,6 +41,8 @@ func atIndex(i int, err error) error {
 	return at("["+strconv.Itoa(i)+"]", err)
 }
 
+// quote shortens and quotes a name from the reply, for an error.
 func quote(name string) string { return strconv.Quote(clip.Middle(name, maxQuotedBytes)) }
 
+// twice returns the error for a name that a reply may have only once.
 func twice(name string) error { return fmt.Errorf("has %s twice, expected once", quote(name)) }

@@ -6,6 +6,10 @@ import (
 	"github.com/weirstream/weir/internal/formats/lazyjson"
 )
 
+// This file encodes a call in Protobuf, directly into one buffer. A nested message must follow its
+// length, which is not known in advance. So append(dst, 0) reserves one byte, the content follows,
+// and endLength fills the length in.
+
 // The field numbers of a call, as in sdk/protocol/call.proto.
 const (
 	callVersion, callOperator, callKeys, callNow, callRaw              = 1, 2, 3, 4, 5
@@ -36,6 +40,7 @@ func appendProtobuf(dst []byte, call *Call) []byte {
 	return dst
 }
 
+// protobufEncoder appends the entries of one call. raw is Call.Raw: values are then sent unchanged.
 type protobufEncoder struct {
 	raw     bool
 	headers headerFilter
@@ -55,6 +60,8 @@ func (e *protobufEncoder) entry(dst []byte, entry *Entry) []byte {
 	return dst
 }
 
+// event appends the fields of an event. A timer has neither a value nor headers, and a tombstone
+// has no value field.
 func (e *protobufEncoder) event(dst []byte, event *Event) []byte {
 	if id := &event.ID; id.Topic != "" {
 		dst = appendTag(dst, eventID, protowire.BytesType)
@@ -82,8 +89,8 @@ func (e *protobufEncoder) event(dst []byte, event *Event) []byte {
 	return dst
 }
 
-// endLength writes the length of what follows dst[at] in place of that one byte. It moves the content
-// if the length needs more.
+// endLength completes a field whose content runs to the end of dst. dst[at] is the byte that was
+// reserved for its length. If the length needs more than one byte, the content is moved.
 func endLength(dst []byte, at int) []byte {
 	length := len(dst) - at - 1
 	if more := protowire.SizeVarint(uint64(length)) - 1; more > 0 {

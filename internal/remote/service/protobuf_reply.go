@@ -12,6 +12,11 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
+// This file decodes a reply in Protobuf. readMessage walks a message by one of the tables below,
+// and each protobufX function takes the fields of one message. Its default case handles the one
+// field that no other case names. Results, headers, timers and rejections are appended to the lists
+// of replyMemory, from which Reply.addOutcome cuts those of each outcome.
+
 // fieldType is how a field of a reply is encoded.
 type fieldType uint8
 
@@ -95,6 +100,8 @@ func (m *replyMemory) protobufOutcome(message []byte, o *Outcome) error {
 	})
 }
 
+// protobufResult adds a result. Without a value it is a tombstone, and without the field "of" it
+// belongs to the last handled event.
 func (m *replyMemory) protobufResult(message []byte) error {
 	r, headers := Result{Of: lastEvent}, len(m.headers)
 	err := readMessage(message, resultMessage, func(name string, data []byte, n int64) error {
@@ -119,6 +126,8 @@ func (m *replyMemory) protobufResult(message []byte) error {
 	return addItem(m, &m.results, r)
 }
 
+// protobufHeader adds a header. Protobuf omits an empty field, so a missing name or value is empty
+// and not nil.
 func (m *replyMemory) protobufHeader(message []byte) error {
 	h := record.Header{Key: []byte{}, Value: []byte{}}
 	err := readMessage(message, headerMessage, func(name string, data []byte, _ int64) error {
@@ -135,6 +144,7 @@ func (m *replyMemory) protobufHeader(message []byte) error {
 	return addItem(m, &m.headers, h)
 }
 
+// protobufTimer adds a timer. One without the field "at" cancels the timer of that name.
 func (m *replyMemory) protobufTimer(message []byte) error {
 	t := Timer{Cancel: true}
 	err := readMessage(message, timerMessage, func(name string, data []byte, n int64) error {
@@ -213,6 +223,8 @@ func readMessage(message []byte, known []protobufField, field func(name string, 
 	return nil
 }
 
+// unknownNumber returns the error for a field that the message does not have. A tag that is the
+// byte '{' means that the service has most likely sent JSON.
 func unknownNumber(number protowire.Number, wire protowire.Type, known int) error {
 	if protowire.EncodeTag(number, wire) == '{' {
 		return errNotProtobuf
@@ -220,12 +232,14 @@ func unknownNumber(number protowire.Number, wire protowire.Type, known int) erro
 	return fmt.Errorf("has the unknown field number %d, expected 1 to %d", number, known)
 }
 
-// readField reads the content of a field from the start of message.
+// readField reads the content of a field from the start of message. It returns an integer in n and
+// any other content in data, and the bytes after the field in rest.
 func readField(message []byte, wire protowire.Type, typ fieldType) (data []byte, n int64, rest []byte, err error) {
 	numeric := typ == integerField || typ == countField
 	if numeric && wire != protowire.VarintType || !numeric && wire != protowire.BytesType {
 		return nil, 0, nil, fmt.Errorf("has the wire type %d, expected the type in call.proto", wire)
 	}
+	// The varint is the value of a numeric field, and the length of any other.
 	value, size := protowire.ConsumeVarint(message)
 	switch {
 	case size < 0, !numeric && value > uint64(len(message)-size):

@@ -18,9 +18,11 @@ const (
 	minTokenBytes = 8
 )
 
-// excerpt returns the start of text on one line, with *** in place of the secrets.
+// excerpt returns the start of text on one line, with *** in place of the secrets. A run of hidden
+// bytes becomes one ***, and a run of spaces and unprintable characters becomes one space.
 func excerpt(text string, secrets []string) string {
 	text = strings.TrimSpace(text)
+	// The search goes a little beyond the excerpt, to find a secret that the cut divides.
 	hidden := findSecrets(text[:min(len(text), maxExcerptBytes+secretWindow)], secrets)
 	var b strings.Builder
 	space := false

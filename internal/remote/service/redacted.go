@@ -14,6 +14,7 @@ func (e *Error) Redacted() string {
 	case e.Status != 0:
 		_, hint := classifyStatus(e.Status)
 		return fmt.Sprintf("status %d %s%s: %s", e.Status, http.StatusText(e.Status), hint, redact.Mark)
+	// This is an invalid reply or a broken connection, whose text may quote what the service sent.
 	case e.Kind == Failed && !e.TimedOut:
 		return "calls fail: " + redact.Error(redact.Wrap(e.Cause))
 	}

@@ -37,8 +37,10 @@ type replyMemory struct {
 	headers    []record.Header
 	timers     []Timer
 	rejections []Rejection
-	names      map[string]string
-	// protobuf and partial are the statements of the reply to a probe.
+	// names caches the names of branches and timers, which repeat from reply to reply.
+	names map[string]string
+	// protobuf and partial are true if the reply has "accept":"protobuf" and "partial":true. They
+	// count only in the reply to a probe.
 	protobuf, partial bool
 }
 
@@ -141,6 +143,7 @@ func (r *Reply) addOutcome(call *Call, decode func(*Outcome) error) error {
 	return o.complete(len(call.Entries[i].Events))
 }
 
+// checkCount returns an error unless the reply has an outcome for each entry of the call.
 func (r *Reply) checkCount(call *Call) error {
 	if len(r.Outcomes) == len(call.Entries) {
 		return nil
@@ -176,6 +179,8 @@ func (o *Outcome) complete(events int) error {
 	return at("reject", sortRejections(o.Rejections, handled))
 }
 
+// checkRetry validates the index of a postponed event. Exactly the events before that one count as
+// handled, so Handled must agree with it.
 func (o *Outcome) checkRetry(events int) error {
 	switch r := o.Retry; {
 	case r == nil:
@@ -189,6 +194,8 @@ func (o *Outcome) checkRetry(events int) error {
 	return nil
 }
 
+// sortRejections sorts list by event. It returns an error if a rejection names an event that is not
+// among the handled ones, or if two name the same event.
 func sortRejections(list []Rejection, handled int) error {
 	for i, r := range list {
 		if r.Of >= handled {
@@ -213,6 +220,7 @@ func headerKey(h *record.Header) string { return unsafe.String(unsafe.SliceData(
 
 // duplicate returns the index of the first element that repeats a name, or -1.
 func duplicate[T any](list []T, name func(*T) string) int {
+	// A short list is compared in pairs, which needs no map.
 	const short = 16
 	if len(list) > short {
 		seen := make(map[string]bool)

@@ -33,9 +33,14 @@ type request struct {
 
 // progress tells how far one transmission came. The goroutines of net/http set it.
 type progress struct {
+	// connected is true once there is a connection, and reused if that has carried an earlier call.
+	// written is true once the whole request is sent, and answered after the first byte of a
+	// response.
 	connected, reused, written, answered atomic.Bool
 }
 
+// newRequest encodes a call into a pooled buffer, and reads the current headers. A configured
+// header may replace User-Agent. The caller must release the request.
 func (c *Client) newRequest(call *Call, traceparent []byte, enc *encoding) (*request, *Error) {
 	if c.invalid != nil {
 		return nil, &Error{Kind: Misconfigured, Cause: fmt.Errorf("url %w", c.invalid)}
@@ -56,6 +61,8 @@ func (c *Client) newRequest(call *Call, traceparent []byte, enc *encoding) (*req
 	return &request{client: c, configured: configured, header: header, body: body}, nil
 }
 
+// release returns the body to the pool, unless net/http may still read it or it is too large to
+// keep.
 func (r *request) release() {
 	if r.readers.Load() == 0 && cap(*r.body) <= maxKeptBytes {
 		requestBodies.Put(r.body)
@@ -73,6 +80,7 @@ func (r *request) send(ctx context.Context) (*http.Response, *Error) {
 	if err == nil {
 		return resp, nil
 	}
+	// Only a reused connection without any response can have been closed as idle.
 	if !first.reused.Load() || first.answered.Load() || ctx.Err() != nil {
 		return nil, r.classify(ctx, first, err)
 	}
@@ -87,6 +95,7 @@ func (r *request) send(ctx context.Context) (*http.Response, *Error) {
 	return nil, r.classify(ctx, second, again)
 }
 
+// transmit sends the request once, and returns how far it came.
 func (r *request) transmit(ctx context.Context) (*http.Response, *progress, error) {
 	p := new(progress)
 	r.readers.Add(1)

@@ -24,7 +24,8 @@ type Stats struct {
 type Counts struct {
 	// Calls and Events count the attempts that had events, including the failed ones.
 	Calls, Events int64
-	Retries       int64
+	// Retries counts the calls that have repeated a failed one.
+	Retries int64
 	// Failures has the failed calls by Kind, including calls with no keys.
 	Failures [Failed + 1]int64
 	// Batches and Latencies count the Calls by bucket. The last bucket is above all bounds.
@@ -51,7 +52,8 @@ func (s *Stats) Retried() {
 	s.counts.Retries++
 }
 
-// Refused counts an invocation of a Go function that will be repeated, and begins an outage.
+// Refused counts a failure and a retry, and begins an outage. It is for an operator that runs a Go
+// function in place of a service, when that function asks for a retry.
 func (s *Stats) Refused(cause *Error) {
 	s.Called(0, 0, cause)
 	s.Retried()

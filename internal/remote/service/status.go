@@ -37,6 +37,8 @@ func isTimeout(status int) bool {
 	return status == http.StatusRequestTimeout || status == http.StatusGatewayTimeout
 }
 
+// classifyStatus returns the kind of failure for an unwanted status, and advice to append to its
+// text, which may be empty.
 func classifyStatus(status int) (kind Kind, hint string) {
 	switch {
 	case status == http.StatusTooManyRequests, status == http.StatusBadGateway, status == http.StatusServiceUnavailable,

@@ -35,16 +35,24 @@ func NewThrottle(timeout time.Duration, maxCalls, batch int) *Throttle {
 // Caller makes one call at a time through a Throttle.
 type Caller struct {
 	throttle *Throttle
-	wake     func()
-	state    callerState
-	alone    bool
-	ticket   ticket
+	// wake tells the caller's owner that it has been granted a turn.
+	wake  func()
+	state callerState
+	// alone is true if the caller has queued for a call that excludes all others.
+	alone bool
+	// ticket is that of the call in flight.
+	ticket ticket
 	// expiry ends a turn that is granted and not used.
 	expiry *time.Timer
-	// own counts the caller's single events among load.abandoned, as of the timeout ownAt.
+	// own counts this caller's timeouts in a row, with no timeout of another caller and no reset of
+	// load.abandoned in between. ownAt is load.timeouts after the last of them. If own equals
+	// load.abandoned, all abandoned work consists of this caller's calls of one event each.
 	own, ownAt int
 }
 
+// callerState tells where a Caller is. A turn is the permission for one call. A resting caller
+// wants none, and a queued one waits for one. A granted caller has a turn and was woken, but has
+// not repeated Begin yet. A calling one is between Begin and End.
 type callerState uint8
 
 const (
@@ -110,7 +118,8 @@ func (c *Caller) Cancel() {
 	c.throttle.release(c)
 }
 
-// Excuse tells the Throttle that an event has caused the recent timeouts, and that the event is gone.
+// Excuse tells the Throttle that one event has caused the recent timeouts, and that the event is
+// gone. The load was not at fault then, so it may grow back without a ceiling.
 func (t *Throttle) Excuse() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -143,12 +152,15 @@ func (t *Throttle) release(c *Caller) {
 	}
 }
 
+// grant reserves a turn for c and wakes it. The turn goes to the next caller unless c begins its
+// call within grantTime. The lock is held.
 func (t *Throttle) grant(c *Caller) {
 	t.mu.busy, t.mu.alone, c.state = t.mu.busy+1, c.alone, granted
 	var expiry *time.Timer
 	expiry = time.AfterFunc(grantTime, func() {
 		t.mu.Lock()
 		defer t.mu.Unlock()
+		// The timer may have fired just before it was stopped, and c may have a later turn by then.
 		if c.state == granted && c.expiry == expiry {
 			t.release(c)
 		}

@@ -56,6 +56,8 @@ func (e *exporter) export(ctx context.Context, spans []*Span) (accepted int, err
 	return len(spans), nil
 }
 
+// request returns the POST for an encoded body, compressed if the options say so. The headers in
+// HeaderFile override the fixed ones of the same name.
 func (e *exporter) request(ctx context.Context, body []byte) (*http.Request, error) {
 	header := http.Header{"User-Agent": {"weir"}}
 	maps.Copy(header, e.opts.Header)

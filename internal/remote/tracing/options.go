@@ -131,6 +131,8 @@ func (o *Options) ignore(variable, format string, args ...any) {
 	o.Ignored = append(o.Ignored, Ignored{variable, fmt.Sprintf(format, args...)})
 }
 
+// readURL takes the collector's URL from the environment, unless o has one. The URL stays empty,
+// which turns tracing off, if the endpoint is invalid or is meant for gRPC.
 func (o *Options) readURL() error {
 	if o.URL != "" {
 		return nil
@@ -148,6 +150,8 @@ func (o *Options) readURL() error {
 	if endpoint == "" {
 		return fmt.Errorf("there is no collector: set tracing.endpoint or %s", name)
 	}
+	// As OpenTelemetry specifies, the variable for all signals is a base URL, while the one for
+	// traces is used as it is.
 	if !strings.Contains(name, "TRACES") {
 		endpoint = strings.TrimSuffix(endpoint, "/") + tracesPath
 	}
@@ -159,6 +163,8 @@ func (o *Options) readURL() error {
 	return nil
 }
 
+// readHeaders adds the headers of the environment to o.Header, whose own take precedence. If those
+// came from HeaderFile, they are dropped here, because each request reads the file anew.
 func (o *Options) readHeaders() {
 	name, text := variable("HEADERS")
 	header, err := ParseHeaders(text)
@@ -172,6 +178,7 @@ func (o *Options) readHeaders() {
 	o.Header = header
 }
 
+// readTransport reads the compression and the timeout. A timeout of 0 means the default.
 func (o *Options) readTransport() {
 	switch name, compression := variable("COMPRESSION"); strings.ToLower(compression) {
 	case "", "none":
@@ -211,6 +218,9 @@ func (o *Options) checkFiles(variables string, err error) {
 	}
 }
 
+// readResource merges the attributes of the environment into o.Resource, replacing those with the
+// same key. OTEL_SERVICE_NAME takes precedence over a service.name in the list. Attributes without
+// a text are dropped.
 func (o *Options) readResource() {
 	const name = "OTEL_RESOURCE_ATTRIBUTES"
 	pairs, err := parsePairs(os.Getenv(name))

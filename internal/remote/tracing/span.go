@@ -51,6 +51,8 @@ func (s *Span) Traceparent() []byte {
 	return append(hex.AppendEncode(append(header, '-'), s.ID[:]), "-01"...)
 }
 
+// traceparentBytes is the length of a header VERSION-TRACEID-PARENTID-FLAGS, whose fields have 2,
+// 32, 16 and 2 hexadecimal digits.
 const traceparentBytes = 55
 
 // parseTraceparent returns the IDs and the sampled flag of a header. It reports false if the header
@@ -59,6 +61,8 @@ func parseTraceparent(header []byte) (parent Span, sampled, ok bool) {
 	if len(header) != traceparentBytes {
 		return parent, false, false
 	}
+	// The slices are the trace ID, the parent's ID and the flags, whose lowest bit means sampled.
+	// An ID of only zeros is invalid.
 	var flags [1]byte
 	_, badTrace := hex.Decode(parent.Trace[:], header[3:35])
 	_, badID := hex.Decode(parent.ID[:], header[36:52])

@@ -22,12 +22,14 @@ const (
 
 // Tracer samples, queues and sends spans. Any goroutine may use it. A nil Tracer samples nothing.
 type Tracer struct {
+	// sample is Options.Sample.
 	sample            float64
 	exporter          *exporter
 	logger            *slog.Logger
 	queue             chan *Span
 	exported, dropped atomic.Int64
-	failing           seldom.Log
+	// failing limits the rate of the warnings about failed requests.
+	failing seldom.Log
 }
 
 // New returns a tracer. It sends nothing before Start.
@@ -82,6 +84,8 @@ func (t *Tracer) Start() (stop func()) {
 	}
 }
 
+// run collects spans from the queue, and sends them when a batch is full and every sendEvery. When
+// stopping is closed, it sends the spans that are queued at that moment, and returns.
 func (t *Tracer) run(ctx context.Context, stopping <-chan struct{}) {
 	tick := time.NewTicker(sendEvery)
 	defer tick.Stop()

@@ -29,20 +29,24 @@ type Conn struct {
 	MariaDB bool
 	// MaxPacket is the server's limit for one message, in bytes.
 	MaxPacket int
-	// ExactCollation compares bytes, and counts trailing spaces. It is empty before MySQL 8.0.17.
+	// ExactCollation names a collation that compares bytes and counts trailing spaces. It is empty
+	// before MySQL 8.0.17, which has none.
 	ExactCollation string
-	// ClockZone is the zone that the URL asks for. A DATETIME has the time of a clock there.
+	// ClockZone is the time zone in which a DATETIME, which has no zone of its own, is read and
+	// written. It is the zone of the URL's settings, or the server's if the URL asks for that.
 	ClockZone *time.Location
 	// Zone is the session's zone: the offset that ClockZone had at the start. An offset needs no zone
 	// tables on the server, and has no ambiguous hour.
 	Zone *time.Location
 
+	// pool exists only to provide Conn. socket is the network connection below Conn; see cut.
 	pool   *sql.DB
 	socket net.Conn
 }
 
-// Connect opens a session for work that may take timeout. settings are further assignments, such as
-// "wait_timeout = 30". Connect reads the certificates each time. Its errors have no secret.
+// Connect opens a session. timeout limits the connecting and each wait of the session for a lock.
+// settings are further assignments for SET, such as "wait_timeout = 30". Connect reads the
+// certificates each time. Its errors have no secret.
 func Connect(ctx context.Context, url mysql.URL, timeout time.Duration, settings ...string) (*Conn, error) {
 	if url.IsZero() { // the driver would connect to a default server
 		return nil, errors.New("mysql.url is missing, because the pipeline was compiled without its secrets")
@@ -69,6 +73,8 @@ func Connect(ctx context.Context, url mysql.URL, timeout time.Duration, settings
 	return c, nil
 }
 
+// open connects and logs in. It takes a single connection from a new pool, so that database/sql
+// cannot replace the session with one that lacks its settings.
 func (c *Conn) open(ctx context.Context, s *mysql.Settings) (err error) {
 	config := driver.NewConfig()
 	config.Addr, config.DBName = s.Address, s.Database
@@ -97,6 +103,8 @@ func (c *Conn) dial(ctx context.Context, network, address string) (_ net.Conn, e
 	return c.socket, err
 }
 
+// serverZone returns the server's default time zone. It must precede configure, which overrides
+// that zone.
 func (c *Conn) serverZone(ctx context.Context) (*time.Location, error) {
 	var setting, system string
 	if err := c.QueryRowContext(ctx, "SELECT @@time_zone, @@system_time_zone").Scan(&setting, &system); err != nil {
@@ -105,10 +113,12 @@ func (c *Conn) serverZone(ctx context.Context) (*time.Location, error) {
 	return mysql.ServerZone(setting, system)
 }
 
-// configure replaces the defaults of the server that could change a result.
+// configure replaces the defaults of the server that could change a result. It also fills in Zone,
+// MariaDB, MaxPacket and ExactCollation.
 func (c *Conn) configure(ctx context.Context, timeout time.Duration, further []string) error {
 	c.Zone = time.FixedZone("", currentOffset(c.ClockZone))
-	// The server goes on waiting for a lock after its client has gone.
+	// The server goes on waiting for a lock after its client has gone, so it needs a limit of its
+	// own: the timeout, rounded up to seconds.
 	lockSeconds := int64((timeout + time.Second - 1) / time.Second)
 	settings := append([]string{
 		"NAMES utf8mb4", "autocommit = 1", "completion_type = 0", "sql_select_limit = 18446744073709551615",
@@ -132,7 +142,8 @@ func currentOffset(zone *time.Location) int {
 	return seconds
 }
 
-// ZoneIsCurrent reports whether ClockZone still has the offset of the session.
+// ZoneIsCurrent reports whether ClockZone still has the offset of the session. That ends when
+// daylight saving time begins or ends.
 func (c *Conn) ZoneIsCurrent() bool { return currentOffset(c.ClockZone) == currentOffset(c.Zone) }
 
 // Close ends the session.

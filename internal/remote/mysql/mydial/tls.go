@@ -15,6 +15,8 @@ func tlsConfig(s *mysql.Settings) (*tls.Config, error) {
 	if s.TLS == mysql.Disabled {
 		return nil, nil
 	}
+	// Go verifies the chain and the host name together. All modes but VerifyIdentity turn both
+	// checks off, and VerifyCA restores that of the chain with VerifyConnection.
 	config := &tls.Config{InsecureSkipVerify: s.TLS != mysql.VerifyIdentity}
 
 	if s.CAFile != "" {

@@ -15,9 +15,11 @@ import (
 	"github.com/weirstream/weir/internal/remote/mysql"
 )
 
-// unreadable is no JSON, so a row with this cell is a record error.
+// unreadable stands for a text that is not UTF-8. It is invalid JSON on purpose, so that a row with
+// this cell causes a record error.
 const unreadable = "<not UTF-8>"
 
+// zeroDate is MySQL's placeholder for a missing or invalid date.
 const zeroDate = "0000-00-00"
 
 // cell returns a value of the driver as JSON, or nil for NULL.
@@ -49,12 +51,15 @@ func (c column) cell(value any) []byte {
 		}
 	}
 
+	// A number or a document that is declared as a string is quoted like any text.
 	if isJSON && c.declared != schema.String {
 		return bytes.TrimSpace(text)
 	}
 	return lazyjson.AppendQuoted(nil, text)
 }
 
+// number turns the text of a number into JSON: a boolean if it is declared as one, and otherwise
+// the number without leading zeros.
 func (c column) number(text []byte) []byte {
 	if c.declared == schema.Bool && c.family == integers { // BOOLEAN is a TINYINT
 		return strconv.AppendBool(nil, string(text) != "0")
@@ -65,7 +70,9 @@ func (c column) number(text []byte) []byte {
 	return text
 }
 
-// date moves a time to its zone, and returns nil for NULL. A DATE and an invalid time stay as they are.
+// date converts a date or time of the server to the text that Weir gets: an instant in UTC, or a
+// clock time in clockZone. A DATE and an invalid time stay as they are. A zero date is treated as
+// the URL says, and the result is nil if it counts as NULL.
 func (c column) date(text []byte) []byte {
 	if c.typeName == "YEAR" {
 		text = firstDayOf(text)
@@ -84,6 +91,7 @@ func (c column) date(text []byte) []byte {
 	case c.clockZone == nil:
 		return t.UTC().AppendFormat(nil, time.RFC3339Nano)
 	}
+	// A clock time has as many digits after the point as its column. MySQL keeps at most six.
 	layout := strings.TrimSuffix(time.DateTime+"."+strings.Repeat("0", min(c.scale, 6)), ".")
 	return t.In(c.clockZone).AppendFormat(nil, layout)
 }

@@ -73,16 +73,25 @@ func (c *conn) readTypes(ctx context.Context) (types []columnType, _ error) {
 type column struct {
 	columnType
 	// name is quoted.
-	name     string
+	name string
+	// declared is the type that the pipeline gives the column.
 	declared schema.Kind
 
 	// serverZone is the zone of the times that the server sends and receives.
 	serverZone *time.Location
 	// clockZone is the zone whose clock times Weir gets, or nil for instants.
 	clockZone *time.Location
+	// zeroDates tells how the date 0000-00-00 is read.
 	zeroDates mysql.ZeroDates
 }
 
+// newColumn chooses the family and the zones of a column from its declared type in f and its type t
+// on the server.
+//
+// The server sends a TIMESTAMP in the session's zone, and a DATETIME as it is stored. Weir gets
+// either as an instant, and takes a DATETIME to be in session.ClockZone for that. The exception is
+// a local column, which Weir gets as a clock time: one that is declared as a string or a date, or
+// is listed in o.LocalTimes.
 func (d Database) newColumn(f schema.Field, t columnType, session *mydial.Conn, o *dblookup.Options) column {
 	c := column{
 		columnType: t, name: mysql.Quote(f.Name), declared: f.Type.Kind,
@@ -123,6 +132,7 @@ var keyKinds = map[family][]schema.Kind{
 	dates: {schema.String, schema.Date, schema.Timestamp}, timesOfDay: {schema.String, schema.Time},
 }
 
+// checkKey returns an error unless the column can be a part of the key with its declared type.
 func (c column) checkKey() error {
 	switch {
 	case c.family == documents:

@@ -22,16 +22,19 @@ const statementKeys = 64
 type conn struct {
 	session *mydial.Conn
 	// table is quoted.
-	table  string
+	table string
+	// fields are the declared columns that the lookup reads.
 	fields []schema.Field
 	// types has the type that each of fields had at the start of the session.
-	types        []columnType
+	types []columnType
+	// columns has a converter for each of fields, and key has those of the key's columns.
 	key, columns []column
 	// prepared has the statements by their text. There are at most eight, and they end with the session.
 	prepared map[string]*sql.Stmt
 }
 
-// request is a key that the columns can hold.
+// request is a key that the columns can hold. It has a parameter for each part of the key, and
+// points to the result that gets the key's rows.
 type request struct {
 	parameters []any
 	result     *dblookup.Result
@@ -66,6 +69,9 @@ func (c *conn) Find(ctx context.Context, keys []dblookup.Key) ([]dblookup.Result
 	return results, err
 }
 
+// requests converts the keys to parameters. It leaves out a key with a part that its column cannot
+// hold, so the result of that key stays empty. It returns a KeyError if the keys together are too
+// large to send, so that the caller tries fewer.
 func (c *conn) requests(keys []dblookup.Key, results []dblookup.Result) (requests []request, _ error) {
 	size := 0
 	for i, key := range keys {
@@ -87,7 +93,8 @@ func (c *conn) requests(keys []dblookup.Key, results []dblookup.Result) (request
 }
 
 // queryComparable leaves out the keys that the server cannot convert for their columns, such as an
-// emoji for utf8mb3. One such key fails its whole statement.
+// emoji for utf8mb3. One such key fails its whole statement. They are found by halving the
+// requests, and get no rows.
 func (c *conn) queryComparable(ctx context.Context, requests []request, size *dblookup.Size) error {
 	err := c.query(ctx, requests, size)
 	switch {
@@ -115,6 +122,7 @@ func (c *conn) query(ctx context.Context, requests []request, size *dblookup.Siz
 	}
 
 	return c.each(ctx, c.statement(count), parameters, func(values []any) error {
+		// The first value of a row is the position of its key; see the package comment.
 		position, ok := values[0].(int64)
 		if !ok || position < 0 || position >= int64(len(requests)) {
 			return dblookup.ErrUnknownKey
@@ -125,6 +133,7 @@ func (c *conn) query(ctx context.Context, requests []request, size *dblookup.Siz
 	})
 }
 
+// statement returns the SQL for a number of keys, in the form that the package comment shows.
 func (c *conn) statement(keys int) string {
 	var equalities, selects []string
 	for _, compared := range c.key {

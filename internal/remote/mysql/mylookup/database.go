@@ -7,6 +7,10 @@
 // The server therefore decides which texts are equal, such as ann and ANN. Each parameter has the
 // type of its column, because the server would take '7up' for the number 7. All statements are
 // prepared, because the text protocol rounds a FLOAT to six digits.
+//
+// A column has two types: the server's, and the declared one, which the pipeline gives it. A time
+// is either an instant or a clock time, which is what a clock in some zone shows and has no offset.
+// Package dblookup defines the interfaces and the form of keys and rows.
 package mylookup
 
 import (
@@ -37,7 +41,8 @@ func (Database) Supports(string) bool { return false }
 // Describe implements dblookup.Database.
 func (Database) Describe(err error) error { return describe(err) }
 
-// Remedy implements dblookup.Remedier.
+// Remedy implements dblookup.Remedier. It returns advice for a value that does not fit its declared
+// type, or "". The only known cause is a zero date that the URL does not ask to convert.
 func (d Database) Remedy(declared schema.Kind) string {
 	if !isDate(declared) || d.URL.Reveal().ZeroDates != mysql.RefuseZeroDates {
 		return ""
@@ -81,11 +86,14 @@ func (d Database) Scan(ctx context.Context, o *dblookup.Options, visit func(obje
 			object = lazyjson.AppendQuoted(append(object, ','), []byte(o.Columns[i].Name))
 			object = append(append(object, ':'), cell...)
 		}
+		// Each member began with a comma. The first comma becomes the opening brace.
 		object[0] = '{'
 		return visit(append(object, '}'))
 	})
 }
 
+// open starts a session, reads the types of the columns, and checks that the columns of the key can
+// be compared as they are declared. settings are passed to mydial.Connect.
 func (d Database) open(ctx context.Context, o *dblookup.Options, settings ...string) (*conn, error) {
 	session, err := mydial.Connect(ctx, d.URL, o.Timeout, settings...)
 	if err != nil {

@@ -29,9 +29,15 @@ var (
 // sampleKeys limits the search for a key that works.
 const sampleKeys = 16
 
+// mayBeOfRow reports whether the data of a single row can cause err.
 func mayBeOfRow(err error) bool { return slices.Contains(rowErrors, mydial.Number(err)) }
 
-// blame returns cause as a KeyError unless it may be an outage. keys is the size of the whole batch.
+// blame decides whether a failed query is the fault of a key or an outage. It returns a KeyError
+// for the former, and cause for the latter. failed are the requests of that query, and keys is the
+// size of the whole batch.
+//
+// For a batch of several keys, a KeyError only makes the caller try fewer. For a single key it is
+// final, so failsAlone must first show that the table works for other keys.
 func (c *conn) blame(ctx context.Context, failed []request, keys int, cause error) error {
 	if mayBeOfRow(cause) && (keys > 1 || c.failsAlone(ctx, failed)) {
 		return dblookup.KeyError{Cause: describe(cause)}
@@ -54,6 +60,8 @@ func (c *conn) failsAlone(ctx context.Context, failed []request) bool {
 	return slices.ContainsFunc(others, works) && mayBeOfRow(c.query(ctx, failed, new(dblookup.Size)))
 }
 
+// describe adds the fix to an error of the server, and marks a message that may quote a key for
+// redaction. It returns any other error unchanged.
 func describe(err error) error {
 	number, message := mydial.Number(err), errors.New(mydial.Message(err))
 	switch number {

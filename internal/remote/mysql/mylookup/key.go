@@ -15,6 +15,10 @@ import (
 	"github.com/weirstream/weir/internal/formats/timetext"
 )
 
+// This file converts the parts of a lookup key from text to parameters of the column's type. The
+// server would round or cut a value that does not fit, and could then return the rows of another
+// key. So such a key is not sent, and has no rows.
+
 const (
 	// maxDigits is the greatest precision of a DECIMAL.
 	maxDigits = 65
@@ -40,6 +44,8 @@ func (c column) parameter(text string) (_ any, ok bool) {
 	case integers:
 		return c.integerParameter(text)
 	case decimals:
+		// The digits before the point (parts[1]) and after it (parts[2]) must fit the cast in
+		// equality.
 		parts := decimalParts.FindStringSubmatch(text)
 		return text, parts != nil && len(parts[1]) <= maxDigits-c.scale && len(parts[2]) <= c.scale
 	case floats:
@@ -47,6 +53,7 @@ func (c column) parameter(text string) (_ any, ok bool) {
 	case dates:
 		return c.dateParameter(text)
 	case timesOfDay:
+		// The fraction of a second (parts[1]) must have no more digits than the column keeps.
 		parts := timeParts.FindStringSubmatch(text)
 		return text, parts != nil && len(parts[1]) <= c.scale
 	case binaries:
@@ -63,6 +70,8 @@ var (
 	timeParts = regexp.MustCompile(`^-?(?:[0-7]?\d?\d|8[0-2]\d|83[0-8]):[0-5]\d(?::[0-5]\d(?:\.(\d*?)0*)?)?$`)
 )
 
+// integerParameter is parameter for an integer column. A number beyond int64 may still fit a BIGINT
+// UNSIGNED. A BIT column holds no negative number.
 func (c column) integerParameter(text string) (_ any, ok bool) {
 	if c.declared == schema.Bool {
 		return text == "true", true
@@ -79,6 +88,9 @@ func (c column) integerParameter(text string) (_ any, ok bool) {
 	return n, n >= 0 || c.typeName != "BIT"
 }
 
+// floatParameter is parameter for FLOAT and DOUBLE. It rounds to the precision of the column,
+// because 0.1 as a double does not equal the 0.1 that a FLOAT stores. MySQL stores neither NaN nor
+// an infinity.
 func (c column) floatParameter(text string) (_ any, ok bool) {
 	bits := 64
 	if c.typeName == "FLOAT" {
@@ -88,6 +100,10 @@ func (c column) floatParameter(text string) (_ any, ok bool) {
 	return f, err == nil && !math.IsNaN(f) && !math.IsInf(f, 0)
 }
 
+// dateParameter is parameter for a date or a time. It converts the value to serverZone.
+//
+// Only a string with an explicit offset is taken as the instant that it names. Any other value is
+// read as a time in clockZone, or in UTC if the column has instants.
 func (c column) dateParameter(text string) (_ any, ok bool) {
 	t, hasOffset, ok := timetext.Parse(text)
 	if c.declared != schema.String || !hasOffset { // a declared timestamp has a Z even if it is local
@@ -99,6 +115,7 @@ func (c column) dateParameter(text string) (_ any, ok bool) {
 
 	text = t.Format(time.DateTime + ".999999999")
 	_, fraction, _ := strings.Cut(text, ".")
+	// The value must be in a year that the server can store, and no finer than the column.
 	ok = ok && t.Year() >= 1 && t.Year() <= 9999 && len(fraction) <= c.scale
 	switch c.typeName {
 	case "DATE":
@@ -107,6 +124,7 @@ func (c column) dateParameter(text string) (_ any, ok bool) {
 	case "YEAR":
 		return int64(t.Year()), ok && t.Year() >= firstYear && strings.HasSuffix(text, "-01-01 00:00:00")
 	}
+	// The range of a TIMESTAMP begins after 1970-01-01 00:00:00 UTC.
 	return text, ok && (c.typeName != "TIMESTAMP" || t.Unix() > 0)
 }
 

@@ -25,6 +25,8 @@ func configOf(url postgres.URL) (*pgconn.Config, error) {
 	if err != nil {
 		return nil, err
 	}
+	// The driver cannot read a key in DER. Empty values keep it from trying, and the certificate is
+	// added to its TLS settings below.
 	if certificates != nil {
 		text += "&sslcert=&sslkey="
 	}
@@ -42,6 +44,8 @@ func configOf(url postgres.URL) (*pgconn.Config, error) {
 			attempt.TLSConfig.Certificates = certificates
 		}
 	}
+	// Weir implements these JDBC parameters itself. The driver would send them to the server as
+	// settings.
 	for _, name := range []string{postgres.ServerType, postgres.LoadBalance, postgres.LoginTimeout, postgres.ReadOnly} {
 		delete(config.RuntimeParams, name)
 	}
@@ -59,6 +63,7 @@ func unreadable(err error) error {
 // JDBC driver. Otherwise it returns nil, because the Go driver reads PEM itself.
 func certificatesWithDERKey(url postgres.URL) ([]tls.Certificate, error) {
 	keyFile := url.Parameter("sslkey")
+	// There is no client key, or the connection will not use it.
 	if keyFile == "" || url.Parameter("sslmode") == "disable" || url.Parameter("sslcertmode") == "disable" {
 		return nil, nil
 	}

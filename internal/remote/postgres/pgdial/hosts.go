@@ -19,7 +19,10 @@ var serverChecks = map[string]pgconn.ValidateConnectFunc{
 	"preferSecondary": pgconn.ValidateConnectTargetSessionAttrsReadOnly,
 }
 
-// connectTo connects to the first host of a postgres.ServerType. A check in config has precedence.
+// connectTo connects to the first host whose role fits serverType, a value of postgres.ServerType.
+// With preferPrimary or preferSecondary, it falls back to any host if it has reached only servers
+// of the other role. If config already has a check, from target_session_attrs, serverType is
+// ignored.
 func connectTo(ctx context.Context, config *pgconn.Config, serverType string) (*pgconn.PgConn, error) {
 	if config.ValidateConnect != nil {
 		return pgconn.ConnectConfig(ctx, config)
@@ -36,8 +39,8 @@ func connectTo(ctx context.Context, config *pgconn.Config, serverType string) (*
 	return pgconn.ConnectConfig(ctx, config)
 }
 
-// attemptsByHost returns the attempts for each host. With sslmode=prefer, a host has one with TLS
-// and then one without.
+// attemptsByHost returns the driver's connection attempts, grouped by host. With sslmode=prefer, a
+// host has one with TLS and then one without.
 func attemptsByHost(config *pgconn.Config) [][]*pgconn.FallbackConfig {
 	hosts := [][]*pgconn.FallbackConfig{{{Host: config.Host, Port: config.Port, TLSConfig: config.TLSConfig}}}
 	for _, attempt := range config.Fallbacks {
@@ -51,6 +54,7 @@ func attemptsByHost(config *pgconn.Config) [][]*pgconn.FallbackConfig {
 	return hosts
 }
 
+// shuffleHosts puts the hosts in random order. The attempts of one host keep their order.
 func shuffleHosts(config *pgconn.Config) {
 	hosts := attemptsByHost(config)
 	rand.Shuffle(len(hosts), func(i, j int) { hosts[i], hosts[j] = hosts[j], hosts[i] })

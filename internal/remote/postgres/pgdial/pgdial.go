@@ -24,9 +24,12 @@ const (
 	maxMessageBytes = 1024
 )
 
-// Connect opens a connection for work that may take timeout. adjust completes the settings. Connect
-// parses the URL each time, so that a changed password file or certificate applies. Its errors have
-// no secret.
+// Connect opens a connection. timeout is the time that the caller has for its work, of which each
+// host gets a third to answer. If the URL has a loginTimeout, the hosts share that instead, and a
+// connect_timeout overrides either share. adjust may change the settings before they are used.
+//
+// Connect parses the URL each time, so that a changed password file or certificate applies. Its
+// errors have no secret.
 func Connect(
 	ctx context.Context, url postgres.URL, timeout time.Duration, adjust func(*pgconn.Config),
 ) (*pgconn.PgConn, error) {

@@ -14,6 +14,7 @@ const probeTimeout = 15 * time.Second
 
 // Probe opens a connection and closes it. It returns nil if the server answers, even with an error.
 func Probe(ctx context.Context, url postgres.URL) error {
+	// Connect returns only the text of an error, so a hook notes whether the server has sent one.
 	refused := false
 	pg, err := Connect(ctx, url, probeTimeout, func(config *pgconn.Config) {
 		config.OnPgError = func(*pgconn.PgConn, *pgconn.PgError) bool {

@@ -7,14 +7,20 @@ import (
 	"github.com/weirstream/weir/internal/remote/dblookup"
 )
 
+// Weir checks some conditions again by its own rules (dblookup.Expr.Repeated). If the server had
+// other rules, it could withhold a row that Weir would keep. This file decides which of those
+// conditions are safe to send.
+
 // plainTypes has the types that a declared kind reads without rounding or rules of their own.
 var plainTypes = map[schema.Kind][]string{
 	schema.Bool: {"boolean"}, schema.Int: integerTypes, schema.Date: {"date"},
 	schema.String: {"text", "character varying"},
 }
 
-// agrees reports whether the server and Weir compute the same result for e. inEquality is true for an
-// operand whose order does not count.
+// agrees reports whether the server and Weir compute the same result for e. inEquality is true if e
+// is only tested for equality or for null. Strings agree only then, because the server orders them
+// by a collation. With a nondeterministic collation, such as one that ignores case, even equality
+// differs.
 func (c *catalog) agrees(e *dblookup.Expr, inEquality bool) bool {
 	isPlain := plainTypes[e.Kind] != nil && (inEquality || e.Kind != schema.String)
 	switch e.Op {
@@ -24,6 +30,8 @@ func (c *catalog) agrees(e *dblookup.Expr, inEquality bool) bool {
 		read, err := c.column(e.Name)
 		return err == nil && isPlain && !read.nondeterministic && slices.Contains(plainTypes[e.Kind], read.typeName)
 	case "IS NULL": // a string may stand for a composite, which is null if its fields are
+		// A column that is not declared as a string may be tested for null without having a plain
+		// type.
 		operand := e.Args[0]
 		return operand.Op == dblookup.Column && operand.Kind != schema.String || c.agrees(operand, true)
 	}

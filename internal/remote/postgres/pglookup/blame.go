@@ -9,11 +9,17 @@ import (
 	"github.com/weirstream/weir/internal/remote/dblookup"
 )
 
+// A query can fail because of the rows of one key, as when a view divides by zero for it. The same
+// error can also hit every key, which is an outage. This file tells the two apart, by testing
+// whether another key works.
+
 // A search for a working key reads the keys of sampleRows rows, and tries up to sampleKeys of them.
 const sampleRows, sampleKeys = 1024, 16
 
-// blame returns cause as a KeyError if the rows of some keys may be at fault. A single key is at fault
-// only if another key returns a row. Anything else is an outage.
+// blame returns cause as a KeyError if the rows of some keys may be at fault, and unchanged for an
+// outage. failed are the inputs of the failed query, and keys is the size of the whole batch. For
+// several keys, a KeyError only makes the caller try fewer. For a single key it is final, so
+// another key must have returned a row.
 func (c *conn) blame(ctx context.Context, s *statement, failed []input, keys int, cause error) error {
 	if len(failed) == 0 || !mayBeOfRow(cause) || keys == 1 && !c.isAtFault(ctx, s, failed[0]) {
 		return cause
@@ -21,6 +27,7 @@ func (c *conn) blame(ctx context.Context, s *statement, failed []input, keys int
 	return dblookup.KeyError{Cause: describe(cause)}
 }
 
+// rememberHit keeps a copy of a key that had a row, without the arguments of conditions.
 func (c *conn) rememberHit(in input) {
 	c.lastHit = nil
 	for _, part := range in.texts[:len(c.plan.byKey.parameters)] {
@@ -28,7 +35,9 @@ func (c *conn) rememberHit(in input) {
 	}
 }
 
-// isAtFault may leave the connection unusable if it reports false.
+// isAtFault reports whether the key in failed keeps failing while another key returns a row. It
+// tries the last key that had a row, and then keys spread over a sample of the table. It may leave
+// the connection unusable if it reports false.
 func (c *conn) isAtFault(ctx context.Context, s *statement, failed input) bool {
 	if c.lastHit != nil && c.failsBeside(ctx, s, failed, input{texts: c.lastHit}) {
 		return true

@@ -43,10 +43,17 @@ type catalog struct {
 type column struct {
 	name, typeName, typeOID string
 	// collation is "" for the default.
-	collation        string
+	collation string
+	// nondeterministic is true if the collation can take different bytes for equal, as by ignoring
+	// case.
 	nondeterministic bool
 }
 
+// readCatalog describes the table with exactly that name, or else with that name in lower case.
+//
+// A row of catalogQuery has the schema (0) and the name (1) of the table, and whether it is
+// computed (2). Then come a column's name (3), the name (4) and the OID (5) of its type, the OID of
+// its collation (6), and whether that collation is deterministic (7).
 func readCatalog(ctx context.Context, pg *pgconn.PgConn, table postgres.Name) (*catalog, error) {
 	rows, err := pgdial.Query(ctx, pg, catalogQuery, table, table.Folded())
 	if err != nil {
@@ -81,7 +88,9 @@ func (c *catalog) column(name string) (column, error) {
 
 func (c column) sql() string { return "t." + postgres.Quote(c.name) }
 
-// readable converts the columns whose JSON form is not that of Weir.
+// readable returns the SQL that selects the column. It converts the types for which PostgreSQL's
+// JSON is not what Weir expects: bytes become base64 without line breaks, money becomes a number,
+// and JSON that is declared as a string becomes text.
 func (c column) readable(declared schema.Kind) string {
 	switch {
 	case c.typeName == "bytea":
@@ -116,7 +125,9 @@ var (
 	uncutTypes = map[string]string{`"char"`: "text", "name": "text"}
 )
 
-// holds reports whether a condition on a column of the declared kind is one on the stored values.
+// holds reports whether a condition on the column, which Weir reads as the declared kind, can be
+// tested on the stored values. That fails where the reading changes the form of a value. For
+// example, Weir sees a bytea that is declared as a string in base64, and an array in JSON.
 func (c column) holds(declared schema.Kind) bool {
 	if declared == schema.String {
 		return c.typeName != "bytea" && c.typeName != "money" && !strings.HasSuffix(c.typeName, "[]")
@@ -132,7 +143,8 @@ func (c column) keyType(kind schema.Kind) string {
 	return cmp.Or(parameterTypes[kind], uncutTypes[c.typeName], c.typeName)
 }
 
-// operandType returns the type of a value in a condition on c, which may be zero.
+// operandType returns the SQL type for a constant or an argument that a condition compares with c.
+// c is the zero column if the condition has no column to take the type from.
 func (c column) operandType(kind schema.Kind) string {
 	if kind == schema.Float && c.typeName != "real" {
 		return "double precision"

@@ -60,8 +60,12 @@ func apply(operator string, texts []string) string {
 	return "(" + fmt.Sprintf(operators[operator], operands...) + ")"
 }
 
-// comparedColumn returns the column whose type the values among the operands of e get. It reports
-// false for the collations with which the server accepts e, but fails at the first row.
+// comparedColumn returns the first column among the operands of e. The constants and arguments
+// among the operands take their type from it.
+//
+// ok is false if a column does not exist. It is also false in two cases in which the server would
+// accept e, but fail at the first row: columns with different explicit collations, and LIKE or
+// ILIKE on a column with a nondeterministic collation.
 func (c *catalog) comparedColumn(e *dblookup.Expr) (first column, ok bool) {
 	collation := ""
 	for _, arg := range e.Args {
@@ -85,7 +89,8 @@ func (c *catalog) comparedColumn(e *dblookup.Expr) (first column, ok bool) {
 
 var literalEscapes = strings.NewReplacer(`\`, `\\`, `'`, `''`)
 
-// literal returns a constant in SQL, whatever standard_conforming_strings is.
+// literal returns a constant in SQL, whatever standard_conforming_strings is. ok is false if the
+// type cannot hold the value.
 func literal(value []byte, typeName string) (sql string, ok bool) {
 	if value == nil {
 		return "NULL", true

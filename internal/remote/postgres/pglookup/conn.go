@@ -28,6 +28,8 @@ type conn struct {
 	lastHit [][]byte
 }
 
+// dial connects with the time zone UTC, whatever the URL says, and limits the size of a message
+// from the server.
 func (d Database) dial(ctx context.Context, o *dblookup.Options) (*pgconn.PgConn, error) {
 	pg, err := pgdial.Connect(ctx, d.URL, o.Timeout, func(config *pgconn.Config) {
 		// The zone decides which key equals a timestamp without a zone.
@@ -53,6 +55,7 @@ func (c *conn) Find(ctx context.Context, keys []dblookup.Key) (_ []dblookup.Resu
 		}
 	}
 
+	// A key in pending becomes nil once it has its result, so that the next statement skips it.
 	results, pending := make([]dblookup.Result, len(keys)), slices.Clone(keys)
 	for n, s := range c.plan.statements {
 		var inputs []input
@@ -61,7 +64,9 @@ func (c *conn) Find(ctx context.Context, keys []dblookup.Key) (_ []dblookup.Resu
 				inputs = append(inputs, input{position, texts})
 			}
 		}
-		if n > 0 && inputs == nil { // the first statement has checked the table
+		// The first statement runs even without keys, so that a table that cannot be read is
+		// noticed.
+		if n > 0 && inputs == nil {
 			break
 		}
 
@@ -80,7 +85,9 @@ func (c *conn) Find(ctx context.Context, keys []dblookup.Key) (_ []dblookup.Resu
 	return results, nil
 }
 
-// queryValid returns the inputs that the server can parse, and their rows.
+// queryValid returns the inputs that the server can parse, and their rows. One text that its type
+// cannot hold fails the whole query. After such an error, queryValid finds those inputs and repeats
+// the query without them. If all inputs are valid, the error had another cause and is returned.
 func (c *conn) queryValid(ctx context.Context, s *statement, inputs []input) ([]input, [][]dblookup.Row, error) {
 	rows, cause := c.query(ctx, s, inputs)
 	if !mayBeOfKey(cause) {
@@ -95,7 +102,8 @@ func (c *conn) queryValid(ctx context.Context, s *statement, inputs []input) ([]
 	return valid, rows, err
 }
 
-// appendValid appends the inputs that the server can parse to dst.
+// appendValid appends the inputs that the server can parse to dst. It sends only the parameters, in
+// a query that reads no table, and halves the inputs while that fails.
 func (c *conn) appendValid(ctx context.Context, s *statement, dst, inputs []input) ([]input, error) {
 	_, err := c.pg.ExecParams(ctx, "SELECT FROM "+s.keys()+" LIMIT 0", s.arrays(inputs), nil, nil, nil).Close()
 	switch {
@@ -112,7 +120,8 @@ func (c *conn) appendValid(ctx context.Context, s *statement, dst, inputs []inpu
 	return c.appendValid(ctx, s, dst, inputs[half:])
 }
 
-// query leaves the connection unusable after an error that is not the server's.
+// query runs s and returns the rows of each input. It leaves the connection unusable after an error
+// that is not the server's.
 func (c *conn) query(ctx context.Context, s *statement, inputs []input) ([][]dblookup.Row, error) {
 	sql, err := c.plan.form(ctx, c.pg, s, inputs)
 	if err != nil {
@@ -128,6 +137,7 @@ func (c *conn) query(ctx context.Context, s *statement, inputs []input) ([][]dbl
 	var size dblookup.Size
 	for result.NextRow() {
 		values := result.Values()
+		// The first value of a row is the position of its key among the inputs, from 1.
 		position, err := strconv.Atoi(string(values[0]))
 		if err != nil || position < 1 || position > len(inputs) {
 			return nil, dblookup.ErrUnknownKey

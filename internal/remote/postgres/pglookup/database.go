@@ -3,6 +3,11 @@
 // One statement serves a whole batch. Each part of the key is one array parameter, and each row comes
 // back with the position of its key. PostgreSQL therefore decides which values are equal. A connection
 // keeps no prepared statement and no open transaction, so it also works through a pooler.
+//
+// A declared kind is the type that the pipeline gives a column, which may differ from its type on
+// the server. Besides the key, a lookup may have conditions, which the server checks if it can. An
+// argument of a condition is a value from the record that is looked up. It follows the key's parts
+// in a dblookup.Key.
 package pglookup
 
 import (

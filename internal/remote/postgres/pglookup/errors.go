@@ -32,8 +32,9 @@ func hasState(err error, prefix string) bool {
 	return ok && strings.HasPrefix(e.Code, prefix)
 }
 
-// mayBeOfKey reports whether the input function of a type can give err for a text. Most give a data
-// exception, but ltree and tsvector give a syntax error, and deep JSON exceeds a limit.
+// mayBeOfKey reports whether err may mean that the server cannot parse a part of a key as its type.
+// Most types give a data exception for that, but ltree and tsvector give a syntax error, and deep
+// JSON exceeds a limit.
 func mayBeOfKey(err error) bool {
 	return hasState(err, dataException) || hasState(err, syntaxError) || hasState(err, nameTooLong) ||
 		hasState(err, limitExceeded)
@@ -43,6 +44,7 @@ func mayBeOfKey(err error) bool {
 // with several rows, invalid data, a violated domain, and the exceptions of functions.
 var rowStates = []string{"21", dataException, "23", "2F", "38", "39", "P0", limitExceeded}
 
+// mayBeOfRow reports whether the data of a single row can cause err.
 func mayBeOfRow(err error) bool {
 	return slices.ContainsFunc(rowStates, func(class string) bool { return hasState(err, class) })
 }
@@ -62,6 +64,7 @@ func describe(err error) error {
 		return fmt.Errorf("%w; declare each column of the key with the type that it has in the table", message)
 	case e.Code == noPrivilege:
 		return fmt.Errorf("%w; grant the user SELECT on the table and USAGE on its schema", message)
+	// These two classes are about the statement or the server. Any other message may quote data.
 	case !hasState(err, invalidStatement) && !hasState(err, intervention):
 		message = redact.Wrap(message)
 	}

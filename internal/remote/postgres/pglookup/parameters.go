@@ -26,7 +26,8 @@ type input struct {
 	texts    [][]byte
 }
 
-// textsOf reports false if key lacks a part, or has one that its parameter cannot hold.
+// textsOf returns the text of key for each parameter of s. It reports false if key lacks a part, or
+// has one that its parameter cannot hold.
 func (s *statement) textsOf(key dblookup.Key) (texts [][]byte, ok bool) {
 	texts = make([][]byte, len(s.parameters))
 	for i, p := range s.parameters {

@@ -40,6 +40,8 @@ type batchSize struct {
 	bits int
 }
 
+// newPlan reads the table's columns and builds three statements, each from the previous one: for
+// the key alone, with the conditions that have only constants, and with those that have arguments.
 func newPlan(ctx context.Context, pg *pgconn.PgConn, o *dblookup.Options) (*plan, error) {
 	c, err := readCatalog(ctx, pg, o.Name)
 	if err != nil {
@@ -63,6 +65,8 @@ func newPlan(ctx context.Context, pg *pgconn.PgConn, o *dblookup.Options) (*plan
 }
 
 // form chooses between a join with all keys and a subquery for each key, and returns that SQL of s.
+// The subqueries can pay off only for a view or a foreign table (see statement.joined), so only
+// there is the planner asked. The choice is kept for batches of a similar size.
 func (p *plan) form(ctx context.Context, pg *pgconn.PgConn, s *statement, inputs []input) (sql string, err error) {
 	size := batchSize{s, bits.Len(uint(len(inputs)))}
 	switch {
@@ -77,6 +81,7 @@ func (p *plan) form(ctx context.Context, pg *pgconn.PgConn, s *statement, inputs
 	return p.forms[size], err
 }
 
+// cheaperForm returns that form of s for which the planner estimates the lower cost.
 func cheaperForm(ctx context.Context, pg *pgconn.PgConn, s *statement, arrays [][]byte) (string, error) {
 	joined, err := estimate(ctx, pg, s.joined(), arrays)
 	if err != nil {
@@ -110,6 +115,7 @@ func estimate(ctx context.Context, pg *pgconn.PgConn, sql string, arrays [][]byt
 	if len(result.Rows) != 1 || json.Unmarshal(result.Rows[0][0], &explained) != nil {
 		return 0, errors.New("the server has returned an invalid result for EXPLAIN")
 	}
+	// The top node is the LIMIT, whose cost is scaled down to the rows that it lets through.
 	for _, below := range explained[0].Plan.Plans {
 		cost += below.Cost
 	}

@@ -38,6 +38,7 @@ func (d Database) Scan(ctx context.Context, o *dblookup.Options, visit func(obje
 	return err
 }
 
+// scanStatement returns a query with one column, which has each row as a JSON object.
 func (c *catalog) scanStatement(o *dblookup.Options) (string, error) {
 	var selected []string
 	for _, f := range o.Columns {

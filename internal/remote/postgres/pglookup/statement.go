@@ -13,15 +13,19 @@ import (
 )
 
 // statement is the SQL of a lookup. A row of its result has the position of a key, from 1, the
-// values of the columns, and then a null of the type of each column.
+// values of the columns, and then a null of the type of each column. The values are JSON, so only
+// the nulls can show that a column's type has changed; see isOutdated.
 type statement struct {
-	catalog      *catalog
+	catalog *catalog
+	// key has the columns that are compared, and columns has those that are read.
 	key, columns []column
 	// selected is the list of the values and the nulls.
 	selected   string
 	parameters []parameter
+	// conditions are the terms of the WHERE clause: those of the key, and then the further ones.
 	conditions []string
-	decided    dblookup.Decided
+	// decided has a bit for each of the lookup's further conditions that the statement checks.
+	decided dblookup.Decided
 }
 
 // newStatement returns the statement that compares only the key.
@@ -45,6 +49,7 @@ func newStatement(c *catalog, o *dblookup.Options) (*statement, error) {
 		}
 		s.columns = append(s.columns, read)
 		value := read.readable(f.Type.Kind)
+		// bpchar is char(n). A cast to text removes its padding.
 		if read.typeName == "bpchar" && slices.Contains(o.Unpadded, f.Name) {
 			value += "::text"
 		}
@@ -63,6 +68,8 @@ func (s *statement) narrowed(
 ) (*statement, error) {
 	accepted := s
 	for i, e := range all {
+		// Weir checks a repeated condition again by its own rules. The server gets it only if it
+		// has the same rules, or it could withhold a row that Weir would keep.
 		if e.HasArguments() != arguments || e.Repeated && !s.catalog.agrees(e, false) {
 			continue
 		}
@@ -110,6 +117,8 @@ func (s *statement) joined() string { return s.text("") }
 // perKey returns the form that runs a query for each key. Without an index, each is a full scan.
 func (s *statement) perKey() string { return s.text(" OFFSET 0") }
 
+// text returns the SQL of s. fence ends the subquery: OFFSET 0 there keeps the planner from turning
+// it into a join. The LIMIT lets one row too many through, so that an excess is noticed.
 func (s *statement) text(fence string) string {
 	return fmt.Sprintf("SELECT k.n, r.* FROM %s, LATERAL (SELECT %s FROM %s AS t WHERE %s%s) AS r LIMIT %d",
 		s.keys(), s.selected, s.catalog.table, strings.Join(s.conditions, " AND "), fence, dblookup.MaxRows+1)

@@ -14,7 +14,9 @@ var (
 	ErrKeyPassword = errors.New("the password of the key is wrong")
 )
 
-// Is reports whether content begins like a store.
+// Is reports whether content begins like a store. PKCS12 begins with the tag of an ASN.1 sequence.
+// That byte is also the character 0, with which the text before a PEM block may begin, so content
+// with such a block does not count.
 func Is(content []byte) bool {
 	const asn1Sequence = 0x30
 

@@ -12,6 +12,7 @@ import (
 	"github.com/pavlo-v-chernykh/keystore-go/v4"
 )
 
+// isJKS reports whether content begins with the magic number of JKS.
 func isJKS(content []byte) bool { return bytes.HasPrefix(content, []byte{0xfe, 0xed, 0xfe, 0xed}) }
 
 // jksAuthorities trusts what Java does: each trusted certificate, and the certificate of each key.
@@ -45,6 +46,7 @@ func withEmptyPassword(content []byte) []byte {
 	return slices.Concat(entries, digest[:])
 }
 
+// jksPair implements Pair for JKS. Each entry that is not a trusted certificate is a private key.
 func jksPair(content []byte, password, keyPassword string) ([]byte, error) {
 	store, err := openJKS(content, password)
 	if err != nil {

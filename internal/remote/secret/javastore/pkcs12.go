@@ -11,6 +11,8 @@ import (
 	"software.sslmate.com/src/go-pkcs12"
 )
 
+// pkcs12Authorities implements Authorities for PKCS12. One file may serve as both truststore and
+// keystore. The library does not read that as a truststore, so it is then read as a keystore.
 func pkcs12Authorities(content []byte, password string) (text []byte, err error) {
 	certificates, err := pkcs12.DecodeTrustStore(content, password)
 	if err != nil {
@@ -26,8 +28,10 @@ func pkcs12Authorities(content []byte, password string) (text []byte, err error)
 	return text, nil
 }
 
-// trustedInKeystore returns nil unless content is a keystore. As in Java, an issuer of the key's certificate is
-// trusted only if it also has an entry of its own.
+// trustedInKeystore returns the certificates that Java trusts if a keystore is used as a
+// truststore. It returns nil unless content is a keystore. An issuer of the key's certificate is
+// trusted only if it also has an entry of its own. The file then has it twice, so one copy of each
+// issuer is removed.
 func trustedInKeystore(content []byte, password string) []*x509.Certificate {
 	key, certificates, err := decodeKeystore(content, password)
 	if err != nil {
@@ -42,6 +46,7 @@ func trustedInKeystore(content []byte, password string) []*x509.Certificate {
 	return certificates
 }
 
+// pkcs12Pair implements Pair for PKCS12.
 func pkcs12Pair(content []byte, password string) ([]byte, error) {
 	key, certificates, err := decodeKeystore(content, password)
 	if err != nil {

@@ -16,7 +16,7 @@ const recordOverhead = 16
 type appender struct {
 	log       topicLog
 	partition int32
-	// turn is full during a request.
+	// turn is a lock that a context can interrupt. It holds an element during a request.
 	turn chan struct{}
 	mu   struct {
 		sync.Mutex
@@ -37,6 +37,9 @@ func newAppender(log topicLog, partition int32) *appender {
 }
 
 // append has the contract of topicLog.append. It sends each record at most once (rule 2).
+//
+// A call joins the queue and waits. If it gets the turn, it sends its own records and those of
+// other waiting calls. Otherwise another call sends its records and completes it.
 func (a *appender) append(ctx context.Context, records []record.Record) (int64, error) {
 	own := &pendingAppend{records: records, done: make(chan struct{})}
 	a.mu.Lock()
@@ -104,6 +107,8 @@ func (a *appender) send(ctx context.Context, batch []*pendingAppend) {
 	offset, err := a.log.append(ctx, a.partition, records...)
 	for i, p := range batch {
 		p.offset, p.err = offset, err
+		// The first call was cancelled. The others were not, so they get an error that can be
+		// retried.
 		if i > 0 && err != nil && ctx.Err() != nil {
 			p.err = temporaryf("a shared request to partition %d was interrupted", a.partition)
 		}

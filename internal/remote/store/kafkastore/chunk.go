@@ -14,6 +14,7 @@ const (
 	zstdChunk = 1
 )
 
+// chunkKeySize is the size of a chunk's key: the ID of its upload, and its number in the file.
 const chunkKeySize = len(id{}) + 4
 
 func chunkKey(upload id, number int) []byte {
@@ -36,6 +37,7 @@ func newChunkCodec() (chunkCodec, error) {
 	return chunkCodec{encoder, decoder}, errors.Join(encoderErr, decoderErr)
 }
 
+// encode returns the value of a chunk. It stores the content raw if compression saves nothing.
 func (c chunkCodec) encode(content []byte) []byte {
 	value := c.encoder.EncodeAll(content, []byte{zstdChunk})
 	if len(value) < len(content) {

@@ -87,6 +87,8 @@ func (s *Store) create(ctx context.Context, name string, content io.ReaderAt, si
 		return record.Blob{}, err
 	}
 
+	// Sweep deletes chunks that have had no entry for sweepAge. After an upload this slow, the
+	// entry could list deleted chunks, so it is taken back.
 	if used && age(began) > maxUploadTime {
 		slow := temporaryf("the upload of %s took more than %s, so its chunks may have been swept",
 			name, duration.Format(maxUploadTime))
@@ -164,7 +166,8 @@ func (s *Store) discard(ctx context.Context, uploads ...entry) {
 	}
 }
 
-// withdraw removes the entries that name the upload of e.
+// withdraw removes the entries that name the upload of e. A file inside its entry has no chunks to
+// lose, so it stays.
 func (s *Store) withdraw(ctx context.Context, e *entry) error {
 	if e.Size <= maxInline {
 		return nil
@@ -199,6 +202,8 @@ func (s *Store) publishOwned(ctx context.Context, e *entry) (used bool, err erro
 	}
 
 	err = retry(ctx, func() error {
+		// A view that is slightly behind saves a sync record. But it may still show a file that
+		// another process has removed, so a conflict is confirmed with a current view.
 		err := v.use(ctx, ownWrites, true, check)
 		if errors.Is(err, contract.ErrExists) {
 			err = v.use(ctx, current, true, check)
@@ -224,10 +229,13 @@ func (s *Store) publishOwned(ctx context.Context, e *entry) (used bool, err erro
 // record, or it can no longer land at its offset.
 func (s *Store) publishShared(ctx context.Context, e *entry) (used bool, err error) {
 	v := s.views[sharedPartition]
+	// The view sets counts when it reads the entry that was sent last and finds it valid.
 	var counts atomic.Bool
 	forget := func() { v.sent.remove(e.key[:]) }
 	defer forget()
 
+	// try succeeds without a write if an earlier try has won, or if the name already has the same
+	// content. In the second case used is false, because the existing entry has chunks of its own.
 	try := func(x *index) error {
 		used = counts.Load()
 		if used {
@@ -252,6 +260,7 @@ func (s *Store) publishShared(ctx context.Context, e *entry) (used bool, err err
 	return used, err
 }
 
+// send appends the record of e to the partition of v, and returns its offset.
 func (s *Store) send(ctx context.Context, v *view, e *entry) (int64, error) {
 	value := e.encode()
 	offset, err := v.append(ctx, record.Record{Key: bytes.Clone(e.key[:]), Value: value})

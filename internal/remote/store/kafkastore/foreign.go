@@ -14,6 +14,9 @@ import (
 // writes nothing, and must precede the advice to compact the topic, which would delete such records.
 //
 // A topic that has the files of a store is accepted, whatever its settings and its other records are.
+//
+// fit means that the topic's settings and partitions suit a store. If such a topic begins with a
+// store's records in partitions 0 and 1, the chunk partitions are not read.
 func (s *Store) refuseForeign(ctx context.Context, topic *topicInfo) error {
 	fit := topic.refusal() == nil
 	for partition := range int32(topic.partitions) { //nolint:gosec // Kafka has the same type
@@ -30,6 +33,7 @@ func (s *Store) refuseForeign(ctx context.Context, topic *topicInfo) error {
 			continue
 		}
 
+		// There is a foreign record. The topic is accepted all the same if a store already uses it.
 		used, err := s.hasEntries(ctx, topic)
 		if !fit && errors.As(err, new(*damagedError)) { // retention deletes the start of an ordinary topic
 			err = nil
@@ -68,7 +72,8 @@ func (s *Store) fetchFrom(ctx context.Context, partition int32, offset int64, ma
 	return p, err
 }
 
-// isOwn reports whether a store could have written r to a partition.
+// isOwn reports whether a store could have written r to a partition. That is a marker, an entry or
+// its removal in an entry partition, or a chunk or its tombstone in a chunk partition.
 func isOwn(partition int32, r *record.Record) bool {
 	switch key := string(r.Key); {
 	case key == syncKey, key == sweptKey:
@@ -86,6 +91,7 @@ func (s *Store) hasEntries(ctx context.Context, topic *topicInfo) (found bool, e
 		return false, nil
 	}
 
+	// s.topic is set only once the topic is accepted, so this read has a temporary view of its own.
 	var unaccepted atomic.Pointer[topicInfo]
 	unaccepted.Store(topic)
 	v := newView(s.log, ownedPartition, &unaccepted)

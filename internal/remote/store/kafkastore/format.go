@@ -28,6 +28,7 @@ const (
 	// Partitions is the number of partitions that a store uses.
 	Partitions = 8
 
+	// maxInline is the size in bytes up to which a file is inside its entry.
 	maxInline = 1 << 10
 	chunkSize = 256 << 10
 	// maxFile keeps an entry smaller than a chunk, with up to three bytes for each offset.
@@ -36,9 +37,13 @@ const (
 
 // The fixed keys and values.
 const (
-	syncKey      = "sync"
-	sweptKey     = "swept"
+	// syncKey and sweptKey are both key and value of a marker record. Writing a sync record shows
+	// where a partition ends. A swept record tells when the last sweep ended.
+	syncKey  = "sync"
+	sweptKey = "swept"
+	// removedValue removes an entry in partition 0. Unlike a tombstone, it never expires (rule 6).
 	removedValue = "removed"
+	// entryMagic and entryVersion begin the value of an entry.
 	entryMagic   = "WEIR"
 	entryVersion = 1
 )
@@ -51,9 +56,13 @@ func newID() (random id) {
 	return random
 }
 
-// partitionOf returns the partition with the entries of a name. It is a part of the format. A name
-// has a single author if it contains the ID of a run or the token of a pin, which no other process
-// has.
+// partitionOf returns the partition with the entries of a name. It is a part of the format.
+//
+// A name has a single author if it contains the ID of a run or the token of a pin, which no other
+// process has. A pin is a lease that keeps a checkpoint from being deleted. Package checkpoint
+// builds four kinds of such names: JOB/shared/RUN/... for state files, JOB/chk-ID-RUN/... for
+// manifests, JOB/pins/... for pins, and JOB/savepoints/NAME/TOKEN/... for the files of a savepoint.
+// The directory "shared" is shared by checkpoints, and is unrelated to the shared partition.
 func partitionOf(name string) int32 {
 	parts := strings.Split(name, "/")
 	if len(parts) < 3 {
@@ -72,16 +81,21 @@ func partitionOf(name string) int32 {
 type entry struct {
 	record.Blob
 	// key is the key of the Kafka record. The other fields are in the value.
-	key   id
+	key id
+	// topic is the ID of the topic to which the entry was written. It reveals a copied entry, whose
+	// offsets are wrong.
 	topic id
 	// at is the end of the partition as the writer knew it. In partition 0, the entry is void at any
 	// other offset. In partition 1, it orders the entries of a name, however late they arrive.
 	at int64
-	// sharedEnd is the offset after the last change in partition 0 that the writer had read.
+	// sharedEnd is the offset after the last change in partition 0 that the writer had read. A
+	// start compares it with partition 0, to notice that Kafka has lost records there.
 	sharedEnd int64
 
-	// inline is the content of a file of up to maxInline bytes. A larger file has the other fields.
-	inline    []byte
+	// inline is the content of a file of up to maxInline bytes.
+	inline []byte
+	// A larger file has chunks. upload begins their keys, partition holds them, and offsets has the
+	// offset of each, in the order of the file.
 	upload    id
 	partition int32
 	offsets   []int64
@@ -147,6 +161,8 @@ func decodeEntry(value []byte) (*entry, error) {
 		e.partition = int32(r.number(firstChunkPartition, Partitions-1))
 		var offset int64
 		for len(e.offsets) < chunkCount(e.Size) && !r.failed {
+			// Chunks are sent concurrently, so a difference may be negative. The sum must stay in
+			// range.
 			offset += r.number(-offset, maxOffset-offset)
 			e.offsets = append(e.offsets, offset)
 		}

@@ -15,8 +15,10 @@ import (
 type index struct {
 	partition int32
 	next      int64
-	byKey     map[id]*entry
-	byName    map[string][]*entry
+	// byKey and byName have the entries that count. A name can have several, because a retry sends
+	// the entry again with a new key (rule 2).
+	byKey  map[id]*entry
+	byName map[string][]*entry
 	// void has the keys of the entries in partition 0 that do not count. Such an entry has not
 	// landed at the offset that it states, because another record came first.
 	void map[id]bool
@@ -85,6 +87,7 @@ func (x *index) apply(r *record.Record, topic *topicInfo) *entry {
 	return nil
 }
 
+// remove forgets whatever the record with a key has added to the index.
 func (x *index) remove(key id) {
 	delete(x.void, key)
 	delete(x.unusable, key)

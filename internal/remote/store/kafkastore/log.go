@@ -83,6 +83,8 @@ func (l *brokerLog) disconnect() {
 	old.Close()
 }
 
+// append implements topicLog. The batch has no producer ID, so it is neither idempotent nor part of
+// a transaction.
 func (l *brokerLog) append(ctx context.Context, partition int32, records ...record.Record) (int64, error) {
 	var builder wire.Builder
 	builder.Reset(nil)
@@ -117,6 +119,8 @@ func (l *brokerLog) append(ctx context.Context, partition int32, records ...reco
 
 var errOmitted = errors.New("the broker's response omits the partition")
 
+// fetch implements topicLog. It asks again only if a quota has made the broker send an empty
+// response.
 func (l *brokerLog) fetch(ctx context.Context, partition int32, offset int64, maxBytes int32) (page, error) {
 	request := func(conn *kafka.Conn, epoch int32) (*wire.FetchResponse, error) {
 		return conn.Fetch(&wire.FetchRequest{MaxBytes: maxBytes, Uncommitted: true, Partitions: []wire.FetchPartition{
@@ -164,6 +168,7 @@ func readPage(fetched *wire.Fetched, offset int64) (page, error) {
 	decompressor := wire.Decompressor{Limit: 16 << 20} // the topic's compression.type may name a codec
 	for data := fetched.Records; len(data) > 0; {
 		batch, rest, err := wire.Next(data)
+		// A response may end in the middle of a batch. The next fetch gets that batch whole.
 		if errors.Is(err, wire.ErrCut) {
 			break
 		}
@@ -182,6 +187,7 @@ func readPage(fetched *wire.Fetched, offset int64) (page, error) {
 		data = rest
 	}
 
+	// The first batch may begin before the offset that was asked for.
 	for len(p.records) > 0 && p.records[0].Offset < offset {
 		p.records = p.records[1:]
 	}
@@ -234,6 +240,8 @@ func (l *brokerLog) failed(ctx context.Context, partition int32, err error) erro
 	return l.classify(fmt.Errorf("partition %d of topic %s: %w", partition, l.topic, err))
 }
 
+// classify returns err as an *Error. That is temporary if no broker has answered, if Kafka calls
+// the code retriable, or if the code is UNKNOWN_SERVER_ERROR (-1). Anything else is a refusal.
 func (l *brokerLog) classify(err error) error {
 	if errors.Is(err, kafka.ErrTopicDenied) {
 		return refusedf("topic %s: %s; grant this user the ACLs Read, Write and DescribeConfigs on the topic, and "+

@@ -69,7 +69,8 @@ func (s *Store) Missing(ctx context.Context, names []string) (missing []string, 
 // chunkAudit has the files of one chunk partition that were seen before, and those to check now.
 type chunkAudit struct{ seen, wanted []*entry }
 
-// audit returns the names of the wanted files that have lost chunks. It adds to seen.
+// audit returns the names of the wanted files that have lost chunks. It adds the files that are
+// whole to seen, which the next call of Missing starts from.
 func (s *Store) audit(ctx context.Context, partition int32, a chunkAudit, seen seenFiles) (lost []string, err error) {
 	if err := s.confirm(ctx, a, seen); err != nil || len(a.wanted) == 0 {
 		return nil, err
@@ -100,8 +101,9 @@ func (s *Store) audit(ctx context.Context, partition int32, a chunkAudit, seen s
 	return lost, nil
 }
 
-// confirm adds a.seen to seen, unless the partition has lost its end. Without wanted files it leaves
-// that check to a later call.
+// confirm adds a.seen to seen, unless the partition has lost its end. Without wanted files it
+// leaves that check to a later call. If the chunk with the highest offset among those files still
+// exists, no truncation has reached any of them.
 func (s *Store) confirm(ctx context.Context, a chunkAudit, seen seenFiles) error {
 	if len(a.seen) > 0 && len(a.wanted) > 0 {
 		last := slices.MaxFunc(a.seen, func(x, y *entry) int {

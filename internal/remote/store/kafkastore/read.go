@@ -136,6 +136,7 @@ func (s *Store) readChunk(ctx context.Context, e *entry, number int) ([]byte, er
 		value, err = s.fetchChunk(ctx, e, number)
 		return err
 	})
+	// A missing chunk is damage only if the file still has its entry (rule 7).
 	if errors.Is(err, errChunkGone) {
 		var removed bool
 		err := s.read(ctx, partitionOf(e.Name), current, s.mode, func(x *index) { removed = x.byKey[e.key] == nil })
@@ -170,6 +171,7 @@ func (s *Store) corrupt(e *entry, number int, cause error) error {
 func (s *Store) fetchChunk(ctx context.Context, e *entry, number int) ([]byte, error) {
 	offset := e.offsets[number]
 	p, err := s.log.fetch(ctx, e.partition, offset, oneBatch)
+	// The broker's log ends before the chunk, or the offset is out of its range.
 	if err == nil && p.end <= offset {
 		p, err = s.fetchAtEnd(ctx, e.partition, offset)
 	}
@@ -177,6 +179,7 @@ func (s *Store) fetchChunk(ctx context.Context, e *entry, number int) ([]byte, e
 		return nil, err
 	}
 
+	// The broker has the offset but has sent nothing, which does not prove that the chunk is gone.
 	if p.next == offset && offset < p.end {
 		return nil, behind(s.name, e.partition, offset)
 	}
@@ -201,6 +204,8 @@ func (s *Store) fetchAtEnd(ctx context.Context, partition int32, offset int64) (
 	}
 
 	p, err := s.log.fetch(ctx, partition, offset, oneBatch)
+	// The sync record has landed after the chunk's offset, so the log is not truncated, and this
+	// broker only lags. An Inspecting store has written nothing, and its end is 0.
 	if err == nil && !p.outOfRange && p.end <= offset && offset < end {
 		err = behind(s.name, partition, offset)
 	}

@@ -33,7 +33,9 @@ func (s *Store) RemoveAll(ctx context.Context, names []string) error {
 	return nil
 }
 
-// removeEntries removes the entries before their chunks (rule 6).
+// removeEntries removes the entries before their chunks (rule 6). In partition 1 a removal is a
+// tombstone. In partition 0 it is a value that never expires, because a replica that missed a
+// tombstone would bring the file back.
 func (s *Store) removeEntries(ctx context.Context, partition int32, entries []*entry) error {
 	removals := make([]record.Record, len(entries))
 	for i, e := range entries {
@@ -48,6 +50,7 @@ func (s *Store) removeEntries(ctx context.Context, partition int32, entries []*e
 	return s.removeChunks(ctx, entries...)
 }
 
+// removeChunks writes a tombstone for each chunk of the entries.
 func (s *Store) removeChunks(ctx context.Context, entries ...*entry) error {
 	tombstones := map[int32][]record.Record{}
 	for _, e := range entries {

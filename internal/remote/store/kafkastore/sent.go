@@ -5,7 +5,12 @@ import (
 	"sync/atomic"
 )
 
-// sentEntries are the entries whose outcome is open. The zero value is ready for any goroutine.
+// sentEntries has the entries that Store.publishShared has sent to partition 0, and for which it
+// still needs the outcome. Such an entry counts only if it lands at the offset that it states. If
+// the broker's response is lost, the writer learns that from the view, which calls markCounted when
+// it reads the entry or its removal.
+//
+// The zero value is ready, and any goroutine may use it.
 type sentEntries struct {
 	mu sync.Mutex
 	// counts maps the key of each entry to a flag, which is set if the entry counts.
@@ -27,7 +32,7 @@ func (s *sentEntries) remove(key []byte) {
 	delete(s.counts, string(key))
 }
 
-// markCounted sets the flag of an entry, if its outcome is open.
+// markCounted sets the flag of an entry, if a writer is still waiting for its outcome.
 func (s *sentEntries) markCounted(key []byte) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -34,19 +34,23 @@ const (
 
 // Store implements checkpoint.Store.
 type Store struct {
-	name    string
-	mode    Mode
-	log     topicLog
+	// name is that of the topic.
+	name string
+	mode Mode
+	log  topicLog
+	// brokers is log with its concrete type. It is nil in tests that replace log with a model.
 	brokers *brokerLog
 	codec   chunkCodec
-	views   [firstChunkPartition]*view
+	// views has the view of each entry partition, by the partition's number.
+	views [firstChunkPartition]*view
 	// topic is nil until the first request.
 	topic atomic.Pointer[topicInfo]
 	// written counts the bytes of the chunks and entries that this process has written.
 	written atomic.Int64
 	// uploadRate is the recent size of all new files, in bytes per second.
 	uploadRate atomic.Int64
-	// seen is nil until Missing has succeeded.
+	// seen has the files that the last successful call of Missing knew to be whole. It is nil
+	// before.
 	seen atomic.Pointer[seenFiles]
 	// stopWatching ends the goroutine of Prepare, and waits for it.
 	stopWatching func()
@@ -122,7 +126,10 @@ func (s *Store) read(ctx context.Context, partition int32, need freshness, mode 
 	})
 }
 
-// lookUp calls f with an index that has a name, or is current (rule 5). It may call f twice.
+// lookUp calls f with an index in which to look for a name. In partition 1, an index that may be
+// slightly behind is enough if it has the name. For a name that is missing there, and for any name
+// in partition 0, the index must be current (rule 5). So f may be called twice, and the last call
+// counts.
 func (s *Store) lookUp(ctx context.Context, name string, mode Mode, f func(*index)) error {
 	if err := s.begin(ctx, name); err != nil {
 		return err
@@ -152,6 +159,7 @@ func ListOutside(ctx context.Context, s *Store, folder string) ([]string, error)
 	return s.list(ctx, folder, false)
 }
 
+// list returns the sorted names that are below folder if below is true, and otherwise all others.
 func (s *Store) list(ctx context.Context, folder string, below bool) (names []string, _ error) {
 	if err := s.begin(ctx, folder); err != nil {
 		return nil, err

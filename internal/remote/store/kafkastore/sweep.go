@@ -18,12 +18,14 @@ const sweepAge = 24 * time.Hour
 
 // sweep is what one sweep knows of the entries.
 type sweep struct {
+	// uploads has the IDs of the uploads that an entry names. Their chunks are live.
 	uploads map[id]bool
 	// offsets has the offsets of live chunks by partition.
 	offsets [Partitions]map[int64]bool
-	void    []record.Record
-	// before is a time in milliseconds. A later chunk may belong to an upload that is still
-	// running.
+	// void has a tombstone for each entry in partition 0 that does not count (rule 3).
+	void []record.Record
+	// before is the brokers' time minus sweepAge, in Unix milliseconds. A later record is young: it
+	// may belong to an upload that is still running.
 	before int64
 	// last is the time of the previous sweep by any process.
 	last int64
@@ -52,6 +54,7 @@ func (s *Store) Sweep(ctx context.Context, folder string, _ time.Time) error {
 			return err
 		}
 	}
+	// Some process has swept within the last sweepAge.
 	if w.last > w.before {
 		return nil
 	}
@@ -80,6 +83,8 @@ func (s *Store) rollSegments(ctx context.Context) error {
 	return nil
 }
 
+// add takes in the entries of one partition. The time of its last sync record, which the read has
+// just written, serves as the brokers' clock.
 func (w *sweep) add(x *index) {
 	w.before = min(w.before, x.synced-sweepAge.Milliseconds())
 	w.last = max(w.last, x.swept)
@@ -121,6 +126,8 @@ func (w *sweep) abandoned(records []record.Record) (tombstones []record.Record, 
 		if r.Timestamp >= w.before {
 			return tombstones, true
 		}
+		// The record is a chunk and not a tombstone, and the upload ID that begins its key has no
+		// entry.
 		if len(r.Key) == chunkKeySize && r.Value != nil && !w.uploads[id(r.Key)] {
 			tombstones = append(tombstones, record.Record{Key: bytes.Clone(r.Key)})
 		}

@@ -13,6 +13,9 @@ import (
 	"github.com/weirstream/weir/internal/broker/kafka"
 )
 
+// This file creates the store's topic, reads its properties, and judges whether they are safe for
+// checkpoints.
+
 // The names of the topic's settings.
 const (
 	cleanupPolicy    = "cleanup.policy"
@@ -25,8 +28,10 @@ const (
 )
 
 const (
+	// leastMessageBytes is the smallest max.message.bytes that leaves room for a chunk.
 	leastMessageBytes = 300 << 10
-	// leastRetention leaves a process the time to read an entry partition.
+	// leastRetention is the smallest delete.retention.ms. It leaves a process the time to read an
+	// entry partition before tombstones disappear.
 	leastRetention = time.Minute
 )
 
@@ -64,6 +69,7 @@ func CreateTopic(ctx context.Context, cluster *kafka.Cluster, t kafka.NewTopic) 
 		delete(t.Settings, name)
 	}
 
+	// A dry run for each optional setting finds out which ones the brokers accept.
 	trial := t
 	trial.ValidateOnly = true
 	for _, name := range optional {
@@ -97,6 +103,8 @@ func (l *brokerLog) ensureTopic(ctx context.Context) error {
 	// Only the controller knows for certain that the topic is missing, so a refusal asks it too.
 	topic.ValidateOnly = refusal != nil
 	err = CreateTopic(ctx, l.cluster(), topic)
+	// The topic is missing, or this user may not create it. If it exists after all, the refusal of
+	// beforeCreate does not apply.
 	if refusal != nil && (err == nil || errors.Is(err, kafka.ErrTopicDenied)) {
 		return refusal
 	}
@@ -109,6 +117,8 @@ func (l *brokerLog) ensureTopic(ctx context.Context) error {
 	return nil
 }
 
+// lookupFailed classifies the error of a metadata request. It reports a failed connection to a
+// broker as a kafka.ConnectError.
 func (l *brokerLog) lookupFailed(err error) error {
 	if kafka.OfBroker(err) {
 		err = &kafka.ConnectError{Cause: err}
@@ -116,6 +126,7 @@ func (l *brokerLog) lookupFailed(err error) error {
 	return l.classify(err)
 }
 
+// describe implements topicLog. The number of replicas is that of the partition with the fewest.
 func (l *brokerLog) describe(ctx context.Context) (*topicInfo, error) {
 	if err := l.cluster().Look(ctx, l.topic); err != nil {
 		return nil, l.lookupFailed(err)
@@ -152,6 +163,7 @@ type topicInfo struct {
 // differsFrom reports whether other is the ID of another topic. Some services report no IDs.
 func (t *topicInfo) differsFrom(other id) bool { return t.id != other && t.id != id{} && other != id{} }
 
+// number returns the value of a numeric setting, or absent if the brokers report none.
 func (t *topicInfo) number(setting string, absent int64) int64 {
 	n, err := strconv.ParseInt(t.settings[setting], 10, 64)
 	if err != nil {

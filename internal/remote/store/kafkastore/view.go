@@ -28,6 +28,7 @@ const (
 	current
 )
 
+// maxLag is the age at which a view is refreshed, whatever freshness the caller needs.
 const maxLag = 20 * time.Second
 
 // view keeps the index of one entry partition up to date. Any goroutine may use it.
@@ -45,18 +46,23 @@ type view struct {
 	liveBytes, changed, addedBytes atomic.Int64
 	// damage is set once the partition has lost records. Later writes would hide that.
 	damage atomic.Pointer[error]
-	sent   sentEntries
+	// sent has the entries of this process whose writer waits to learn whether they count.
+	sent sentEntries
 
-	// turn is held during requests too, so that callers share them. It guards the fields below.
+	// turn is a lock that a context can interrupt. It guards the fields below. It is held during
+	// requests too, so that the callers that wait for it can share one refresh.
 	turn  chan struct{}
 	index *index
 	// proven is the number of the last refresh that wrote a sync record and read past it.
 	proven int64
 	// refreshed is when the last complete refresh began.
 	refreshed time.Time
-	// complete is a time before which the index has missed no tombstone.
+	// complete is when the last complete refresh, or the last read from offset 0, began. The index
+	// can lack only tombstones that were written later. Kafka deletes tombstones after a while, so
+	// an index for which this time is too old is read again from the start (rule 6).
 	complete time.Time
-	// counted is the offset up to which addedBytes counts, whatever is read again.
+	// counted is the offset up to which addedBytes has counted. It keeps a file from being counted
+	// twice if the partition is read again from the start.
 	counted int64
 }
 
@@ -86,6 +92,8 @@ func (v *view) use(ctx context.Context, need freshness, prove bool, f func(*inde
 	}
 
 	var err error
+	// A refresh that began after this call and wrote a sync record has already made the index
+	// current. Any other caller that needs a current index refreshes it itself.
 	if need == current && v.proven <= before || age(v.refreshed) > maxLag {
 		err = v.refresh(ctx, prove)
 	} else {
@@ -124,6 +132,7 @@ func (v *view) refresh(ctx context.Context, prove bool) (err error) {
 	return nil
 }
 
+// marker returns a sync or swept record. Its value repeats its key.
 func marker(key string) record.Record { return record.Record{Key: []byte(key), Value: []byte(key)} }
 
 // catchUp reads up to the highest high watermark of any response, because compaction may have
@@ -155,6 +164,8 @@ func (v *view) fetchOnce(ctx context.Context, end int64) (page, error) {
 	switch {
 	case p.outOfRange && from == 0:
 		return p, lostStart(topic.name, v.partition)
+	// The log does not have the index's next offset, or Kafka may have deleted tombstones that the
+	// index has not read. The index is dropped, and the retry reads the partition again.
 	case p.outOfRange, age(v.complete) > max(topic.retention(), leastRetention)/2: // rule 6
 		v.index = newIndex(v.partition)
 		return p, temporaryf("partition %d of topic %s must be read again from its start", v.partition, topic.name)
@@ -202,6 +213,7 @@ func (v *view) append(ctx context.Context, records ...record.Record) (int64, err
 	if err != nil {
 		return 0, err
 	}
+	// A log only grows, so a write below its known end proves that records were lost.
 	if offset < known {
 		err := lost(v.topic.Load().name, v.partition,
 			fmt.Sprintf("ends at offset %d and had reached %d, so it was truncated or recreated", offset, known))

@@ -23,7 +23,7 @@ const (
 	// leaderLag is how long the high watermark of a new leader may take to catch up.
 	leaderLag = 5 * time.Second
 
-	// The store is recommended up to these estimates.
+	// The store is recommended up to these estimates: a total size in bytes, and bytes per second.
 	recommendedBytes = 10_000_000_000
 	recommendedRate  = 5_000_000
 )
@@ -79,9 +79,14 @@ func (s *Store) load(ctx context.Context) error {
 	return s.loadShared(ctx, sharedEnd)
 }
 
-// loadShared reads partition 0, whose changes must reach the offset known. The ledger shows the loss
-// of a checkpoint, but only this check shows the loss of a note or of a removal. It writes no sync
-// record, because repeated starts would fill the gap by which running instances notice the loss.
+// loadShared reads partition 0, and fails if Kafka has lost its last changes. known is the highest
+// sharedEnd among the entries of partition 1, so the changes must reach that offset. A new leader
+// gets leaderLag to catch up.
+//
+// The ledger shows the loss of a checkpoint, but only this check shows the loss of an entry in
+// partition 0, such as a rollback request, or of its removal. Running instances notice a truncation
+// when a write lands below the end that they know. Sync records of repeated starts would fill that
+// gap, so loadShared writes none.
 func (s *Store) loadShared(ctx context.Context, known int64) error {
 	for began := time.Now(); ; {
 		var changed int64
@@ -103,6 +108,8 @@ func (s *Store) loadShared(ctx context.Context, known int64) error {
 	}
 }
 
+// startWatching starts the goroutine that checks the topic every checkInterval, and updates
+// uploadRate every rateWindow. It runs until stopWatching is called.
 func (s *Store) startWatching(ctx context.Context, logger *slog.Logger) {
 	ctx, cancel := context.WithCancel(ctx)
 	var watching sync.WaitGroup

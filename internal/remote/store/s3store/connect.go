@@ -29,6 +29,8 @@ type S3Credentials struct {
 // amazon is the default endpoint.
 const amazon = "https://s3.amazonaws.com"
 
+// connect returns a client that sends its requests through w. It makes no request itself. A way of
+// addressing that the map lacks gives minio's zero value, which is automatic.
 func connect(o S3Options, w *wire) (*minio.Core, error) {
 	if o.Endpoint == "" {
 		o.Endpoint = amazon
@@ -81,8 +83,10 @@ func Prepare(ctx context.Context, s *S3, logger *slog.Logger) error {
 	return nil
 }
 
-// probe writes the marker conditionally, twice at most. A server with conditional writes rejects
-// one of the two.
+// probe tests write access, and sets s.unconditional if the server lacks conditional writes. It
+// writes the marker twice at most, on the condition that its name is free. A server with
+// conditional writes rejects one of the two. A server without them either accepts both, or answers
+// that the condition is not implemented.
 func (s *S3) probe(ctx context.Context) error {
 	u, err := newUpload(ctx, s.marker, strings.NewReader(s.markerText), int64(len(s.markerText)))
 	if err != nil {

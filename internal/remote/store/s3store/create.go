@@ -52,6 +52,7 @@ type upload struct {
 	parts []part
 }
 
+// part is the range of a file that goes into one request. The field at is its offset.
 type part struct {
 	at, size int64
 	// sha256 is the payload hash of the part's request.
@@ -64,6 +65,7 @@ func newUpload(ctx context.Context, name string, from io.ReaderAt, size int64) (
 	u := &upload{name: name, from: from}
 	step := max(partSize, (size+maxParts-1)/maxParts)
 	whole := digest.New()
+	// An empty file has one empty part.
 	for at := int64(0); at == 0 || at < size; at += step {
 		p := part{at: at, size: min(step, size-at)}
 		sum := sha256.New()
@@ -134,7 +136,9 @@ func (s *S3) createUnguarded(ctx context.Context, u *upload) error {
 	return s.same(ctx, u.blob)
 }
 
-// same says whether the object under a name has the content of blob: ErrExists if not, errAbsent if there is none.
+// same returns nil if the object under the name of blob has its content, ErrExists if it has other
+// content, and errAbsent if there is no object. It compares the size and the digest in the
+// metadata, and reads the object only if that has no digest.
 func (s *S3) same(ctx context.Context, blob record.Blob) error {
 	var info minio.ObjectInfo
 	err := s.repeat(ctx, "look at", blob.Name, func() (err error) {
@@ -168,7 +172,8 @@ func (s *S3) sameContent(ctx context.Context, blob record.Blob) error {
 	return err
 }
 
-// put uploads. With guard it fails with errTaken where the name is taken.
+// put uploads a file, in parts if it is large. If guard is true, the write is conditional, and
+// fails with errTaken if the name exists.
 func (s *S3) put(ctx context.Context, u *upload, guard bool) error {
 	o := minio.PutObjectOptions{
 		UserMetadata: map[string]string{digestKey: u.blob.Digest}, ServerSideEncryption: s.encryption,
@@ -183,6 +188,7 @@ func (s *S3) put(ctx context.Context, u *upload, guard bool) error {
 	return s.repeat(ctx, "write", u.name, func() error {
 		info, err := s.core.PutObject(ctx, s.options.Bucket, s.key(u.name), u.content(u.parts[0]), u.blob.Size,
 			"", u.parts[0].sha256, o)
+		// S3 reports the version "null" while versioning is suspended.
 		if info.VersionID != "" && info.VersionID != "null" {
 			s.versioned.Store(true)
 		}
@@ -235,6 +241,8 @@ func (s *S3) uploadParts(ctx context.Context, u *upload, o minio.PutObjectOption
 	return err
 }
 
+// sendParts sends the parts of the multipart upload id, several at once. It returns the list that
+// complete needs. S3 numbers parts from 1.
 func (s *S3) sendParts(ctx context.Context, u *upload, id string) ([]minio.CompletePart, error) {
 	done := make([]minio.CompletePart, len(u.parts))
 	group, ctx := errgroup.WithContext(ctx)
@@ -252,6 +260,8 @@ func (s *S3) sendParts(ctx context.Context, u *upload, id string) ([]minio.Compl
 	return done, group.Wait()
 }
 
+// complete turns the parts of the multipart upload id into the object. It returns errConflict if
+// the upload must start again, and errTaken if the name may exist already.
 func (s *S3) complete(ctx context.Context, u *upload, id string, parts []minio.CompletePart, guard bool) error {
 	var o minio.PutObjectOptions
 	if guard {

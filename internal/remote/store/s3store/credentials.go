@@ -21,6 +21,8 @@ var errNoCredentials = errors.New("no S3 credentials found")
 // metadataTimeout bounds a request for a role's credentials. Most hosts have no metadata service.
 const metadataTimeout = 2 * time.Second
 
+// provider returns the source of the credentials, in the order of precedence that S3Credentials
+// describes. A profile without a file is looked up in the user's AWS files.
 func (c S3Credentials) provider() credentials.Provider {
 	switch {
 	case c.AccessKey != "":

@@ -61,6 +61,7 @@ const (
 // the store is failing. The error is ErrNotFound, errTaken, that of ctx, or an *S3Error.
 func (s *S3) repeat(ctx context.Context, op, name string, request func() error) error {
 	var last error
+	// No try begins after twice the idle timeout, so a silent server does not cost all tries.
 	patience := time.Now().Add(2 * s.options.Silence)
 	delay := backoff.Delay{Min: requestPauseMin, Max: requestPauseMax, Jitter: true}
 	for tries := 1; ; tries++ {
@@ -81,7 +82,8 @@ func (s *S3) repeat(ctx context.Context, op, name string, request func() error) 
 	}
 }
 
-// ended says why ctx ended, and what was waited for.
+// ended returns the reason why ctx has ended, together with the last error of a request, which may
+// be nil.
 func ended(ctx context.Context, last error) error {
 	if last == nil {
 		return context.Cause(ctx)
@@ -89,7 +91,9 @@ func ended(ctx context.Context, last error) error {
 	return fmt.Errorf("%w: %w", context.Cause(ctx), last)
 }
 
-// failed classes the error of a request.
+// failed classifies the error of a request. A missing object or upload becomes ErrNotFound, and a
+// failed condition becomes errTaken. Anything else becomes an *S3Error. That counts as refused if a
+// fix is known, except for missing credentials.
 func (s *S3) failed(op, name string, err error) error {
 	var answer minio.ErrorResponse
 	errors.As(err, &answer)
@@ -119,6 +123,8 @@ func isConflict(err error) bool {
 // passing reports whether err is transient, so that a prompt retry may succeed.
 func passing(err error) bool {
 	var e *S3Error
+	// Missing credentials are not a refusal, but a prompt retry would not find them. After a
+	// conflict, the whole multipart upload must be repeated and not just this request.
 	if !errors.As(err, &e) || e.Refused || errors.Is(err, errNoCredentials) || errors.Is(err, errConflict) {
 		return false
 	}

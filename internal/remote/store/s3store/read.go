@@ -18,8 +18,9 @@ type download struct {
 	ctx   context.Context //nolint:containedctx // an io.Reader has no other way to get it
 	name  string
 	body  io.ReadCloser
-	etag  string
-	// at is how far it was read, of size.
+	// etag identifies the content that the first response had. It is empty if the server sent none.
+	etag string
+	// The field at counts the bytes that have been read, and size is that of the whole object.
 	at, size int64
 	// idle counts the answers in a row that broke off before the first byte.
 	idle int
@@ -66,6 +67,8 @@ func (d *download) Read(p []byte) (int, error) {
 			return 0, io.EOF
 		case d.ctx.Err() != nil:
 			return 0, context.Cause(d.ctx)
+		// Without an ETag, a resumed read could continue in another object. A download that keeps
+		// breaking off without progress is given up too.
 		case d.etag == "" || d.idle == requestTries:
 			return 0, d.store.failed("read", d.name, err)
 		}
@@ -124,6 +127,7 @@ func (p *parts) ReadAt(to []byte, at int64) (int, error) {
 	return int(n), nil
 }
 
+// read makes one request for the bytes of the object from the given offset, and fills to with them.
 func (p *parts) read(to []byte, at int64) error {
 	var o minio.GetObjectOptions
 	if err := o.SetRange(at, at+int64(len(to))-1); err != nil {

@@ -58,6 +58,8 @@ func (f *rotatedFile) RetrieveWithCredContext(c *credentials.CredContext) (crede
 	switch {
 	case err == nil && v.AccessKeyID != "" && v.SecretAccessKey != "":
 		f.seen, f.last = content, v
+	// The file is unusable, perhaps in the middle of a rewrite. The last keys stay in use, unless
+	// they are temporary ones, which have an expiry.
 	case f.last.AccessKeyID != "" && f.last.Expiration.IsZero():
 		return f.last, nil
 	}

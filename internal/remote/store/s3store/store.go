@@ -230,6 +230,7 @@ func (s *S3) Remove(ctx context.Context, name string) error {
 // Sweep implements checkpoint.Store. It aborts incomplete multipart uploads, whose parts take space
 // and do not appear in listings.
 func (s *S3) Sweep(ctx context.Context, folder string, before time.Time) error {
+	// key and id mark the place in the listing at which the next page begins.
 	var key, id string
 	for {
 		var page minio.ListMultipartUploadsResult
@@ -248,6 +249,7 @@ func (s *S3) Sweep(ctx context.Context, folder string, before time.Time) error {
 				return err
 			}
 		}
+		// A server that returns the same markers again would make this loop endless.
 		if !page.IsTruncated || page.NextKeyMarker == key && page.NextUploadIDMarker == id {
 			return nil
 		}

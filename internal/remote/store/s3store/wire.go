@@ -16,7 +16,8 @@ import (
 // wire is the HTTP transport of the store. It applies an idle timeout to each request, whatever its
 // size, and limits the upload rate.
 type wire struct {
-	next    *secret.Transport
+	next *secret.Transport
+	// silence is the idle timeout: how long a request may transfer no byte.
 	silence time.Duration
 	rate    *pace
 }
@@ -28,6 +29,8 @@ var errSilent = errors.New("nothing was heard of the server for checkpoint.s3.re
 // upload at the same time.
 const connections = 64
 
+// newWire returns the transport for o. It reads the CA file once, so that a bad one fails at once
+// and not at the first request.
 func newWire(o S3Options) (*wire, error) {
 	files := secret.NewClientTLS("checkpoint.s3", o.CA, "", "", nil)
 	if _, err := files.Config(""); err != nil {
@@ -77,6 +80,7 @@ type watch struct {
 	silence time.Duration
 }
 
+// heard restarts the timer.
 func (w *watch) heard() { w.timer.Reset(w.silence) }
 
 // sending is the body of a request.
@@ -103,6 +107,7 @@ type receiving struct {
 	io.ReadCloser
 	ctx context.Context //nolint:containedctx // that of the request
 	*watch
+	// end stops the timer and releases the request's context.
 	end func()
 }
 
@@ -111,6 +116,7 @@ func (r *receiving) Read(p []byte) (int, error) {
 	r.heard()
 	defer r.timer.Stop()
 	n, err := r.ReadCloser.Read(p)
+	// The idle timer cancels the request's context. The error should name the timeout instead.
 	if err != nil && !errors.Is(err, io.EOF) && errors.Is(context.Cause(r.ctx), errSilent) {
 		err = errSilent
 	}
@@ -141,6 +147,8 @@ func (p *pace) wait(ctx context.Context, n int) error {
 	return sleep.For(ctx, time.Until(p.claim(n)))
 }
 
+// claim reserves the time that n bytes take at the rate, and returns when it ends. Idle time earns
+// no credit for a later burst.
 func (p *pace) claim(n int) time.Time {
 	p.mu.Lock()
 	defer p.mu.Unlock()
