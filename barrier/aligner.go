@@ -29,10 +29,12 @@ var ErrProtocol = errors.New("protocol violated")
 // The subtask's goroutine owns the Aligner, which allocates only for errors.
 type Aligner struct {
 	mode Mode
-	// last is the newest barrier that each channel has delivered; passed the newest that has passed the chain.
+	// last is the newest barrier that each channel has delivered. passed is the newest barrier that
+	// has passed the chain.
 	last   []record.CheckpointID
 	passed record.CheckpointID
-	// newest is the furthest barrier seen, and end the final one, 0 while it is unknown.
+	// newest is the barrier with the highest checkpoint so far, and zero before the first barrier.
+	// end is the checkpoint of the final barrier, or 0 until that barrier arrives.
 	newest record.Barrier
 	end    record.CheckpointID
 }
@@ -41,6 +43,7 @@ type Aligner struct {
 // first barrier to arrive sets the attempt and the first checkpoint. After that, each channel must
 // deliver every barrier, in order.
 func NewAligner(channels int, mode Mode) *Aligner {
+	// This is a deliberate bug of a test build, which proves that the end-to-end checks detect it.
 	if planted.Is(planted.SkipAlignment) {
 		mode = AtLeastOnce
 	}
@@ -82,7 +85,7 @@ func (a *Aligner) Arrive(channel int, b record.Barrier) (done bool, err error) {
 	if b.Final {
 		a.end = b.Checkpoint
 	}
-	if b.Checkpoint <= a.passed {
+	if b.Checkpoint <= a.passed { // b has passed unaligned, and this channel has only caught up
 		return false, nil
 	}
 	for _, n := range a.last {
@@ -107,6 +110,8 @@ func (a *Aligner) Overtake(b record.Barrier) (passes bool, err error) {
 	if b.Checkpoint <= a.passed {
 		return false, nil
 	}
+	// Only the next barrier of this attempt may pass unaligned, and never the final one. If a
+	// channel has delivered that barrier already, b must equal it.
 	if b.Final || b.Attempt != a.newest.Attempt || b.Checkpoint != a.passed+1 ||
 		b.Checkpoint == a.newest.Checkpoint && b != a.newest {
 		return false, fmt.Errorf("%w: barrier %d of attempt %d cannot overtake, after barrier %d of attempt %d",
@@ -120,7 +125,8 @@ func (a *Aligner) Overtake(b record.Barrier) (passes bool, err error) {
 	return true, nil
 }
 
-// begin sets the point that all channels start from.
+// begin initializes the aligner from the first barrier that it sees, as if the barrier before b had
+// arrived on all channels and had passed.
 func (a *Aligner) begin(b record.Barrier) {
 	for i := range a.last {
 		a.last[i] = b.Checkpoint - 1
@@ -145,6 +151,8 @@ func (a *Aligner) check(channel int, b record.Barrier) error {
 		return refuse("differs from the same barrier on another channel")
 	case a.end != 0 && b.Checkpoint > a.end:
 		return refuse(fmt.Sprintf("follows the final barrier %d", a.end))
+	// Another channel has delivered this checkpoint already, and only one of the two marks it as
+	// final.
 	case b.Final != (b.Checkpoint == a.end) && b.Checkpoint <= a.newest.Checkpoint:
 		return refuse("disagrees with another channel on where the stream ends")
 	}

@@ -49,12 +49,15 @@ type Coordinator struct {
 	opts CoordinatorOptions
 	// begun is set by Begin; started once the sources run.
 	begun, started bool
-	// due is set while an interval has elapsed without a trigger. The barrier of a drain is due from Stop on.
-	due      bool
+	// due is true from the end of an interval until the next trigger. The final barrier does not
+	// wait for an interval.
+	due bool
+	// draining is set by Stop.
 	draining bool
 	// drained is set once the final barrier is triggered, or if none is needed.
 	drained bool
-	over    bool
+	// over is set once EndAttempt or Finished is emitted.
+	over bool
 	// next is the checkpoint whose records are being read now; current is the slot of its transaction.
 	next    record.CheckpointID
 	current int
@@ -63,7 +66,8 @@ type Coordinator struct {
 	// checkpoints that are triggered and not committed, in ascending order.
 	ready  []int
 	flight []flight
-	out    []Action
+	// out collects the actions of the current Step.
+	out []Action
 }
 
 // noSlot stands for the slot of a checkpoint without a transaction.
@@ -104,6 +108,7 @@ func (c *Coordinator) take(e Event) error {
 	case Begin:
 		return c.begin()
 	case IntervalElapsed:
+		// An interval that ends before the sources run asks for no checkpoint.
 		c.due = c.started
 	case TransactionOpened:
 		return c.opened(e.Slot, e.Identity)
@@ -118,6 +123,7 @@ func (c *Coordinator) take(e Event) error {
 	case CommitUnknown:
 		return fmt.Errorf("checkpoint %d: %w: %w", e.Checkpoint, ErrCommitUnknown, e.Cause)
 	case Expiring:
+		// A warning about a checkpoint that has been committed meanwhile is ignored.
 		if e.Checkpoint >= c.oldest() {
 			return fmt.Errorf("checkpoint %d: %w", e.Checkpoint, ErrExpiring)
 		}
@@ -129,6 +135,8 @@ func (c *Coordinator) take(e Event) error {
 	return nil
 }
 
+// begin opens a transaction in every slot. The method opened starts the sources once all are open.
+// A job without transactions has no slots, and starts at once.
 func (c *Coordinator) begin() error {
 	if c.begun {
 		return fmt.Errorf("%w: the attempt began twice", ErrProtocol)
@@ -148,8 +156,11 @@ func (c *Coordinator) start(i record.Identity) {
 	c.emit(Start{i})
 }
 
-// trigger emits the next barrier if one is due, MaxInFlight allows it, and any transaction that
-// must follow it is open.
+// trigger emits the next barrier if the sources run, an interval has elapsed or a stop was
+// requested, and MaxInFlight allows it. No barrier follows the final one.
+//
+// A barrier names the transaction for the records after it, so it also waits until an unused
+// transaction is open. The final barrier needs none, because no records follow it.
 func (c *Coordinator) trigger() {
 	if !c.started || c.drained || !c.due && !c.draining || len(c.flight) == c.opts.MaxInFlight {
 		return

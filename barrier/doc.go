@@ -10,6 +10,18 @@
 // actions out and reports back with events. So every interleaving can be explored at small sizes
 // (explore_test.go) and every rule replayed from text (testdata).
 //
+// The cores are Aligner, Coordinator and Recovery. The goroutine that owns a core is its driver.
+//
+// # Terms
+//
+//   - A slot is one of the job's transactional IDs. The job uses them in turn, because the next
+//     transaction must be open while the previous one is being committed.
+//   - An identity (record.Identity) names one transaction: its transactional ID, producer ID and
+//     epoch.
+//   - Markers are the control records with which Kafka ends a transaction in each partition.
+//   - An attempt drains in a graceful stop: it commits a last checkpoint, whose barrier is called
+//     final, and aborts its unused transactions.
+//
 // # What the cores guarantee
 //
 // Checkpoint N covers the records between barrier N-1 and barrier N, and its results are one Kafka

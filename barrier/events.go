@@ -2,6 +2,9 @@ package barrier
 
 import "github.com/weirstream/weir/record"
 
+// This file has the inputs (events) and the outputs (actions) of a Coordinator. Those of a Recovery
+// are in recovery.go.
+
 // Event is an input that the driver passes to a Coordinator.
 type Event interface{ event() }
 
@@ -77,14 +80,16 @@ type Start struct{ Identity record.Identity }
 // Trigger sends a barrier to every source subtask.
 type Trigger struct{ Barrier record.Barrier }
 
-// Prepare asks for the manifest of a checkpoint, whose results are in the transaction Identity, to be made durable.
+// Prepare asks the driver to make the manifest of a checkpoint durable. The results of the
+// checkpoint are in the transaction Identity, to which the driver may also add the consumer group's
+// offsets in this step.
 type Prepare struct {
 	Checkpoint record.CheckpointID
 	Identity   record.Identity
 }
 
-// Commit asks the driver to write the witness (the commit record) and the offsets into the
-// transaction, and then to send EndTxn(commit).
+// Commit asks the driver to write the witness (the commit record) into the transaction, and then to
+// send EndTxn(commit).
 type Commit struct{ Permit Permit }
 
 // NotifyCommitted announces a committed checkpoint to the subtasks and to checkpoint retention.

@@ -6,6 +6,8 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
+// This file takes each triggered checkpoint of a Coordinator through its phases, up to the commit.
+
 // phase is how far a triggered checkpoint has come.
 type phase uint8
 
@@ -19,10 +21,12 @@ const (
 // flight is a checkpoint between its trigger and its commit.
 type flight struct {
 	checkpoint record.CheckpointID
-	slot       int
-	phase      phase
-	acked      []bool
-	missing    int
+	// slot holds the transaction with the results of the checkpoint, or is noSlot.
+	slot  int
+	phase phase
+	// acked tells for each subtask whether it has acknowledged. missing counts those that have not.
+	acked   []bool
+	missing int
 }
 
 func newFlight(n record.CheckpointID, slot, subtasks int) flight {
@@ -48,6 +52,8 @@ func (c *Coordinator) acknowledged(e Acknowledged) error {
 	if e.Attempt != c.opts.Attempt {
 		return nil
 	}
+	// No correct subtask acknowledges a checkpoint that was never triggered, or has a number
+	// outside the job.
 	if e.Checkpoint >= c.next || e.Subtask < 0 || e.Subtask >= c.opts.Subtasks {
 		return fmt.Errorf("%w: subtask %d acknowledged checkpoint %d before its trigger",
 			ErrProtocol, e.Subtask, e.Checkpoint)
@@ -100,6 +106,8 @@ func (c *Coordinator) commit() {
 	}
 }
 
+// committed handles the event Committed for checkpoint n. Only the oldest checkpoint in flight can
+// have a permit, so any other commit violates the protocol.
 func (c *Coordinator) committed(n record.CheckpointID) error {
 	if len(c.flight) == 0 || c.flight[0].checkpoint != n || c.flight[0].phase != committing {
 		return fmt.Errorf("%w: a commit of checkpoint %d that was not permitted", ErrProtocol, n)
@@ -108,7 +116,8 @@ func (c *Coordinator) committed(n record.CheckpointID) error {
 	return nil
 }
 
-// settle removes the oldest checkpoint, which is committed.
+// settle removes the oldest checkpoint, which is committed. It announces the commit, and starts to
+// release the slot for another transaction.
 func (c *Coordinator) settle() {
 	f := c.flight[0]
 	c.flight = c.flight[1:]

@@ -24,10 +24,12 @@ type Candidate struct {
 //
 // Only the ledger shows whether a checkpoint is committed.
 type Recovery struct {
+	// candidates are the checkpoints that remain to be committed, oldest first and without gaps.
 	candidates []Candidate
 	// committed is the newest checkpoint known to be committed.
 	committed record.CheckpointID
-	waiting   RecoveryAction
+	// waiting is the last action returned, to which the next event must respond.
+	waiting RecoveryAction
 }
 
 // RecoveryAction is what a Recovery asks for next.
@@ -127,6 +129,9 @@ func (r *Recovery) Step(e RecoveryEvent) RecoveryAction {
 	return r.wait(Refuse{fmt.Errorf("%w: %T answers %T in a recovery", ErrProtocol, e, r.waiting)})
 }
 
+// rolled handles the outcome of a RollForward. Unless the commit succeeded, the remaining
+// candidates are skipped: a checkpoint may be committed only after its predecessor. The ledger
+// later shows what became of p's transaction.
 func (r *Recovery) rolled(p Permit, committed bool) RecoveryAction {
 	if !committed {
 		r.candidates = nil // the later candidates depend on this one
@@ -137,6 +142,10 @@ func (r *Recovery) rolled(p Permit, committed bool) RecoveryAction {
 	return r.forward()
 }
 
+// read chooses the checkpoint to restore: that of the last witness in the ledger. If an open
+// transaction held the read back, it fences again, which aborts that transaction. It refuses a
+// ledger that ends before a checkpoint known to be committed, because restoring an older one would
+// repeat committed results.
 func (r *Recovery) read(e LedgerRead) RecoveryAction {
 	switch {
 	case e.HeldBack:

@@ -61,11 +61,13 @@ func (c *Coordinator) opened(i int, id record.Identity) error {
 	if i < 0 || i >= len(c.slots) || c.slots[i].state != opening {
 		return fmt.Errorf("%w: %v was opened in slot %d without being asked for", ErrProtocol, id, i)
 	}
+	// Each transaction needs an identity of its own, which differs from the last one of every slot.
 	if id.IsZero() || slices.ContainsFunc(c.slots, func(s slot) bool { return s.identity == id }) {
 		return fmt.Errorf("%w: %v was used before", ErrProtocol, id)
 	}
 	c.slots[i] = slot{open, id}
 	c.ready = append(c.ready, i)
+	// Start the sources when the last slot has opened, unless a Stop came first.
 	if !c.started && !c.draining && len(c.ready) == len(c.slots) {
 		c.current, c.ready = c.ready[0], c.ready[1:]
 		c.start(c.identity(c.current))
