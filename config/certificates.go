@@ -47,10 +47,12 @@ func (t TLS) validateFiles(section string, stores *secret.Stores, check checker)
 
 // pemFile is a kind of file in a TLS section.
 type pemFile struct {
-	// what names the content that has looks for, in the PEM text that open returns.
+	// what names the expected content in an error, such as "private key".
 	what string
+	// open returns the content of a file as PEM. It converts a JKS or PKCS12 store.
 	open func(path string, content []byte) ([]byte, error)
-	has  func(pem []byte) bool
+	// has reports whether the PEM text has the expected content.
+	has func(pem []byte) bool
 }
 
 // validate returns the file at path as PEM, or nil if path is empty or the file is invalid.
@@ -90,6 +92,8 @@ func privateKey(content []byte) *pem.Block {
 	return nil
 }
 
+// isEncrypted recognizes both forms of an encrypted PEM key: PKCS #8, and the legacy form of
+// OpenSSL with a DEK-Info header.
 func isEncrypted(key *pem.Block) bool {
 	return key.Type == "ENCRYPTED PRIVATE KEY" || key.Headers["DEK-Info"] != ""
 }

@@ -97,7 +97,10 @@ func (l *layers) given(section string) bool {
 	})
 }
 
-// ownPeer is the entry of Peers that is this instance, "" where that cannot be told.
+// ownPeer returns the entry of Peers that is this instance, or "" if there is no unambiguous one.
+// In order of preference, that is the entry with ID as its host and the port of Listen, the only
+// entry with ID as its host, or the only entry whose host name begins with ID and a dot, as
+// weir-0.weir.svc does for the ID weir-0.
 func (c *Cluster) ownPeer() string {
 	_, port, _ := net.SplitHostPort(c.Listen) // validation reports an invalid address
 	var full, short []string
@@ -120,7 +123,8 @@ func (c *Cluster) ownPeer() string {
 	return ""
 }
 
-// ownListen is the address of Listen as others can use it.
+// ownListen returns Listen as an address that other instances can dial: ID replaces an empty or
+// wildcard host. It returns "" if Listen is invalid.
 func (c *Cluster) ownListen() string {
 	host, port, err := net.SplitHostPort(c.Listen)
 	if err != nil {
@@ -160,6 +164,7 @@ func (c *Config) validatePermanent(check checker) {
 	} {
 		check(c.Origin(key).Layer == "default", key, "applies only to ephemeral instances, expected cluster.ephemeral: true")
 	}
+	// The Raft log must survive a restart. The memory backend does not use state.dir.
 	check(c.State.Backend == "memory" || !within(c.Cluster.Dir, c.State.Dir), "cluster.dir",
 		"%s is in state.dir, which each start "+
 			"empties; expected a directory outside it", c.Cluster.Dir)
@@ -190,6 +195,8 @@ func isDialable(address string) bool {
 	return IsAddress(address) && !net.ParseIP(host).IsUnspecified()
 }
 
+// validateMembers checks how permanent instances find each other, which is by either cluster.peers
+// or cluster.dns, and that cluster.expect fits. zeroExpect is the wording for an Expect of 0.
 func (c *Cluster) validateMembers(check checker, zeroExpect string) {
 	peers := len(c.Peers)
 	check(peers > 0 || c.DNS != "", "cluster.peers",
@@ -229,6 +236,8 @@ func (c *Cluster) validateTimes(check checker) {
 		duration.Format(c.ElectionTimeout), duration.Format(c.HeartbeatTimeout))
 }
 
+// validateSecurity requires complete and usable TLS files for the traffic between instances. A
+// cluster may go without them only if it sets cluster.plaintext or uses only loopback addresses.
 func (c *Cluster) validateSecurity(l *layers, check checker) {
 	check(!c.Plaintext || !c.TLS.Secure(), "cluster.plaintext", "conflicts with cluster.tls, expected one of them")
 	if !c.TLS.Secure() && !l.given("cluster.tls") {
@@ -245,7 +254,8 @@ func (c *Cluster) validateSecurity(l *layers, check checker) {
 	c.TLS.validateCertificate(check)
 }
 
-// isLocal reports whether Listen and all Peers are loopback addresses.
+// isLocal reports whether Listen and all Peers are loopback addresses. It skips malformed
+// addresses, which have their own error.
 func (c *Cluster) isLocal() bool {
 	return !slices.ContainsFunc(append([]string{c.Listen}, c.Peers...), func(address string) bool {
 		_, _, err := net.SplitHostPort(address)
@@ -257,12 +267,13 @@ func (c *Cluster) isLocal() bool {
 // are already reported.
 func (t PeerTLS) validateCertificate(check checker) {
 	files, err := secret.NewClientTLS("cluster.tls", t.CA, t.Cert, t.Key, nil).Config(t.Role)
-	if err != nil || files.RootCAs == nil || len(files.Certificates) == 0 {
+	if err != nil || files.RootCAs == nil || len(files.Certificates) == 0 { // a file is bad or not set
 		return
 	}
 	pair, roots := files.Certificates[0], files.RootCAs
 	err = pair.Leaf.VerifyHostname(t.Role)
 	check(err == nil, "cluster.tls.cert", "must have the DNS name %q, cluster.tls.role: %v", t.Role, err)
+	// The certificates after the first in the file are intermediate authorities.
 	between := x509.NewCertPool()
 	for _, der := range pair.Certificate[1:] {
 		if c, err := x509.ParseCertificate(der); err == nil {

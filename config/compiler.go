@@ -29,6 +29,7 @@ func (c *Config) resolveCompiler() {
 	resolve("share_operators", &c.Compiler.ShareOperators, defaults.ShareOperators)
 	resolve("whole_lists", &c.Compiler.WholeLists, defaults.WholeLists)
 
+	// Spec.Compiler stays nil for the defaults.
 	if settings := topology.CompilerSettings(c.Compiler); settings != defaults {
 		c.Spec.Compiler = &settings
 	}

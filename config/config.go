@@ -5,6 +5,23 @@
 // and the schema for editors all follow them. The sections sources, operators and sinks, whose
 // names are the user's own, are described by the tables in pipeline.go and by the definitions of
 // the verbs.
+//
+// # Terms
+//
+//   - A key is one setting. Its path names it from the top of the file, as in kafka.sasl.password.
+//   - A layer is where a value comes from: flag, environment, file or default, in that precedence.
+//   - A document is the parsed file. It collects faults, which are validation errors or warnings
+//     with a position, so that all of them are reported at once.
+//   - An error is unresolved if another machine may not have it, such as an unset variable.
+//   - The validate functions take a checker. check(ok, path, message) reports the message at that
+//     key unless ok is true, so each condition describes the valid case.
+//   - A secret key KEY has a twin, KEY_file, that names a file with the value. A field follows
+//     that file if it reads the file again after a change; see rotation.go.
+//   - A script is a job, or a part of one, in SQL. It is lowered (translated) to the keys of a
+//     pipeline file; see sql.go.
+//   - A trial run, such as that of weir dev, runs the pipeline on this machine without the
+//     settings of its deployment; see local.go.
+//   - The reference is docs/reference/configuration.md, which reference.go generates.
 package config
 
 import (
@@ -58,11 +75,13 @@ type Config struct {
 
 	// clusters has the entries of kafka_clusters; see KafkaClusters.
 	clusters map[string]*Config
-	origins  map[string]Origin
+	// origins tells, by path, where the value of each key comes from.
+	origins map[string]Origin
 	// keyed saves the result of keyedOperators in the copies that Within makes.
 	keyed *int
-	doc   *document
-	// catalog is nil until LoadSchemas.
+	// doc is the parsed file. It gives errors that are found after loading their positions.
+	doc *document
+	// catalog holds the schemas of sources and sinks. It is nil until LoadSchemas.
 	catalog *serde.Catalog
 }
 

@@ -22,6 +22,8 @@ func (c *Config) Settings() []Setting {
 	var list []Setting
 	for _, k := range c.keys() {
 		value := c.show(&k)
+		// A key that normally names a PEM file can hold the PEM text itself, which may be a private
+		// key.
 		if k.Secret && value != "" || secret.IsInline(value) {
 			value = redacted
 		}
@@ -30,6 +32,7 @@ func (c *Config) Settings() []Setting {
 	return list
 }
 
+// show returns the value of k as text, with commas between the entries of a list.
 func (c *Config) show(k *Key) string {
 	if list, ok := k.field(c).Interface().([]string); ok {
 		return strings.Join(list, ",")

@@ -11,6 +11,8 @@ func (c *Cluster) resolveEphemeral(job, stateDir string) {
 	if c.Dir == "" && stateDir != "" {
 		c.Dir = filepath.Join(stateDir, ".raft", job)
 	}
+	// With a wildcard in Listen, Advertise stays empty, and the instance finds its IP address
+	// later.
 	if c.Advertise == "" && isDialable(c.Listen) {
 		c.Advertise = c.Listen
 	}

@@ -22,21 +22,25 @@ import (
 type document struct {
 	// clusters are the entries of kafka_clusters that have valid names.
 	clusters []entry
-	name     string
+	// name is the path of the file, for messages and as the base of relative paths.
+	name string
 	// raw holds the lines of the file.
 	raw []string
 	// root is the top-level mapping without aliases, merge keys and x- sections.
 	root *yaml.Node
-	// nodes are the values by key, lines the lines of the keys themselves.
-	nodes  map[string]*yaml.Node
-	lines  map[string]int
+	// nodes has the YAML value of each key that was read, by path. lines has the line of the key
+	// itself.
+	nodes map[string]*yaml.Node
+	lines map[string]int
+	// faults are the validation errors so far.
 	faults []Fault
 	// ignored has a warning for each client property that has no effect.
 	ignored []Fault
 	// unresolved holds the errors that another machine may not have: unset variables, unreadable
 	// files, and settings that do not fit together but that the environment could complete.
 	unresolved []Fault
-	// unsetSecrets are the paths of the entries of secret mappings whose variables are not set.
+	// unsetSecrets are the paths of the values that were left out because a variable is not set:
+	// entries of secret mappings, and the addresses of destinations and lookups.
 	unsetSecrets []string
 	// oddNames are the field names in the file that are not identifiers, such as user-id.
 	oddNames []string
@@ -72,6 +76,8 @@ func parseDocument(name string, data []byte) *document {
 	return d
 }
 
+// parse sets d.root from the content of the file. The name of the file decides whether that is a
+// SQL script or YAML. YAML is flattened (see tree.go), and merged with the script that it includes.
 func (d *document) parse(data []byte) {
 	if len(data) > maxFile {
 		d.fault(nil, "", "the file is larger than %s", Size(maxFile))
@@ -127,6 +133,8 @@ func (d *document) markUnresolved(first int) {
 	d.unresolved = append(d.unresolved, d.faults[first:]...)
 }
 
+// fault adds a validation error about key at the line of n, or at line 1 if n is nil. If the key
+// comes from a SQL script, the error points into the script instead.
 func (d *document) fault(n *yaml.Node, key, message string, args ...any) {
 	f := Fault{Place: d.name, Line: 1, Key: key, Message: fmt.Sprintf(message, args...)}
 	if n != nil {
@@ -156,7 +164,8 @@ type entry struct {
 	value *yaml.Node
 }
 
-// section returns the entries of a mapping, in order. It reports duplicate keys as errors.
+// section returns the entries of the mapping n at path, in order, and records them in d.nodes and
+// d.lines. A null value is an empty section. It reports duplicate keys as errors.
 func (d *document) section(n *yaml.Node, path string) []entry {
 	if n.Tag == "!!null" {
 		return nil
@@ -192,7 +201,9 @@ var hasOddSpace = regexp.MustCompile(oddSpace)
 
 // unknown reports a key that is not among the known ones.
 func (d *document) unknown(e entry, path string, known []string) {
-	// Without the space, as in {url:postgres://u:secret@db}, the key includes its value.
+	// Without a space after the colon, as in {url:postgres://u:secret@db}, YAML takes the value for
+	// a part of the key. The error shows only the text before the colon, since the rest may be
+	// secret.
 	if name, _, glued := strings.Cut(e.name, ":"); glued && !hasOddSpace.MatchString(e.name) {
 		d.fault(e.key, join(path, name), "unknown key, because no space follows the colon")
 		return
@@ -207,7 +218,8 @@ func (d *document) unknown(e entry, path string, known []string) {
 	d.fault(e.key, join(path, e.name), "unknown key%s", hint)
 }
 
-// text returns a scalar with its variables replaced.
+// text returns the scalar n with its ${NAME} variables replaced. After reporting an error it
+// returns false. An unset variable counts as unresolved, and a malformed reference does not.
 func (d *document) text(n *yaml.Node, path string) (string, bool) {
 	if n.Kind != yaml.ScalarNode || n.Tag == "!!null" {
 		d.fault(n, path, "holds %s, expected a single value", kind(n))
@@ -224,7 +236,8 @@ func (d *document) text(n *yaml.Node, path string) (string, bool) {
 	return text, true
 }
 
-// texts returns the entries of a list; a single value is a list of one.
+// texts returns the entries of a list; a single value is a list of one. It returns false if it has
+// reported an error for any entry.
 func (d *document) texts(n *yaml.Node, path string) ([]string, bool) {
 	if n.Kind != yaml.SequenceNode {
 		text, ok := d.text(n, path)

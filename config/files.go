@@ -1,6 +1,10 @@
 package config
 
-// validateFiles checks the path of each sink with files, and the server of their buckets.
+// validateFiles checks files.path of each sink that writes files. Such a path has the syntax of
+// checkpoint.store, so a Checkpoint is borrowed to check it.
+//
+// All buckets share the settings in checkpoint.s3. Those are checked here only if a sink is the
+// first to use a bucket, that is, if neither checkpoints nor savepoints are on S3.
 func (c *Config) validateFiles(check checker) {
 	_, _, s3Checked := c.Checkpoint.Bucket()
 	if _, _, inS3 := (&Checkpoint{Store: c.Savepoints.Store}).Bucket(); inS3 {

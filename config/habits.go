@@ -34,7 +34,9 @@ var sqlHabits = []struct {
 // letBinding finds the only place at which a single = is valid.
 var letBinding = regexp.MustCompile(`\blet\s+\w+\s*=`)
 
-// sqlAdvice returns the fixes for the SQL in an expression that does not compile, or "".
+// sqlAdvice returns the fixes for the SQL in an expression that does not compile, or "". It first
+// blanks string literals and let bindings, whose text would match by accident. It also removes each
+// match, so that IS NULL is not reported again as null.
 func sqlAdvice(source string) string {
 	code := letBinding.ReplaceAllString(stringLiteral.ReplaceAllString(source, `""`), "")
 	var fixes []string
@@ -53,6 +55,8 @@ func sqlAdvice(source string) string {
 // listKey reports a key of several fields that is written as a YAML list, and returns the expression
 // that is meant. It returns "" for any other value.
 func (d *document) listKey(n *yaml.Node, path string) (expression string) {
+	// A key named key is the expression of a record's key, except in a tls section, where it is a
+	// file.
 	ofRecords := strings.HasSuffix(path, ".key") && !strings.HasSuffix(path, ".tls.key")
 	if n.Kind != yaml.SequenceNode || !ofRecords {
 		return ""

@@ -42,6 +42,7 @@ const (
 	maxToken = 1024
 )
 
+// validateHTTP checks the address, the tokens and the TLS files of the section http.
 func (c *Config) validateHTTP(check checker) {
 	h := c.HTTP
 	if h.Listen != "off" {
@@ -83,6 +84,7 @@ func ReadToken(file string) (string, error) {
 		return "", err
 	}
 	defer f.Close()
+	// The limit leaves room for line breaks, and lets CheckToken see that a token is too long.
 	content, err := io.ReadAll(io.LimitReader(f, 2*maxToken))
 	if err != nil {
 		return "", err

@@ -39,7 +39,9 @@ type Kafka struct {
 	SASL               SASL          `key:"sasl"`
 }
 
-// resolveBrokers checks the addresses. It removes a listener such as PLAINTEXT://, which Java's client ignores.
+// resolveBrokers checks the addresses, and removes a listener prefix such as PLAINTEXT://, which
+// Java's client ignores too. A prefix such as SSL:// does not turn TLS on, so it is an error unless
+// TLS is configured.
 func (k *Kafka) resolveBrokers(check checker) {
 	for i, broker := range k.Brokers {
 		listener, address := connector.CutListener(broker)
@@ -68,7 +70,8 @@ func (t TLS) Secure() bool {
 	return t.Enable || t.CA != "" || t.Cert != "" || t.Key != "" || t.ServerName != ""
 }
 
-// skippedNames returns a warning for each cluster whose certificates may have any name.
+// skippedNames returns a warning for each Kafka cluster with tls.skip_name, which turns off the
+// check of host names.
 func (c *Config) skippedNames() (warnings []topology.Fault) {
 	warn := func(section string, t TLS) {
 		if t.Secure() && t.SkipName {
@@ -124,6 +127,8 @@ func (s *SASL) ExtensionMap() map[string]string {
 	return byName
 }
 
+// validateSecurity checks kafka.tls and kafka.sasl. Each SASL mechanism must have its own
+// credentials: AWS_MSK_IAM uses kafka.sasl.aws, and the others a username and a password.
 func (c *Config) validateSecurity(check checker) {
 	sasl := c.Kafka.SASL
 	check(c.Kafka.TLS.Cert != "" || c.Kafka.TLS.Key == "", "kafka.tls.cert",
@@ -158,6 +163,8 @@ var (
 	awsRole       = regexp.MustCompile(`^arn:[a-z-]+:iam::[0-9]+:role/.+$`)
 )
 
+// validateExtensions checks that only OAUTHBEARER has extensions, and that each is NAME=VALUE with
+// a name of its own. RFC 7628 reserves the name auth.
 func (s *SASL) validateExtensions(check checker) {
 	const key = "kafka.sasl.extensions"
 	check(len(s.Extensions) == 0 || s.Mechanism == "OAUTHBEARER", key,
@@ -176,6 +183,8 @@ func (s *SASL) validateExtensions(check checker) {
 	}
 }
 
+// validate checks the identity for AWS_MSK_IAM. Only the region is required. Static credentials
+// need both access_key and secret_key, and exclude a profile.
 func (a *AWS) validate(check checker) {
 	const at = "kafka.sasl.aws."
 	check(a.Region != "", at+"region", "is missing, AWS_MSK_IAM needs it")

@@ -40,7 +40,9 @@ func (c *Config) ClusterOf(topic string) (in *Config, bare string) {
 
 func clusterPath(name string) string { return clustersSection + "." + name + "." }
 
-// clusterKeys returns the keys of the entry with the given name.
+// clusterKeys returns the keys of the entry with the given name. They are the connection keys of
+// kafka and all keys of schema_registry, moved below kafka_clusters.NAME. They have no flags, and
+// brokers has no default.
 func clusterKeys(name string) (keys []Key) {
 	repeated := []string{
 		"brokers", "client_id", "dial_timeout", "control_timeout", "request_timeout", "tls", "sasl", registrySection,
@@ -68,7 +70,7 @@ func (c *Config) keys() []Key {
 	return keys
 }
 
-// owner returns the struct that has the field of k.
+// owner returns the Config that has the field of k: that of k's entry in kafka_clusters, or else c.
 func (k *Key) owner(c *Config) reflect.Value {
 	return reflect.ValueOf(cmp.Or(c.clusters[k.cluster], c)).Elem()
 }
@@ -94,6 +96,7 @@ func (d *document) kafkaClusters(top []entry) map[string]*Config {
 	return clusters
 }
 
+// clusterEntries adds the keys of each entry of kafka_clusters to the file's layer.
 func (l *layers) clusterEntries() {
 	for _, e := range l.doc.clusters {
 		l.fileEntry(e, clustersSection)
@@ -106,11 +109,15 @@ func (d *document) ignoresVariable(name string) bool {
 	return d.local && strings.HasPrefix(name, (&Key{Path: clustersSection + "."}).Environment())
 }
 
+// validateKafkaClusters checks each entry of kafka_clusters, and the sources that read from them.
+// It reuses the checks of the sections kafka and schema_registry, and rewrites the paths in their
+// errors to those of the entry.
 func (c *Config) validateKafkaClusters(check checker) {
 	for _, name := range slices.Sorted(maps.Keys(c.clusters)) {
 		in, at := c.clusters[name], clusterPath(name)
 		rename := strings.NewReplacer("kafka.", at, registrySection+".", at+registrySection+".").Replace
 		renamed := func(ok bool, path, message string, args ...any) { check(ok, rename(path), rename(message), args...) }
+		// An explicit tls.enable: false turns the other TLS keys off, as in the section kafka.
 		if c.Origin(at+"tls.enable").Layer != "default" && !in.Kafka.TLS.Enable {
 			in.Kafka.TLS = TLS{}
 		}
@@ -124,6 +131,9 @@ func (c *Config) validateKafkaClusters(check checker) {
 	}
 }
 
+// validateRemoteSource checks a source that reads CLUSTER:TOPIC. The cluster must have an entry. If
+// the key or the value has a format with a schema, that entry needs a registry, or the source a
+// local schema. A trial run has dropped kafka_clusters, and skips these checks.
 func (c *Config) validateRemoteSource(check checker, s *topology.SourceSpec) {
 	name, rest := subscription.CutCluster(cmp.Or(s.Topic, s.TopicPattern))
 	if name == "" || c.doc.local {
@@ -170,6 +180,7 @@ func (c *Config) addClusterCertificates(all *secret.Inventory) {
 	}
 }
 
+// clustersSchema returns the JSON Schema of kafka_clusters.
 func clustersSchema() object {
 	each := closed()
 	for _, k := range clusterKeys("") {

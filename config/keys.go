@@ -29,14 +29,17 @@ type Key struct {
 	Type Type
 	// Default, Min and Max are written as in a file.
 	Default, Min, Max string
-	Enum              []string
-	Secret            bool
+	// Enum lists the allowed words, or is nil.
+	Enum []string
+	// Secret is true if the value is never shown, and may come from a file; see FileTwin.
+	Secret bool
 	// Flag is the name of the command line flag, "" where there is none.
 	Flag string
 	// Meaning is for the reference.
 	Meaning string
 
-	index []int // the field of Config
+	// index locates the field in Config, for reflect.Value.FieldByIndex.
+	index []int
 	// cluster is the entry of kafka_clusters whose Config has that field, or "".
 	cluster string
 }
@@ -63,6 +66,9 @@ func Keys() []Key {
 // allKeys reads the struct tags once. Every command asks for the keys when it registers its flags.
 var allKeys = sync.OnceValue(func() []Key { return keysOf(reflect.TypeFor[Config](), "", nil) })
 
+// keysOf returns a Key for each field of the struct t that has a key tag. A field that is a struct
+// is a section, and an embedded struct without a tag adds its keys to t's own section. prefix is
+// the path of t with a final dot, and index locates t in Config. Both are empty for Config itself.
 func keysOf(t reflect.Type, prefix string, index []int) []Key {
 	var keys []Key
 	for i := range t.NumField() {

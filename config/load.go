@@ -104,6 +104,9 @@ func ParseWith(name string, text []byte, verbs *topology.Registry) (*Config, err
 }
 
 // config builds and validates the configuration from the document, the environment and the flags.
+// It resolves the settings first, because the pipeline depends on some of them. Then it reads and
+// compiles the pipeline, and last checks the rules that span several keys. It goes on after an
+// error, so that all errors are reported together.
 func (d *document) config(flags *pflag.FlagSet) (*Config, error) {
 	c := &Config{origins: map[string]Origin{}, doc: d}
 	if d.root == nil {
@@ -143,6 +146,8 @@ func (d *document) config(flags *pflag.FlagSet) (*Config, error) {
 	d.cutDigitsOfScript(&c.Spec)
 	c.resolveCompiler()
 	c.Graph = d.compile(c.Spec)
+	// A variable or a flag on another machine could correct the errors that validate finds, so they
+	// all count as unresolved.
 	first := len(d.faults)
 	c.validate(l)
 	d.markUnresolved(first)
@@ -156,6 +161,7 @@ func (d *document) config(flags *pflag.FlagSet) (*Config, error) {
 	return c, nil
 }
 
+// version checks that the top-level entries have version: 1.
 func (d *document) version(entries []entry) {
 	i := slices.IndexFunc(entries, func(e entry) bool { return e.name == "version" })
 	if i < 0 {
@@ -178,12 +184,16 @@ type layers struct {
 	viper *viper.Viper
 	flags *pflag.FlagSet
 	keys  []Key
-	// foreign is the section kafka.properties, or nil.
+	// foreign is the section kafka.properties, whose settings have the names of Kafka clients, or
+	// nil. It is read after the rest of the file, to detect a setting that is given under both
+	// names.
 	foreign *yaml.Node
 	// faulty marks the keys that already have an error, to suppress follow-up errors.
 	faulty map[string]bool
 }
 
+// newLayers binds each key to its environment variable and its flag. It reports each variable that
+// begins with WEIR__ and names no key, which is probably misspelled.
 func newLayers(d *document, flags *pflag.FlagSet, keys []Key) *layers {
 	l := &layers{
 		doc: d, flags: flags, keys: keys, faulty: map[string]bool{},
@@ -220,11 +230,13 @@ func variables(keys []Key) []string {
 	return names
 }
 
+// bind lets the variable env and the flag override the key at path. It skips the keys that a trial
+// run leaves out.
 func (l *layers) bind(path, env, flag string) {
 	if l.doc.ignores(path) {
 		return
 	}
-	// With a name for the variable, BindEnv has no way to fail; nor has BindPFlag with a flag that exists.
+	// BindEnv fails only without a key, and BindPFlag only for a nil flag.
 	_ = l.viper.BindEnv(viperKey(path), env)
 	if l.flags == nil || flag == "" {
 		return
@@ -234,7 +246,9 @@ func (l *layers) bind(path, env, flag string) {
 	}
 }
 
-// fileEntry takes a key of the file, and what is below it, into the file's layer.
+// fileEntry adds the entry e of the section at path, and all keys below it, to the file's layer. It
+// reports an unknown key. It skips version, sources, operators and sinks, which are not settings
+// and are read elsewhere.
 func (l *layers) fileEntry(e entry, path string) {
 	at := join(path, e.name)
 	if path == "" && (e.name == "version" || l.doc.sections()[e.name] != nil) {
@@ -262,7 +276,7 @@ func (l *layers) fileEntry(e entry, path string) {
 	if l.keys[i].Type == List {
 		list, ok := l.doc.texts(e.value, at)
 		l.faulty[at] = !ok
-		if ok && e.value.Kind == yaml.ScalarNode { // such as ${BROKERS}
+		if ok && e.value.Kind == yaml.ScalarNode { // one value, such as ${BROKERS}, may have commas
 			list = split(list[0])
 		}
 		if ok {
@@ -277,7 +291,8 @@ func (l *layers) fileEntry(e entry, path string) {
 	}
 }
 
-// merge puts a value of the file beneath environment and flags.
+// merge adds a value to the file's layer, which the environment and the flags override. viper takes
+// nested maps, so a.b becomes {a: {b: value}}.
 func (l *layers) merge(path string, value any) {
 	parts := strings.Split(path, ".")
 	for i := len(parts) - 1; i >= 0; i-- {
@@ -334,7 +349,8 @@ func (l *layers) origin(path, env, flag string) Origin {
 	return Origin{Layer: "default"}
 }
 
-// apply fills in c from the layers.
+// apply sets each field of c from the highest layer that has its key, and records the origin. An
+// invalid value is reported and replaced by the default.
 func (l *layers) apply(c *Config) {
 	for i := range l.keys {
 		k := &l.keys[i]
@@ -343,7 +359,7 @@ func (l *layers) apply(c *Config) {
 		if err := k.assign(c, l.value(k, origin)); err != nil {
 			l.fault(k.Path, origin, err.Error())
 			l.faulty[k.Path] = true
-			_ = k.assign(c, split(k.Default)) // so that what follows sees a value that makes sense
+			_ = k.assign(c, split(k.Default)) // so that later checks see a valid value
 		}
 		if k.Secret {
 			l.secret(k, c)
@@ -351,7 +367,8 @@ func (l *layers) apply(c *Config) {
 	}
 }
 
-// value is the text of a setting, or the entries of a list.
+// value returns the text of a setting as a single element, or the entries of a list. A list from a
+// variable or a flag is one text with commas.
 func (l *layers) value(k *Key, origin Origin) []string {
 	if origin.Layer == "default" {
 		return split(k.Default)
@@ -374,6 +391,7 @@ func (k *Key) assign(c *Config, value []string) error {
 		return k.parseList(value, field)
 	}
 	text := value[0]
+	// Free text may be empty. For any other key, parse decides.
 	if text == "" && k.Type == Text && k.Enum == nil {
 		field.SetString("")
 		return nil

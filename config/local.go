@@ -72,6 +72,10 @@ func LoadLocalWith(file string, verbs *topology.Registry) (*Local, error) {
 	return newLocal(parseDocument(file, text), verbs)
 }
 
+// newLocal builds the configuration twice. The first pass reads the whole file, to find its errors
+// and the deployment's schema registry. The second reads it without the deployment's sections and
+// without the secrets that this machine lacks. Both documents share one YAML tree, which is pruned
+// between the passes.
 func newLocal(whole *document, verbs *topology.Registry) (_ *Local, err error) {
 	if whole.root == nil {
 		return nil, invalid(whole.faults)
@@ -104,7 +108,9 @@ func newLocal(whole *document, verbs *topology.Registry) (_ *Local, err error) {
 	return l, nil
 }
 
-// waive turns errors of the whole file into warnings where possible, and returns the other errors.
+// waive returns the errors that prevent a trial run. whole is the document before its deployment
+// sections were removed. An error that only whole has becomes a warning if it is unresolved. Any
+// other error of either document is returned.
 func (l *Local) waive(whole *document) []Fault {
 	faults := slices.Clone(l.doc.faults)
 	l.warnings = append(whole.environmentWarnings(), l.warnings...)
@@ -127,7 +133,7 @@ func (l *Local) Warnings(members map[string][]string) []Fault {
 	return slices.Concat(l.warnings, l.doc.lint(l.Config, members))
 }
 
-// dropSection removes the key at path from a mapping.
+// dropSection removes the key at path from a mapping. A * in path matches any name.
 func dropSection(mapping *yaml.Node, path []string) {
 	if mapping.Kind != yaml.MappingNode {
 		return

@@ -73,7 +73,9 @@ func (l *Local) anchorSchemaFiles() error {
 	return nil
 }
 
-// anchor sets the key at to the absolute path of file, unless file is empty.
+// anchor replaces the value of the key whose path is at with the absolute path of file. It does
+// nothing if file is empty. The value is escaped, so that a ${ in a directory name is not taken for
+// a variable.
 func (l *Local) anchor(at, file string) error {
 	if file == "" {
 		return nil

@@ -9,6 +9,9 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
+// This file estimates the memory that the settings need, and divides a memory limit between the
+// buffers and the state cache. memory_fit.go lowers the defaults to fit a limit.
+
 // Memory limits the memory of the instance.
 type Memory struct {
 	Limit Size `key:"limit" default:"0" min:"0" flag:"memory-limit" doc:"Memory limit of the whole instance, such as 1.5GiB. Fetch buffers, produce buffers and the state cache are bounded to stay below it; a limit that is too small for the other settings is refused. 0 means 90% of the container's limit, and no limit outside a container."`
@@ -41,7 +44,9 @@ type memoryUse struct {
 	setting string
 }
 
-// bufferUses lists the memory of everything but state.
+// bufferUses lists the memory of everything but state. For the exchange it assumes the worst case:
+// an edge before each keyed operator and each sink topic, on which each local subtask has a channel
+// to every other subtask of the job.
 func (c *Config) bufferUses() []memoryUse {
 	subtasks := Size(c.Subtasks())
 	fetch := subtasks * fetchOver * c.Kafka.Prefetch
@@ -112,8 +117,9 @@ func (c *Config) CacheWithin(limit Size) Size {
 	return max(c.leftForCache(limit)-c.viewCache(limit), c.leastCache())
 }
 
-// viewCache is the cache of the views that are loaded at startup. With their buffers, they take as
-// much memory as a state cache of that size.
+// viewCache returns the cache of the views that the pipeline declares, which are loaded at startup.
+// It is 0 without such views. With their buffers they take as much memory as a state cache of that
+// size, so callers subtract it from the state cache.
 func (c *Config) viewCache(limit Size) Size {
 	if c.Graph == nil {
 		return 0
@@ -126,11 +132,14 @@ func (c *Config) viewCache(limit Size) Size {
 	return 0
 }
 
-// leftForCache is negative if the buffers alone exceed the limit.
+// leftForCache returns the largest state cache that fits into limit beside the buffers. It is
+// negative if the buffers alone exceed the usable part of the limit.
 func (c *Config) leftForCache(limit Size) Size {
 	return (limit*usable/4 - c.buffers()) * 8 / stateParts
 }
 
+// keyedOperators counts the steps with state, which share the state cache. A step that the compiler
+// runs twice, once on sorted input (Copied), counts twice.
 func (c *Config) keyedOperators() (n int) {
 	if c.keyed != nil {
 		return *c.keyed
@@ -155,7 +164,8 @@ func (c *Config) leastCache() Size {
 	return Size(max(c.keyedOperators()*c.Subtasks(), 1)) * cacheEach
 }
 
-// validateMemory checks that the other settings fit into the limit.
+// validateMemory checks that the other settings fit into memory.limit. Its error lists what needs
+// the memory, and which keys lower it.
 func (c *Config) validateMemory(check checker) {
 	if c.Memory.Limit == 0 {
 		return
@@ -164,7 +174,7 @@ func (c *Config) validateMemory(check checker) {
 	of := *c
 	state := memoryUse{purpose: "state", setting: "state.cache"}
 	if c.isDefault("state.cache") {
-		of.State.Cache = c.leastCache() // it takes what is left
+		of.State.Cache = c.leastCache() // a default cache gets what is left, so only its minimum must fit
 		state.setting = ""
 	}
 	state.size = of.State.Cache * stateParts / 8
@@ -179,8 +189,8 @@ func (c *Config) validateMemory(check checker) {
 		c.Memory.Limit, need, strings.Join(parts, ", "), strings.Join(settings, ", "))
 }
 
-// explainMemory returns texts for parts that add up to need, and the settings that lower them. The
-// largest use comes first.
+// explainMemory returns a text such as "12MiB for fetch buffers" for each use, the largest first,
+// and the settings that lower them. A last text assigns the rest of need to the garbage collector.
 func explainMemory(need Size, uses []memoryUse) (parts, settings []string) {
 	slices.SortStableFunc(uses, func(a, b memoryUse) int { return cmp.Compare(b.size, a.size) })
 	for _, use := range uses {

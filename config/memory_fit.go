@@ -10,11 +10,12 @@ import (
 // container. This file lowers the settings that the user has not set, until enough memory is left
 // for the cache of the state.
 
-// ampleEach is the cache of one store below which the default buffers give up memory. A store
-// requests a checkpoint whenever a quarter of its cache has changed, so a small cache makes the job
-// wait for checkpoints.
+// ampleEach is the cache that one store, the state of one operator in one subtask, should get. The
+// default buffers are lowered to leave that much. A store requests a checkpoint whenever a quarter
+// of its cache has changed, so a small cache makes the job wait for checkpoints.
 const ampleEach = 4 << 20
 
+// ampleCache returns the cache that gives ampleEach to every store.
 func (c *Config) ampleCache() Size { return c.leastCache() / cacheEach * ampleEach }
 
 // yieldingBuffer is a buffer whose default may be lowered to least.
@@ -66,7 +67,8 @@ const (
 	leastChannel = 32 << 10
 )
 
-// shareExchange divides edgeBudget among the channels, whose number is the square of the parallelism.
+// shareExchange lowers a default exchange.buffer so that a subtask's channels on one edge share
+// edgeBudget. Otherwise their total memory would grow with the square of the parallelism.
 func (c *Config) shareExchange() {
 	if c.isDefault("exchange.buffer") {
 		share := edgeBudget / Size(max(c.JobSubtasks()-1, 1))
@@ -74,7 +76,8 @@ func (c *Config) shareExchange() {
 	}
 }
 
-// lowerBuffers halves the default buffers until the limit leaves the wanted cache.
+// lowerBuffers halves the buffers that the user has not set, one after the other, until the limit
+// leaves the wanted cache. No buffer goes below its least size, so the cache may stay smaller.
 func (c *Config) lowerBuffers(limit, wanted Size) {
 	for _, b := range c.yieldingBuffers() {
 		for c.isDefault(b.key) && *b.size/2 >= b.least && c.leftForCache(limit) < wanted {
@@ -83,7 +86,8 @@ func (c *Config) lowerBuffers(limit, wanted Size) {
 	}
 }
 
-// parallelismWithin returns the greatest parallelism that fits, up to the number of cores.
+// parallelismWithin returns the greatest parallelism that fits, up to the number of cores, and at
+// least 1. It searches for the first one from 2 upward that does not fit; index i stands for i+2.
 func (c *Config) parallelismWithin(limit Size) int {
 	return 1 + sort.Search(c.Subtasks()-1, func(i int) bool {
 		trial := *c
@@ -95,9 +99,12 @@ func (c *Config) parallelismWithin(limit Size) int {
 
 // fits reports whether the memory suffices for c.Parallelism. It may lower the buffers of c.
 //
-// Up to fewSubtasks, the smallest buffers and cache will do. If the cache gets what a limit leaves, a
-// further subtask must leave it ample, and the state half of the memory. State beyond the cache costs
-// more than that subtask gains.
+// Without a limit, or with a state.cache that the user has set, the cache is fixed. It must give
+// each store its minimum, and fit into any limit.
+//
+// Otherwise the cache gets what the limit leaves. Up to fewSubtasks, the smallest buffers and cache
+// will do. Above that, the cache must be ample and the buffers must take at most half of the usable
+// memory, because state that does not fit into the cache costs more than another subtask gains.
 func (c *Config) fits(limit Size) bool {
 	needed := c.leastCache()
 	switch {
@@ -117,8 +124,8 @@ func (c *Config) fits(limit Size) bool {
 // can use these subtasks even if a topic has one partition.
 const fewSubtasks = 4
 
-// UsefulSubtasks returns the bound that its topics set to the default parallelism of a job. It is for
-// Weir's commands.
+// UsefulSubtasks returns an upper bound for the default parallelism of a job: the partition count
+// of its largest topic, but at least fewSubtasks. It is for Weir's commands.
 func UsefulSubtasks(partitions topology.Partitions) int {
 	useful := fewSubtasks
 	for _, count := range partitions {

@@ -16,9 +16,14 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// This file describes the keys of sources, operators and sinks, reads those sections into a
+// topology.Spec, and gives the errors of the pipeline compiler their positions in the file. A
+// verb.Arg is the generic form of a key that was read: a name with a text, or with further Args.
+
 // property describes one key of a source, an operator or a sink.
 type property = verb.Property
 
+// sourceProperties returns the keys of a source.
 func sourceProperties() []property {
 	return append([]property{
 		{
@@ -110,6 +115,7 @@ func isVerb(verbs *topology.Registry, name string) bool {
 	return slices.ContainsFunc(verbs.Verbs(), func(v verb.Verb) bool { return v.Name == name })
 }
 
+// sinkProperties returns the keys of a sink, with a section for each kind of destination in verbs.
 func sinkProperties(verbs *topology.Registry) []property {
 	list := []property{
 		{Name: "from", Form: verb.Strings, Required: true, Doc: "Source or operator to write, or a list of them."},
@@ -155,7 +161,8 @@ var itemName = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_-]*$`)
 // identifier matches the field names that an expression can use without value["NAME"].
 var identifier = regexp.MustCompile(`^[\pL_][\pL\pN_]*$`)
 
-// items reads one section.
+// items reads the section sources, operators or sinks. It returns an Arg for each name in it, with
+// the keys of that source, operator or sink as Items.
 func (d *document) items(n *yaml.Node, section string, properties []property) []verb.Arg {
 	var items []verb.Arg
 	for _, e := range d.section(n, section) {
@@ -186,6 +193,9 @@ func (d *document) keys(n *yaml.Node, path string, properties []property) []verb
 	return args
 }
 
+// property reads the value n of the key p, in the form that p declares: a section with fixed keys,
+// a list, a mapping with free names, or a single text. Some keys accept both a text and a mapping,
+// and then n decides. Secrets and database addresses are read so that no error quotes them.
 func (d *document) property(p property, n *yaml.Node, path string) verb.Arg {
 	a := verb.Arg{Name: p.Name}
 	switch {
@@ -221,14 +231,17 @@ func (d *document) named(n *yaml.Node, path string, paths bool) []verb.Arg {
 		if problem := fieldNameProblem(e.name); problem != "" {
 			d.fault(e.key, at, "%q is not a valid field name: %s", e.name, problem)
 		} else if e.value.Tag == "!!null" && n.Style&yaml.FlowStyle != 0 && e.value.Value == "" {
+			// YAML reads {a:b}, and the part after the comma in {a: f(x, y)}, as a key without a value.
 			d.fault(e.key, at, "has no value; inside {...}, put a space after each colon and quote an expression "+
 				"that contains a comma")
 			continue
 		} else if e.value.Tag == "!!null" && paths {
 			d.fault(e.value, at, "has no expression; write nil to set the field to null, or list it in drop to remove it")
-			list = append(list, verb.Arg{Name: e.name, Text: "nil"}) // the verb has nothing more to report
+			list = append(list, verb.Arg{Name: e.name, Text: "nil"}) // a valid value avoids a second error
 			continue
 		}
+		// An expression would read a name such as user-id as a subtraction. expressionAdvice needs
+		// these names to explain the error.
 		if !identifier.MatchString(e.name) && e.name != "" && !paths {
 			d.oddNames = append(d.oddNames, e.name)
 		}
@@ -295,6 +308,8 @@ func (d *document) source(it verb.Arg) topology.SourceSpec {
 	}
 }
 
+// operatorSpec converts an operator that was read. The keys that every operator has go to their own
+// fields. The others are the verb and its options, which package topology checks.
 func operatorSpec(it verb.Arg) topology.OperatorSpec {
 	o := topology.OperatorSpec{Name: it.Name, From: texts(it.Get("from"))}
 	common := map[string]*string{
@@ -348,6 +363,7 @@ func (d *document) report(faults []topology.Fault) {
 			continue // the value is missing because of an error that is already reported
 		}
 		fault := d.locate(f)
+		// Only an error inside an expression has a line, which counts within that expression.
 		if f.Line > 0 {
 			fault.Message += d.expressionAdvice(f.Path)
 		}
@@ -355,13 +371,15 @@ func (d *document) report(faults []topology.Fault) {
 	}
 }
 
-// placeholder matches text such as *** or <hidden>, which starts as no expression can.
+// placeholder matches text such as *** or <hidden>. No expression starts like that, so the user has
+// meant a string.
 var placeholder = regexp.MustCompile(`^([*<#?][^"'\\\n]*|[-.]+)$`)
 
 // expressionAdvice returns the fix for a common mistake in the expression at path, which does not
 // compile. It returns "" if it recognizes none.
 func (d *document) expressionAdvice(path string) string {
 	n := d.nodes[path]
+	// SQL syntax is correct inside a call of sql(...), so the advice could be wrong there.
 	if n == nil || expression.CallsSQL(n.Value) {
 		return ""
 	}
@@ -370,6 +388,7 @@ func (d *document) expressionAdvice(path string) string {
 			return fmt.Sprintf("; write value[%q] to read the field %s", name, name)
 		}
 	}
+	// In name: "abc" the user has probably meant a string, but the expression is the bare word abc.
 	if d.quoted(path) && (itemName.MatchString(n.Value) || placeholder.MatchString(n.Value)) {
 		return fmt.Sprintf(`; YAML removes the quotes: write '"%s"' for a string`, n.Value)
 	}
@@ -398,7 +417,9 @@ func (d *document) locate(f topology.Fault) Fault {
 	return fault
 }
 
-// locateWithin adds the place within an expression.
+// locateWithin moves fault to the position inside the expression n that the compiler has reported
+// in f. The message always gets that position. The column in the file is set only for the first
+// line of a plain or quoted value.
 func (d *document) locateWithin(fault *Fault, f topology.Fault, n *yaml.Node) {
 	fault.Line = n.Line
 	at := fmt.Sprintf("character %d", f.Column)

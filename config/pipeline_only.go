@@ -5,7 +5,10 @@ import (
 	"strings"
 )
 
-// waiveDeployment removes the errors that Options.PipelineOnly tolerates.
+// waiveDeployment removes the errors that Options.PipelineOnly tolerates: the unresolved ones, such
+// as an unset variable, in settings that do not shape the pipeline. An unset secret or address is
+// tolerated inside the pipeline too. Schemas decide the types of a pipeline that uses them, so it
+// needs the settings of all registries, including those in kafka_clusters.
 func (d *document) waiveDeployment(c *Config) {
 	needed := []string{"version", "job", "sources", "operators", "sinks", "compiler", "optimizer"}
 	if c.Graph != nil && c.Graph.UsesSchemas() {

@@ -82,10 +82,12 @@ func milliseconds(text string) (string, error) {
 	return text + "ms", nil
 }
 
-// isEmpty writes whether text is empty as a boolean.
+// isEmpty converts ssl.endpoint.identification.algorithm to skip_name. In Kafka clients, an empty
+// algorithm turns off the check of host names.
 func isEmpty(text string) (string, error) { return strconv.FormatBool(text == ""), nil }
 
-// encrypted says of a security protocol whether it is one over TLS.
+// encrypted converts a security.protocol to tls.enable: "true" if the protocol uses TLS, else
+// "false".
 func encrypted(text string) (string, error) {
 	switch strings.ToUpper(text) {
 	case "SSL", "SASL_SSL":
@@ -96,8 +98,9 @@ func encrypted(text string) (string, error) {
 	return "", fmt.Errorf("%q is not known (expected PLAINTEXT, SSL, SASL_PLAINTEXT, SASL_SSL)", text)
 }
 
-// properties takes Kafka's own names into the file's layer, as the keys that they stand for. All
-// keys of the file must have been taken before.
+// properties adds the section kafka.properties to the file's layer, each property as the Weir keys
+// that it stands for. The rest of the file must have been read, so that a setting that is given
+// under both names is detected.
 func (l *layers) properties(n *yaml.Node) {
 	known := kafkaProperties()
 	var names []string
@@ -116,6 +119,9 @@ func (l *layers) properties(n *yaml.Node) {
 	}
 }
 
+// property converts the value of the entry e, and adds it to the file's layer under each of p.keys.
+// It reports an error if Weir refuses the property, or if the file also has the Weir key. A value
+// that whyIgnored names a reason for only gets a warning.
 func (l *layers) property(p kafkaProperty, e entry) {
 	at := join(propertiesPath, e.name)
 	if p.reason != "" {

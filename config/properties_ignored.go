@@ -13,6 +13,8 @@ import (
 // there, although Weir's own keys would refuse them.
 
 // whyIgnored returns the reason why a property has no effect, or "". text is its converted value.
+// There are two cases: a well-formed number outside the bounds of the Weir key, and a SASL
+// mechanism beside a security.protocol without SASL.
 func (l *layers) whyIgnored(p kafkaProperty, text string) string {
 	switch key := l.key(p.keys[0]); {
 	case key.Min != "" && isCount(strings.TrimSuffix(text, "ms")):
@@ -34,7 +36,8 @@ func (l *layers) key(path string) *Key {
 	return &l.keys[slices.IndexFunc(l.keys, func(k Key) bool { return k.Path == path })]
 }
 
-// hasNoLogin reports whether the properties name a protocol without SASL, and no layer has an identity.
+// hasNoLogin reports whether security.protocol is set to a protocol without SASL, and no layer has
+// a SASL user name or an AWS region. Either of those shows that the user does mean to log in.
 func (l *layers) hasNoLogin() bool {
 	protocol, _ := envref.Expand(l.doc.written(propertiesPath + ".security.protocol"))
 	hasIdentity := l.viper.IsSet(viperKey("kafka.sasl.username")) || l.viper.IsSet(viperKey("kafka.sasl.aws.region"))

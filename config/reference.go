@@ -8,6 +8,10 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
+// This file generates docs/reference/configuration.md from the tags of Config and the keys of the
+// pipeline. Here "generated" keys are those that the SQL compiler sets. They get their own part at
+// the end of the page; see reference_compiler.go.
+
 const referenceHead = "# Configuration\n" + `
 <!-- Written by "make reference" from the tags of config.Config. -->
 
@@ -50,7 +54,7 @@ A relative path starts at the pipeline file.
 Each operator needs one verb. [Expressions](expressions.md) have their own page.
 `
 
-// Reference writes docs/reference/configuration.md.
+// Reference returns the text of docs/reference/configuration.md.
 func Reference() string { return ReferenceWith(nil) }
 
 // ReferenceWith returns the reference of the settings, in Markdown, for a binary with the given
@@ -83,9 +87,10 @@ func ReferenceWith(verbs *topology.Registry) string {
 	return b.String() + generated.String()
 }
 
-// writeSettings writes a table for each section. level begins its heading.
+// writeSettings writes a table for each section. level is the Markdown prefix of its heading, such
+// as ##.
 func writeSettings(b *strings.Builder, level string, keys []Key) {
-	section := "-"
+	section := "-" // no section has this name; "" is the top level
 	for _, k := range keys {
 		name := ""
 		if i := strings.LastIndex(k.Path, "."); i >= 0 {

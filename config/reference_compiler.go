@@ -22,6 +22,7 @@ var generatedKeys = strings.Fields(`
 	operators.NAME.lookup.prefilter operators.NAME.lookup.stand_in operators.NAME.lookup.unpadded
 	operators.NAME.top.latest operators.NAME.top.row_key operators.NAME.unnest_output operators.NAME.left_rest`)
 
+// isGenerated reports whether path is one of generatedKeys, or is below one.
 func isGenerated(path string) bool {
 	return slices.ContainsFunc(generatedKeys, func(key string) bool { return strings.HasPrefix(path+".", key+".") })
 }

@@ -8,6 +8,8 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// This file writes the reference's tables for the keys of sources, operators and sinks.
+
 var formNames = map[verb.Form]string{
 	verb.String: "string", verb.Strings: "string or list of strings", verb.Map: "map of strings",
 	verb.StringOrMap: "string or map of strings", verb.Section: "section",
@@ -15,6 +17,8 @@ var formNames = map[verb.Form]string{
 
 // keyText is what the reference says about a key of a source, an operator or a sink.
 type keyText struct {
+	// need is a suffix of the name: " (required)", " (verb)" or empty. values describes the allowed
+	// values.
 	name, need, values, doc string
 }
 
@@ -52,6 +56,8 @@ func keyRows(parent string, p property, isVerb bool) []keyRow {
 // has it, so that a key which several sections share is described once.
 type keyTables map[keyText]string
 
+// write writes the table of one section. A key that was already described with the same text is
+// only referred to. Consecutive keys that refer to the same section share one row.
 func (first keyTables) write(b *strings.Builder, title string, rows []keyRow) {
 	fmt.Fprintf(b, "\n### %s\n\n| key | value | meaning |\n|---|---|---|\n", title)
 	var repeated []string

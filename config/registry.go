@@ -68,6 +68,8 @@ func (s *SchemaRegistry) Client() (*registry.Client, error) {
 	})
 }
 
+// validate checks the section schema_registry. The section may be empty, but credentials or TLS
+// files need a URL. At most one way to log in is allowed: username and password, token, or oauth.
 func (s *SchemaRegistry) validate(check checker) {
 	const at = "schema_registry."
 	hasTLS := s.TLS.CA+s.TLS.Cert+s.TLS.Key+s.TLS.ServerName != ""
@@ -87,10 +89,14 @@ func (s *SchemaRegistry) validate(check checker) {
 	TLS{CA: s.TLS.CA, Cert: s.TLS.Cert, Key: s.TLS.Key}.validateFiles(at+"tls", s.TLS.Stores(), check)
 }
 
+// validateOAuth checks schema_registry.oauth, which must be complete if any of its keys is set. It
+// also checks Confluent Cloud's two IDs, which accompany a bearer token. They are sent as HTTP
+// headers, so they must have the same characters as a token.
 func (s *SchemaRegistry) validateOAuth(check checker) {
 	const at = "schema_registry."
 	o := &s.OAuth
 	given := o.TokenURL+o.ClientID+o.ClientSecret != "" || len(o.Scopes) > 0
+	// Each pair is a key and its value.
 	for _, id := range [][2]string{{"logical_cluster", s.LogicalCluster}, {"identity_pool", s.IdentityPool}} {
 		check(id[1] == "" || given || s.Token != "", at+id[0], "has no effect without "+at+"oauth or "+at+"token")
 		check(checkBearerToken(id[1]) == nil, at+id[0], "is not an ID, expected printable ASCII characters without spaces")
@@ -110,8 +116,9 @@ func (s *SchemaRegistry) validateOAuth(check checker) {
 	}
 }
 
-// validateURLs hides all URLs if one is invalid. An invalid configuration is shown too, and a comma
-// in a password splits a URL into several.
+// validateURLs reports an invalid URL, and then replaces all URLs with stars. Even an invalid
+// configuration can be displayed. A comma in a password splits one URL into several entries, so the
+// other entries may hold parts of the password too.
 func (s *SchemaRegistry) validateURLs(check checker) {
 	for _, u := range slices.Backward(s.URL) {
 		if err := registry.CheckURL(u); err != nil {

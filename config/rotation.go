@@ -41,7 +41,8 @@ func checkBearerToken(token string) error {
 	return nil
 }
 
-// follow makes a secret that was read from path follow that file. A pipe can be read only once.
+// follow sets the *secret.Text beside the field of k, which reads the file at path again when it
+// changes. It does so only for a regular file, because a pipe can be read only once.
 func (k *Key) follow(c *Config, path string) {
 	if info, err := os.Stat(path); err == nil && info.Mode().IsRegular() {
 		k.fileField(c).Set(reflect.ValueOf(secret.NewText(k.FileTwin(), path, k.field(c).String(),
@@ -67,6 +68,7 @@ func (c *Config) secretFiles() []*secret.Text {
 	return files
 }
 
+// serviceTLSPath matches the tls section of an operator or a sink that calls a service.
 var serviceTLSPath = regexp.MustCompile(`^(operators\.[^.]+\.(call|apply)|sinks\.[^.]+\.deliver)\.tls$`)
 
 // Credentials lists the secret files and the certificates that a job with this configuration uses.
@@ -92,6 +94,8 @@ func (c *Config) Credentials() secret.Inventory {
 		text, _ := envref.Expand(c.doc.written(path)) // a valid configuration has all variables
 		return text
 	}
+	// The files for services belong to operators and sinks. They have no fields in Config, so they
+	// are found by their paths in the document.
 	for _, path := range slices.Sorted(maps.Keys(c.doc.nodes)) {
 		if headerFilePath.MatchString(path) {
 			all.AddText(path, value(path))

@@ -34,7 +34,7 @@ var (
 	bucketFolder = regexp.MustCompile(`^([A-Za-z0-9_=-][A-Za-z0-9._=-]*(/|$))*$`)
 )
 
-// hasCredentials refuses a URL without repeating it.
+// hasCredentials is the error for a URL with a login. It does not quote the URL, which is secret.
 //
 //nolint:gosec // a message
 const hasCredentials = "has a user name or a password; remove them from the URL, " +
@@ -52,6 +52,8 @@ func (c *Checkpoint) Dir() string { return strings.TrimPrefix(c.Store, "file://"
 
 // validateLocation checks Store, which is the value of key. It reports whether that names a bucket.
 func (c *Checkpoint) validateLocation(check checker, key string) bool {
+	// In a URL, an @ follows a user name or a password. In a local path it is an ordinary
+	// character.
 	if strings.Contains(c.Store, "@") && !strings.HasPrefix(c.Store, "file://") && !strings.HasPrefix(c.Store, "/") {
 		check(false, key, hasCredentials)
 		return false
@@ -74,6 +76,8 @@ func (c *Checkpoint) validateLocation(check checker, key string) bool {
 	return true
 }
 
+// validate checks the section checkpoint.s3. Static credentials need both access_key and
+// secret_key, and exclude a credentials file and a profile.
 func (s *S3) validate(check checker) {
 	if strings.Contains(s.Endpoint, "@") {
 		check(false, "checkpoint.s3.endpoint", hasCredentials)
@@ -94,7 +98,8 @@ func (s *S3) validate(check checker) {
 	TLS{CA: s.CA}.validateFiles("checkpoint.s3", nil, check)
 }
 
-// isServer reports whether a text is the URL of a server, without a path.
+// isServer reports whether text is an http or https URL with nothing but a host and an optional
+// port.
 func isServer(text string) bool {
 	u, err := url.Parse(text)
 	return err == nil && (u.Scheme == "https" || u.Scheme == "http") && u.Hostname() != "" && u.User == nil &&

@@ -26,6 +26,8 @@ func (c *Config) SavepointStore() *Checkpoint {
 	return &section
 }
 
+// validateSavepoints checks the section savepoints. If any other key is set, savepoints.every must
+// be set too, even to 0. Otherwise the user could believe that savepoints are taken when none are.
 func (c *Config) validateSavepoints(check checker) {
 	s := c.Savepoints
 	given := func(key string) bool { return !c.isDefault("savepoints." + key) }
@@ -38,6 +40,7 @@ func (c *Config) validateSavepoints(check checker) {
 	if s.Store == "" {
 		return
 	}
+	// If the checkpoints are on S3 too, validateStore has already checked checkpoint.s3.
 	_, _, s3Checked := c.Checkpoint.Bucket()
 	if c.SavepointStore().validateLocation(check, "savepoints.store") && !s3Checked {
 		c.Checkpoint.S3.validate(check)

@@ -10,6 +10,9 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// This file generates the JSON Schema of the pipeline file. For the schemas of records, see
+// schemas.go.
+
 // object is a JSON object of a schema.
 type object = map[string]any
 
@@ -51,7 +54,8 @@ func SchemaWith(verbs *topology.Registry) ([]byte, error) {
 	return append(text, '\n'), err
 }
 
-// closed is an object that has no members but those it lists, and a merge key.
+// closed returns the schema of an object that allows only the members that are added to it later,
+// and the YAML merge key <<.
 func closed() object {
 	return object{"type": "object", "additionalProperties": false, "properties": object{mergeKey: mergeSchema()}}
 }
@@ -66,6 +70,7 @@ func unlessMerged(s, rules object) {
 	s["if"], s["else"] = object{"required": []string{mergeKey}}, rules
 }
 
+// members returns the "properties" of an object schema, to which the caller may add.
 func members(of object) object {
 	m, _ := of["properties"].(object) // closed made it
 	return m
@@ -90,7 +95,8 @@ func addKey(root object, k Key) {
 	}
 }
 
-// reference is a value that refers to the environment, which any value may.
+// reference returns the schema of a string with a ${NAME} variable, which may stand for a value of
+// any type.
 func reference() object { return object{"type": "string", "pattern": `\$\{`} }
 
 func orReference(s object) object { return object{"anyOf": []any{s, reference()}} }
@@ -104,6 +110,8 @@ func (k *Key) schema() object {
 	return s
 }
 
+// valueSchema returns the schema of the values of k. A type that is not a free string also accepts
+// a ${NAME} variable.
 func (k *Key) valueSchema() object {
 	text := object{"type": "string"}
 	switch {
@@ -157,6 +165,8 @@ func operatorSchema(list []property, verbs *topology.Registry) object {
 	for _, v := range verbs.Verbs() {
 		choices = append(choices, object{"required": append([]string{v.Name}, required(v.Options)...)})
 		for _, p := range v.Options {
+			// Such an option implies its verb, as drop implies set. With the verb present, only the
+			// choice above may match, because oneOf demands exactly one.
 			if p.Selects {
 				choices = append(choices, object{"required": []string{p.Name}, "not": object{"required": []string{v.Name}}})
 			}
@@ -167,6 +177,8 @@ func operatorSchema(list []property, verbs *topology.Registry) object {
 	return s
 }
 
+// propertySchema returns the schema of one key of a source, an operator or a sink. Weir reads every
+// single value as text, so YAML's numbers and booleans are accepted beside strings.
 func propertySchema(p property) object {
 	scalar := object{"type": []string{"string", "number", "boolean"}}
 	named := object{"type": "object", "additionalProperties": scalar, "properties": object{mergeKey: mergeSchema()}}

@@ -11,11 +11,16 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// This file loads the schemas of records, from files and schema registries. For the JSON Schema of
+// the pipeline file, see schema.go.
+
 // LoadSchemas loads the schemas of sources and sinks, and compiles the pipeline again with their
-// types. It replaces Graph and Warnings. Load asks the registry only for the columns of SQL tables
-// that list none, so a pipeline with schemas needs
-// LoadSchemas and RegisterSchemas before it can run, and CloseSchemas afterwards. They do nothing for
-// other pipelines. A mistake in the pipeline is an *InvalidError; see also RegistryUnavailable.
+// types. It replaces Graph and Warnings. A mistake in the pipeline is an *InvalidError; see also
+// RegistryUnavailable.
+//
+// Load does not load these schemas: it asks the registry only for the columns of SQL tables that
+// list none. A pipeline with schemas therefore needs LoadSchemas and RegisterSchemas before it can
+// run, and CloseSchemas afterwards. The three do nothing for other pipelines.
 func (c *Config) LoadSchemas(ctx context.Context, logger *slog.Logger) error {
 	if !c.Graph.UsesSchemas() {
 		return nil
@@ -66,8 +71,8 @@ func (c *Config) CloseSchemas() {
 // the call is worth repeating.
 func RegistryUnavailable(err error) bool { return registry.Unavailable(err) }
 
-// schemaKeys returns the given keys of a source or a sink. A relative path of a schema file starts at
-// the directory of the pipeline file.
+// schemaKeys returns those keys of a source or a sink that are listed in keys. In a section such as
+// schema, it makes a relative file start at the directory of the pipeline file.
 func (d *document) schemaKeys(it verb.Arg, keys []property) (given []verb.Arg) {
 	for _, a := range it.Items {
 		i := slices.IndexFunc(keys, func(p property) bool { return p.Name == a.Name })

@@ -14,6 +14,10 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// This file reads the secret values of sources, operators and sinks, such as headers and database
+// URLs, so that no error quotes them. It also notes which of them this machine lacks, because a
+// trial run goes on without those.
+
 // secrets reads a mapping with secret values. The result is not nil. A typing mistake can turn a value
 // into a key, as in {Authorization:Bearer abc}, so the errors do not name such keys.
 func (d *document) secrets(n *yaml.Node, path string) []verb.Arg {
@@ -29,7 +33,7 @@ func (d *document) secrets(n *yaml.Node, path string) []verb.Arg {
 		at, unresolved := join(path, e.name), len(d.unresolved)
 		if text, ok := d.secretText(e.value, at); ok {
 			list = append(list, verb.Arg{Name: e.name, Text: text})
-		} else if len(d.unresolved) > unresolved {
+		} else if len(d.unresolved) > unresolved { // the error was an unset variable
 			d.unsetSecrets = append(d.unsetSecrets, at)
 		}
 	}
@@ -42,6 +46,7 @@ var lookupAddress = regexp.MustCompile(
 // isAddress reports whether path is a key of a destination or a lookup that only a running job needs.
 func (d *document) isAddress(path string) bool {
 	parts := strings.Split(path, ".")
+	// The key of a destination has the path sinks.NAME.KIND.KEY, as in sinks.out.postgres.url.
 	if parts[0] != "sinks" || len(parts) != 4 {
 		return lookupAddress.MatchString(path)
 	}
@@ -54,7 +59,8 @@ func (d *document) isAddress(path string) bool {
 	return false
 }
 
-// secret reads a single secret value, or an address.
+// secret reads a single secret value, or an address; see isAddress. It adds an address whose
+// variable is not set to d.unsetSecrets.
 func (d *document) secret(n *yaml.Node, path string) string {
 	unresolved := len(d.unresolved)
 	text, _ := d.secretText(n, path)
@@ -73,6 +79,8 @@ func (d *document) secretText(n *yaml.Node, path string) (string, bool) {
 	return d.text(n, path)
 }
 
+// headerFilePath matches an entry of header_files, which names the file with the value of an HTTP
+// header for a service.
 var headerFilePath = regexp.MustCompile(`^(operators\.[^.]+\.(call|apply)|sinks\.[^.]+\.deliver)\.header_files\.`)
 
 // dropAbsentSecrets removes the entries whose secrets this machine lacks from a document that has been

@@ -33,12 +33,14 @@ type script struct {
 	text     syntax.Source
 	pipeline *lower.Pipeline
 	warnings []Fault
-	// advice has those of the warnings that show no mistake.
+	// advice has those of the warnings that show no mistake; see Config.IsAdvice.
 	advice []Fault
-	// linesBefore and indent place a script that is a block of the pipeline file.
+	// linesBefore and indent are added to a line and a column of the script to get those of the
+	// pipeline file. Both are 0 unless the script is a literal block in that file.
 	linesBefore, indent int
 }
 
+// fault converts an error of the SQL compiler to a Fault with its position in the file.
 func (s *script) fault(e syntax.Error) Fault {
 	line, column := s.text.Position(e.Pos)
 	line, column = s.linesBefore+line, s.indent+column
@@ -96,8 +98,9 @@ func (c *Config) ScriptUpserts() []string {
 	return slices.Clone(c.Spec.Upserts)
 }
 
-// ScriptBound returns the end that 'scan.bounded.mode' gives the input of a script, as weir run --until
-// takes it. A pipeline that fills all its topics ends with them. The result is empty for others.
+// ScriptBound returns where the job's input ends, in the syntax of weir run --until, or "" if the
+// pipeline sets no end. If every source reads a file or a topic that the job fills once, the job
+// ends with that input. Otherwise the result is what 'scan.bounded.mode' says in a script.
 func (c *Config) ScriptBound() string {
 	isEndless := func(s topology.SourceNode) bool { return c.Graph.Fills()[s.Topic] == nil && s.File == nil }
 	if c.Graph != nil && !slices.ContainsFunc(c.Graph.Sources, isEndless) {
@@ -131,7 +134,8 @@ func (d *document) lowerScript(s *script, file *yaml.Node) *yaml.Node {
 	return s.pipeline.Root
 }
 
-// nameTrial gives a name to the trial run of a script that gets its real name from --job.
+// nameTrial names the job "trial" if a script has no job name. A deployed script can get its name
+// from --job, but a trial run reads no flags.
 func (d *document) nameTrial() {
 	if d.script != nil && keyIndex(d.root, "job") < 0 {
 		d.root.Content = append(d.root.Content,
@@ -212,8 +216,11 @@ func (d *document) indentOf(block *yaml.Node) int {
 	return 0
 }
 
-// mergeScript adds the keys of a script to those of the file, which take precedence.
+// mergeScript adds the keys of the mapping lowered, from the script, to the mapping file. path
+// leads to both. Sections are merged key by key. If both set a value, that of the file wins, with a
+// warning if they differ. A source, an operator or a sink with the same name in both is an error.
 func (d *document) mergeScript(file, lowered *yaml.Node, path string) {
+	// pair[0] is a key of the script, and pair[1] its value.
 	for pair := range slices.Chunk(lowered.Content, 2) {
 		at, i := join(path, pair[0].Value), keyIndex(file, pair[0].Value)
 		switch {
@@ -235,7 +242,9 @@ func (d *document) mergeScript(file, lowered *yaml.Node, path string) {
 	}
 }
 
-// inScript moves f to the script if its key comes from there. Only the keys of the file have a line.
+// inScript moves f to the place in the script that its key comes from, and returns any other fault
+// at its own position. Only keys that are written in the pipeline file have a line in d.lines. For
+// some keys it also rewords the message in terms of SQL.
 func (d *document) inScript(f Fault) Fault {
 	if d.script == nil || d.lines[f.Key] > 0 {
 		return f
@@ -246,6 +255,8 @@ func (d *document) inScript(f Fault) Fault {
 	}
 
 	at, found := d.script.pipeline.Locate(f.Key)
+	// The script does not have the key either. Say how a script sets it, for keys that are often
+	// missing.
 	if !found {
 		if f.Key == "job" {
 			f.Message += "; give --job, or SET 'pipeline.name' = 'NAME' in the script"
@@ -255,9 +266,12 @@ func (d *document) inScript(f Fault) Fault {
 		return f
 	}
 	option := parts[len(parts)-1]
+	// The source has the policy dead_letter, but the option with its topic is missing.
 	if parts[0] == "sources" && (option == "dead_letter" || option == "late_topic") && d.nodes[f.Key] == nil {
 		return d.script.fault(*syntax.Errorf(at, "the policy 'dead_letter' needs a topic; add 'weir.%s' = 'TOPIC'", option))
 	}
+	// The path of an operator is made up by the SQL compiler and would mean nothing to the user, so
+	// it is left out. The retention of a sink is named by its SQL option.
 	moved := d.script.fault(syntax.Error{Pos: at, Message: f.Message})
 	if parts[0] == "sinks" && strings.HasSuffix(f.Key, "."+connector.RetentionKey) {
 		moved.Message = "'" + connector.RetentionOption + "' " + f.Message
@@ -274,7 +288,8 @@ func (d *document) scriptWarnings() []Fault {
 	return slices.Clone(d.script.warnings)
 }
 
-// refuseDatagen reports the sources whose rows only a trial run makes up.
+// refuseDatagen reports each source with the connector datagen, which makes up its rows and works
+// only in a trial run. The error counts as unresolved, so that LoadLocal turns it into a warning.
 func (d *document) refuseDatagen() {
 	for _, s := range d.script.pipeline.Sources {
 		if d.local || s.Table == nil || s.Table.Generator == nil {

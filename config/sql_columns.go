@@ -20,11 +20,13 @@ import (
 	"github.com/weirstream/weir/internal/sql/tabledef"
 )
 
-// scriptSchemas gives the tables of a job that list no columns those of their schemas. A table must
-// name a file or a version, so that every instance and every restart compiles the same job.
+// scriptSchemas finds the columns of a CREATE TABLE that lists none, in the table's Avro schema.
+// The table must name a schema file or a version number in the registry, so that every instance and
+// every restart compiles the same job.
 type scriptSchemas struct {
-	// name is that of the pipeline file. file is its top-level mapping, or nil if it is the script.
+	// name is the path of the pipeline file.
 	name string
+	// file is the top-level mapping of that file, or nil if the file is the script itself.
 	file *yaml.Node
 	text syntax.Source
 }
@@ -60,7 +62,9 @@ func (s scriptSchemas) columns(t *tabledef.Table) ([]syntax.ColumnDef, error) {
 	return sqlcolumns.Of(reader.Type()), nil
 }
 
-// registry returns a client with the settings of the script, the file and the environment.
+// registry returns a client of the schema registry. It is needed while the script is lowered,
+// before the Config exists. So it builds a temporary Config from schema_registry alone, as the
+// script, the file and the environment set it, and ignores the errors of all other sections.
 func (s scriptSchemas) registry() (*registry.Client, error) {
 	d := newDocument(s.name)
 	d.root = &yaml.Node{Kind: yaml.MappingNode}

@@ -7,7 +7,14 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
-// addForms sets the other forms of spec. whole has all operators of the job.
+// The SQL compiler can lower one script to several pipelines. Besides the pipeline as written there
+// may be other forms: with the joins in a better order (Reordering), with lookups that keep the
+// order of each Kafka key (InKeyOrder), or with timestamps cut to milliseconds as in early releases
+// (InMillis). A job may run such a form in place of the written one. This file adds the forms to
+// the topology.Spec.
+
+// addForms sets the other forms of spec. It leaves out a join order that changes the sources or
+// what the sinks write. whole is the Spec of the entire job, whereas spec may be a form itself.
 func (d *document) addForms(spec *topology.Spec, whole topology.Spec) {
 	if d.script == nil {
 		return
@@ -23,7 +30,9 @@ func (d *document) addForms(spec *topology.Spec, whole topology.Spec) {
 	spec.InMillis = d.formOf(p.InMillis, whole)
 }
 
-// formOf returns the form for another lowering of the script, or nil if p is nil.
+// formOf returns the form for p, another lowering of the script, or nil if p is nil. It works on a
+// copy of d whose script has p as its pipeline. p can have forms of its own, which are added in
+// turn.
 func (d *document) formOf(p *lower.Pipeline, whole topology.Spec) *topology.ScriptForm {
 	if p == nil {
 		return nil

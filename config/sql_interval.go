@@ -7,11 +7,14 @@ import (
 	"github.com/weirstream/weir/internal/sql/syntax"
 )
 
-// shortenScriptInterval replaces a checkpoint interval of a script that no transaction could last for.
-// Flink jobs often have many minutes, because their results do not wait for a checkpoint.
+// shortenScriptInterval lowers a script's checkpoint interval to one minute, with a warning, if the
+// interval is longer than that and too long for kafka.transaction_timeout. Scripts from Flink often
+// have an interval of many minutes, because their results do not wait for a checkpoint. Without
+// this, validation would refuse them.
 func (d *document) shortenScriptInterval(c *Config) {
 	const key = "checkpoint.interval"
 	given := d.script.pipeline.Given[key]
+	// Only the script's own value is changed, not one from the pipeline file, a variable or a flag.
 	if given == nil || d.nodes[key] != given || c.Origin(key).Layer != "file" {
 		return
 	}
@@ -27,5 +30,5 @@ func (d *document) shortenScriptInterval(c *Config) {
 	d.script.warnings = append(d.script.warnings, d.script.fault(*warning))
 
 	c.Checkpoint.Interval = time.Minute
-	given.Value = "1m" // a trial run copies the document
+	given.Value = "1m" // a trial run reads the YAML tree again, and must get the same value
 }

@@ -8,7 +8,9 @@ import (
 	"github.com/weirstream/weir/internal/sql/syntax"
 )
 
-// ScriptOutline returns the value for admin.Options.Script, which is nil without a script.
+// ScriptOutline returns the script as the web page shows it: its statements, each with the sources,
+// operators and sinks that it defines. It is the value for admin.Options.Script, and nil without a
+// script.
 func (c *Config) ScriptOutline() *jobstatus.Script {
 	if c.doc == nil || c.doc.script == nil || c.Graph == nil {
 		return nil
@@ -21,6 +23,7 @@ func (c *Config) ScriptOutline() *jobstatus.Script {
 // nodesInScript returns the places of the nodes that the script defines, by their IDs in the status.
 func (c *Config) nodesInScript() map[string]syntax.Pos {
 	places := map[string]syntax.Pos{}
+	// written has the nodes of the Spec, as opposed to those that the pipeline compiler adds.
 	written := map[string]bool{}
 	add := func(id, path string) {
 		written[id] = true

@@ -9,6 +9,7 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// startProperty describes the key start of a source: where it begins to read without a checkpoint.
 func startProperty() property {
 	return property{
 		Name: "start", Form: verb.StringOrMap,
@@ -34,7 +35,8 @@ func startProperty() property {
 
 func fallbackStarts() []string { return []string{"earliest", "latest"} }
 
-// start reads the start of a source, which is at path.
+// start reads the key start of a source, which is at path. Its value is a text such as earliest, or
+// a section that names a consumer group.
 func (d *document) start(path string, a verb.Arg) topology.Start {
 	if a.Items == nil {
 		start, err := topology.ParseStart(a.Text)
@@ -54,14 +56,17 @@ func (d *document) start(path string, a verb.Arg) topology.Start {
 
 	optional := a.Get("optional").Text
 	start.Optional = optional == "true" && start.Otherwise != ""
+	// This catches a value that is not a boolean, and true without otherwise, which has no start to
+	// use.
 	if at := path + ".optional"; optional != "" && optional != "false" && !start.Optional {
 		d.fault(d.nodes[at], at, "expected false, or true beside the key otherwise")
 	}
 	return start
 }
 
-// validateStartGroups refuses a start at the job's own group. The job publishes no offsets in a
-// group that another application has used, so its lag could not be monitored.
+// validateStartGroups refuses a source that starts at the offsets of the job's own consumer group.
+// A start group holds the offsets of another application. Weir does not publish its offsets to such
+// a group, so the job's lag could not be monitored.
 func (c *Config) validateStartGroups(check checker) {
 	for _, s := range c.Spec.Sources {
 		remote := subscription.IsRemote(s.Topic + s.TopicPattern) // the group is in that cluster

@@ -9,11 +9,14 @@ import (
 	"unicode/utf8"
 )
 
+// This file turns the errors of the YAML parser into messages that name the line and the likely
+// cause.
+
 // yamlBreak matches what the YAML parser counts as a line break.
 var yamlBreak = regexp.MustCompile("\r\n|[\n\r\u0085\u2028\u2029]")
 
-// checkCharacters reports the first character that YAML forbids, for which the parser names no
-// line. It reports whether there is none.
+// checkCharacters adds an error and returns false at the first line with invalid UTF-8 or a control
+// character. The YAML parser refuses those too, but names no line.
 func (d *document) checkCharacters() bool {
 	for i, line := range d.raw {
 		var problem string
@@ -33,6 +36,8 @@ func (d *document) checkCharacters() bool {
 	return true
 }
 
+// yamlLine splits an error of the parser into its line number, which may be missing, and its
+// message.
 var yamlLine = regexp.MustCompile(`^yaml: (?:line (\d+): )?(?s:(.*))$`)
 
 // syntax reports an error of the YAML parser, whose line is available only in the error's text.

@@ -7,6 +7,8 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// This file handles the sources that read a table from a local file, with the key file.
+
 // CheckFiles reads the files of the sources that have one. Its error is an *InvalidError. Load reads
 // none of them, because a job with a checkpoint continues without its files.
 func (c *Config) CheckFiles() error {

@@ -38,6 +38,9 @@ func (c *Config) tracingWarnings() (warnings []Fault) {
 	return warnings
 }
 
+// readTracing builds the options from the section tracing and the OTEL_ variables. It returns nil
+// if tracing is off. An endpoint turns tracing on, unless tracing.enable is explicitly false. The
+// options are returned beside an error too, and their URL may be empty.
 func (c *Config) readTracing(instance, version string) (*tracing.Options, error) {
 	t := c.Tracing
 	if on := t.Enable || t.Endpoint != "" && c.origins["tracing.enable"].Layer == "default"; !on {
@@ -57,11 +60,13 @@ func (c *Config) readTracing(instance, version string) (*tracing.Options, error)
 	return o, errors.Join(badURL, badHeaders, o.ReadEnvironment())
 }
 
+// validateTracing checks the endpoint and the headers even if tracing is off, and then the OTEL_
+// variables. It stops at the first error, which TracingOptions would report again.
 func (c *Config) validateTracing(check checker) {
 	t := &c.Tracing
 	if _, err := tracing.TracesURL(t.Endpoint); t.Endpoint != "" && err != nil {
 		check(false, "tracing.endpoint", "%v", err)
-		t.Endpoint = redacted // an invalid configuration is shown too
+		t.Endpoint = redacted // it may hold a secret, and even an invalid configuration can be displayed
 		return
 	}
 	if _, err := tracing.ParseHeaders(t.Headers); err != nil {

@@ -9,6 +9,9 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
+// This file expands the aliases and merge keys of a YAML file, so that the rest of the package
+// reads a plain tree. It limits the expansion, because nested aliases can make a small file huge.
+
 const (
 	// maxNodes and maxExpanded limit a file after alias expansion: its keys and values, and the
 	// bytes of their text.
@@ -31,7 +34,8 @@ type flattener struct {
 	doc *document
 	// nodes and bytes count the work so far.
 	nodes, bytes int
-	exceeded     bool
+	// exceeded is true once a limit has been reported. Nothing more is expanded then.
+	exceeded bool
 	// checked holds the nodes whose tags have been checked.
 	checked map[*yaml.Node]bool
 	// text is the source with LF line ends, lineStarts the offsets of its lines, and cursor the
@@ -81,6 +85,9 @@ func resolve(n *yaml.Node) *yaml.Node {
 	return n
 }
 
+// copy returns a deep copy of n with aliases resolved and merge keys expanded. It leaves out the x-
+// keys of the top level, which is depth 0. path names n in errors. Once a limit is exceeded, the
+// copy is incomplete.
 func (f *flattener) copy(n *yaml.Node, path string, depth int) *yaml.Node {
 	n = resolve(n)
 	flat := &yaml.Node{Kind: n.Kind, Style: n.Style, Tag: n.Tag, Value: n.Value, Line: n.Line, Column: n.Column}

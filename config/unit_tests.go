@@ -11,6 +11,9 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
+// This file loads a pipeline for weir test, which runs the unit tests that users write for their
+// pipelines. It holds no tests of this package.
+
 // TestOptions say how LoadForTest changes a pipeline.
 type TestOptions struct {
 	// Verbs are the verbs that operators may use; nil stands for the built-in ones.
@@ -35,6 +38,7 @@ func LoadForTest(file string, o TestOptions) (*Local, error) {
 	for path, value := range unusedAddresses {
 		replaceUnset(d.root, path, value)
 	}
+	// The test replaces the functions in StandIns, so their services need no address either.
 	for _, call := range nodesAt(d.root, "operators.*.apply") {
 		if name := nodesAt(call, "function"); name != nil && slices.Contains(o.StandIns, name[0].Value) {
 			replaceUnset(call, "url", unusedURL)
@@ -56,7 +60,8 @@ var unusedAddresses = map[string]string{
 	"sinks.*.deliver.socket": unusedPath,
 }
 
-// replaceUnset gives the keys at path, or the entries of their lists, a value if they lack a variable.
+// replaceUnset assigns value to each key at path that refers to an unset variable. In a list, it
+// does so for each entry. A malformed reference stays, so that it is still reported.
 func replaceUnset(root *yaml.Node, path, value string) {
 	for _, key := range nodesAt(root, path) {
 		for _, n := range append([]*yaml.Node{key}, key.Content...) {

@@ -14,15 +14,18 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// located returns an error about the key at path. document.locate adds its position in the file.
 func located(path, message string) topology.Fault {
 	return topology.Fault{Path: path, Message: message}
 }
 
-// resourceName is what Kafka allows in the names of topics, and so in what is made from the job's
-// name. Its length is checked apart: as a part of the expression it would take a quarter of a
-// megabyte.
+// resourceName matches the characters that Kafka allows in a topic name. Job names obey the same
+// rule, because topic names are made from them. isResourceName checks the length separately: with a
+// repeat count, the compiled expression would take a quarter of a megabyte.
 var resourceName = regexp.MustCompile(`^[A-Za-z0-9._-]+$`)
 
+// isResourceName allows 200 of Kafka's 249 characters, which leaves room for a suffix such as
+// -weir-ledger.
 func isResourceName(text string) bool { return len(text) <= 200 && resourceName.MatchString(text) }
 
 // validate checks the constraints that parsing a single value does not cover.
@@ -75,7 +78,8 @@ func (c *Config) validateOutage(check checker) {
 
 // leastTimeout returns the shortest transaction timeout that covers a commit and a recovery. A
 // transaction is opened as soon as its ID is free, so with n IDs it is n intervals old at its
-// commit. An attempt ends at four fifths of the timeout.
+// commit. An attempt ends at four fifths of the timeout, hence the factor 5/4. The fixed seconds
+// are a margin on top of the intervals.
 func (c *Checkpoint) leastTimeout() time.Duration {
 	turns := time.Duration(c.TransactionalID)*c.Interval + 5*time.Second
 	return max(2*c.Interval+8*time.Second, turns*5/4).Round(time.Second)
@@ -88,8 +92,12 @@ func IsAddress(text string) bool {
 	return err == nil && host != "" && bad == nil && number > 0
 }
 
+// checker reports a validation error at the key path unless ok is true. message is a format for
+// args.
 type checker func(ok bool, path, message string, args ...any)
 
+// validatePlaces checks where the job keeps and sends things other than records in Kafka: its
+// checkpoints, savepoints, sink files, traces and state, and its HTTP server.
 func (c *Config) validatePlaces(check checker) {
 	c.validateStore(check)
 	c.validateSavepoints(check)
@@ -99,10 +107,11 @@ func (c *Config) validatePlaces(check checker) {
 	c.validateHTTP(check)
 }
 
-// cacheEach is what each keyed operator needs in each subtask.
+// cacheEach is the least state cache, in bytes, of one keyed operator in one subtask.
 const cacheEach = 1 << 20
 
-// validateCache checks that everyone who shares the cache gets enough of it.
+// validateCache checks that a state.cache that the user has set gives cacheEach to each keyed
+// operator in each subtask. A default cache grows as needed; see CacheWithin.
 func (c *Config) validateCache(check checker) {
 	if c.Graph == nil || c.isDefault("state.cache") {
 		return
@@ -125,6 +134,7 @@ func (c *Config) validateTopics(check checker) {
 			"%s is the job's ledger (commit-log) topic, expected another topic", name)
 	}
 	for _, s := range c.Spec.Sources {
+		// A source may read another Kafka cluster. validateRemoteSource checks that topic.
 		if !subscription.IsRemote(s.Topic) {
 			topic("sources."+s.Name+".topic", s.Topic)
 		}
@@ -135,6 +145,7 @@ func (c *Config) validateTopics(check checker) {
 		topic("operators."+o.Name+".dead_letter", o.DeadLetter)
 	}
 	for _, s := range c.Spec.Sinks {
+		// These characters suggest that the user has written an expression in place of a name.
 		if path := "sinks." + s.Name + ".topic"; strings.ContainsAny(s.Topic, `{(["+`) {
 			check(false, path,
 				"%q is not a valid topic name; for an expression, use topic_from with topics or topic_pattern", s.Topic)

@@ -16,6 +16,8 @@ import (
 	"github.com/weirstream/weir/internal/report/nearest"
 )
 
+// This file parses the text of a setting into its field of Config, and checks its bounds.
+
 // Size is a number of bytes.
 type Size int64
 
@@ -55,7 +57,7 @@ func (k *Key) parse(text string, into reflect.Value) error {
 		return nil
 	case float64:
 		f, err := strconv.ParseFloat(text, 64)
-		if err != nil || !(f >= 0 && f <= 1) {
+		if err != nil || !(f >= 0 && f <= 1) { // written so that NaN fails too
 			return fmt.Errorf("%q is not a number from 0 to 1, expected one such as 0.01", text)
 		}
 		into.SetFloat(f)
@@ -113,6 +115,7 @@ func (k *Key) within(n int64) error {
 	return nil
 }
 
+// bound parses k.Min or k.Max. It returns false if the key has no such bound.
 func (k *Key) bound(text string) (int64, bool) {
 	if text == "" {
 		return 0, false
@@ -149,6 +152,7 @@ func (k *Key) parseList(entries []string, into reflect.Value) error {
 			list = append(list, e)
 		}
 	}
+	// A list with a default, such as kafka.brokers, must not be emptied. Other lists are optional.
 	if len(list) == 0 && k.Default != "" {
 		return errList
 	}

@@ -22,10 +22,11 @@ func (c *Config) IsAdvice(warning Fault) bool {
 	return c.doc != nil && c.doc.script != nil && slices.Contains(c.doc.script.advice, warning)
 }
 
-// lint returns the warnings about the expressions of c, in the order of the file. members is
-// topology.LintOptions.Members.
+// lint returns the warnings about the file, its script and the expressions of c, in the order of
+// the file. members lists, by source, the top-level members of sample JSON values. It may be nil.
 func (d *document) lint(c *Config, members map[string][]string) []Fault {
 	warnings := slices.Concat(d.ignored, d.scriptWarnings())
+	// An operator without a line in the file comes from a SQL script.
 	generated := func(operator string) bool { return d.lines[join("operators", operator)] == 0 }
 	options := topology.LintOptions{Quoted: d.quoted, Written: d.written, Members: members, Generated: generated}
 	found := slices.Concat(topology.Lint(c.Spec, c.Graph, options), computedTopics(c.Spec.Sinks), c.skippedNames())
@@ -62,6 +63,8 @@ func (d *document) environmentWarnings() []Fault {
 	for _, e := range slices.Sorted(slices.Values(os.Environ())) {
 		name, value, _ := strings.Cut(e, "=")
 		right := meant[single(name)]
+		// Do not warn if the name resembles no key, if the value is empty, if the correct variable
+		// has the same value, or if the file reads this variable on purpose.
 		if right == "" || value == "" || os.Getenv(right) == value || d.refersTo(name) {
 			continue
 		}
