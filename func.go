@@ -13,6 +13,9 @@ import (
 	"github.com/weirstream/weir/topology/step"
 )
 
+// This file is the API for Go functions in a pipeline. It puts typed values on top of package
+// invoke, which passes events, state and results as JSON.
+
 // Retry is the error with which a function says that it cannot handle an event now, for example while
 // a database is away. Return it as it is, or wrapped with %w. Weir discards the event's effects, and
 // repeats the event after a pause, for as long as it takes. The event never goes to on_error for that.
@@ -75,12 +78,16 @@ type Result[R any] struct {
 // has no JSON form or exceeds a limit of package invoke, the event fails as if the function had
 // returned an error.
 type Context[S, R any] struct {
-	event    *invoke.Event
-	effects  *invoke.Effects
+	// event is the input of the current call. effects collects its new state, timers and results.
+	event   *invoke.Event
+	effects *invoke.Effects
+	// state is the decoded state of the key. hasState is false if the key has none.
 	state    S
 	hasState bool
-	// result is the value that is being encoded, which a local variable would move to the heap.
-	result  R
+	// result is the value that is being encoded. It is a field because the encoder takes its
+	// address, so a local variable would cost a heap allocation for each result.
+	result R
+	// encoder holds the JSON that states and results write during the call.
 	encoder encoder
 	states  *typedjson.Encoder[S]
 	results *typedjson.Encoder[R]
@@ -108,7 +115,7 @@ func (c *Context[S, R]) Emit(value R) { c.EmitResult(Result[R]{Value: value}) }
 
 // EmitResult sends a result that has its own key or headers, or that goes to a branch.
 func (c *Context[S, R]) EmitResult(r Result[R]) {
-	if len(c.effects.Results) > invoke.MaxResults { // the event has failed already
+	if len(c.effects.Results) > invoke.MaxResults { // over the limit, so the event fails anyway
 		return
 	}
 	result := invoke.Result{To: r.To}
@@ -168,7 +175,8 @@ func (c *Context[S, R]) Header(name string) (value string, ok bool) {
 	return "", false
 }
 
-// untyped returns fn for one subtask.
+// untyped adapts fn to an invoke.Func, which decodes the state and the value from JSON and calls
+// fn. All calls reuse one Context, so each subtask needs its own adapter.
 func untyped[E, S, R any](name string, fn func(*Context[S, R], Event[E]) error) invoke.Func {
 	c := &Context[S, R]{states: typedjson.NewEncoder[S](), results: typedjson.NewEncoder[R]()}
 	decodeValue, decodeState := typedjson.Decoder[E](), typedjson.Decoder[S]()
@@ -178,7 +186,9 @@ func untyped[E, S, R any](name string, fn func(*Context[S, R], Event[E]) error) 
 		c.encoder.reset()
 		if c.hasState {
 			if err := decodeState(in.State, &c.state); err != nil {
-				// The program is at fault. With on_error, every record of the key would be rejected.
+				// The state type of the program is wrong, not the record, so step.Stop stops the
+				// job. An ordinary error would go to on_error, which would reject every record of
+				// the key.
 				return step.Stop(fmt.Errorf("function %s cannot read the stored state of key %.80q; "+
 					"its state type must accept what earlier versions wrote: %w", name, in.Key, err))
 			}

@@ -18,6 +18,7 @@ type encoder struct {
 // the memory of a large invocation or of states that were replaced.
 const maxEncoderBuffer = invoke.MaxStateBytes
 
+// reset prepares e for the next invocation of a function. It invalidates the values so far.
 func (e *encoder) reset() {
 	e.buf, e.err = e.buf[:0], nil
 	if cap(e.buf) > maxEncoderBuffer {
@@ -25,7 +26,9 @@ func (e *encoder) reset() {
 	}
 }
 
-// encode returns the JSON of value, which is valid until reset. what names the value in an error.
+// encode appends the JSON of value to the buffer of e and returns it. The result is valid until
+// reset. After a failure, this call and later ones return nil, and e.err has the error. The
+// parameter what names the value in that error, as in "the state".
 func encode[T any](e *encoder, of *typedjson.Encoder[T], what string, value *T) []byte {
 	if e.err != nil {
 		return nil

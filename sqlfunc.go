@@ -18,6 +18,7 @@ import (
 // the row goes to on_error. Main exits with status 2 if fn is nil, or if the name is invalid or taken.
 func WithScalarFunc[A, R any](name string, fn func(args A) (R, error)) Option {
 	if fn == nil {
+		// Pass the nil on, so that Main reports it. A wrapper would hide it until the first call.
 		return WithTableFunc[A, R](name, nil)
 	}
 
@@ -31,6 +32,7 @@ func WithScalarFunc[A, R any](name string, fn func(args A) (R, error)) Option {
 // struct with a field for each column. The other rules are those of [WithScalarFunc].
 func WithTableFunc[A, R any](name string, fn func(args A) ([]R, error)) Option {
 	if fn == nil {
+		// As in WithScalarFunc, Main must see the nil.
 		return WithFunc[A, struct{}, R](name, nil)
 	}
 
@@ -40,7 +42,9 @@ func WithTableFunc[A, R any](name string, fn func(args A) ([]R, error)) Option {
 	return withRows(name, fn)
 }
 
-// readingTimes returns fn for arguments whose times may lack the offset that encoding/json requires.
+// readingTimes wraps fn so that it decodes its own arguments. A SQL DATE or TIMESTAMP has no UTC
+// offset, and encoding/json requires one for a time.Time. If the arguments do not decode as they
+// are, the wrapper adds the offsets and decodes them again.
 func readingTimes[A, R any](fn func(args A) ([]R, error)) func(json.RawMessage) ([]R, error) {
 	decode := typedjson.Decoder[A]()
 	return func(text json.RawMessage) ([]R, error) {
@@ -55,6 +59,8 @@ func readingTimes[A, R any](fn func(args A) ([]R, error)) func(json.RawMessage) 
 	}
 }
 
+// withRows registers fn as a function without state. The value of an event holds the arguments, and
+// each returned row becomes a result.
 func withRows[A, R any](name string, fn func(args A) ([]R, error)) Option {
 	return WithFunc(name, func(c *Context[struct{}, R], e Event[A]) error {
 		if e.Value == nil { // only the verb process sends such an event

@@ -7,7 +7,7 @@ import (
 )
 
 // View reads one view of a running job over HTTP; see docs/sql/views.md. It is safe for concurrent
-// use, and never returns an earlier checkpoint than before, whichever instance answers.
+// use. A reply is never from an older checkpoint than a previous reply, whichever instance answers.
 //
 //	Get(ctx, key, waits...) (ViewRow[R], error)                 a key of several columns is a slice
 //	GetMany(ctx, keys, waits...) (ViewPage[R], error)           a row or nil for each key

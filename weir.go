@@ -71,6 +71,8 @@ func Verbs(options ...Option) (*topology.Registry, error) {
 	return p.Verbs, err
 }
 
+// newProgram applies the options and builds the registry p.Verbs, which holds the built-in verbs
+// and the added verbs, functions and destinations. An error names the option that is invalid.
 func newProgram(options []Option) (p program, err error) {
 	for _, o := range options {
 		o.apply(&p)

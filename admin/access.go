@@ -35,6 +35,8 @@ func (s *Server) authorize(r *http.Request, action string) *ChangeError {
 	return nil
 }
 
+// bearerToken returns the token in the Authorization header of r. sent is false unless that header
+// has the scheme Bearer.
 func bearerToken(r *http.Request) (token string, sent bool) {
 	scheme, token, _ := strings.Cut(r.Header.Get("Authorization"), " ")
 	return strings.TrimSpace(token), strings.EqualFold(scheme, "Bearer")
@@ -63,9 +65,10 @@ func ipOf(address string) netip.Addr {
 	return parsed.Addr().Unmap()
 }
 
-// isCrossSite reports whether a web page made a local browser send r. After DNS rebinding the Host
-// header carries the page's own name. Otherwise the browser marks the request in Sec-Fetch-Site.
-// These headers can only deny access.
+// isCrossSite reports whether a web page of another origin may have made a local browser send r.
+// After DNS rebinding, the Host header carries the name of that page instead of a loopback name.
+// Without rebinding, the browser marks the request in Sec-Fetch-Site; "same-site" covers a page on
+// another port of this host. A client can forge both headers, so they only ever deny access.
 func isCrossSite(r *http.Request) bool {
 	site := r.Header.Get("Sec-Fetch-Site")
 	return !loopback.Is(r.Host) || site == "cross-site" || site == "same-site"

@@ -2,6 +2,10 @@ package admin
 
 import "github.com/weirstream/weir/internal/report/jobstatus"
 
+// This file has the metrics of the calls that a job makes to systems other than Kafka.
+
+// deliverySeries are the metrics of delivery, which copies the committed records of a sink's topic
+// to a destination, such as a service, a database or files.
 func deliverySeries() []series {
 	bySink := group[Delivery]{
 		items:  func(s *Status) []Delivery { return s.Deliveries },
@@ -69,6 +73,7 @@ func emitCallFailures(s *Status, emit emit) {
 	}
 }
 
+// emitOutages emits the longest current outage of each service in seconds, or 0 if it has none.
 func emitOutages(s *Status, emit emit) {
 	for _, service := range s.Services {
 		var longest float64

@@ -14,6 +14,8 @@ import (
 	"strings"
 )
 
+// This file is the client side of the HTTP API, which commands such as weir status use.
+
 // answerBytes limits the size of a response.
 const answerBytes = 64 << 20
 
@@ -26,6 +28,7 @@ func Fetch(ctx context.Context, client *http.Client, address string) (Status, er
 	return askStatus(ctx, client, http.MethodGet, address, jobPath)
 }
 
+// askStatus sends a request whose response is a Status, and checks the schema version.
 func askStatus(ctx context.Context, client *http.Client, method, address, path string) (Status, error) {
 	var s Status
 	at, err := ask(ctx, client, method, address, path, &s)
@@ -55,7 +58,8 @@ func RemoveInstance(ctx context.Context, client *http.Client, address, instance 
 	return r, err
 }
 
-// ask sends a request and decodes the answer into doc. It returns the URL that was asked.
+// ask sends a request and decodes the JSON response into doc. The result at is the URL of the
+// request, for error messages.
 func ask(ctx context.Context, client *http.Client, method, address, path string, doc any) (at string, err error) {
 	at = strings.TrimSuffix(Endpoint{Address: address}.URL(), "/") + path
 	req, err := http.NewRequestWithContext(ctx, method, at, nil)
@@ -92,8 +96,9 @@ func requestFailure(err error) error {
 	return fmt.Errorf("no response from the job: %w; is it running, and is this its http.listen?", err)
 }
 
-// reachable replaces a wildcard host with 127.0.0.1, so that the server treats the request as
-// local.
+// reachable turns a listen address into one to connect to. It replaces an empty or wildcard host,
+// as in :8470 or 0.0.0.0:8470, with 127.0.0.1, so that the server treats the request as local. Any
+// other address is returned unchanged.
 func reachable(address string) string {
 	host, port, err := net.SplitHostPort(address)
 	if err != nil || host != "" && !net.ParseIP(host).IsUnspecified() {
@@ -102,7 +107,8 @@ func reachable(address string) string {
 	return net.JoinHostPort("127.0.0.1", port)
 }
 
-// refusal returns the error for a response other than 200.
+// refusal returns the error for a response other than 200. at is the URL of the request, and text
+// the body of the response. The error is a *ChangeError if the body is one and has a Reason.
 func refusal(at, status string, text []byte) error {
 	if bytes.HasPrefix(text, []byte("Client sent an HTTP request to an HTTPS server")) { // written by net/http
 		return fmt.Errorf("%s: the instance has http.tls: use an https:// address, "+
@@ -118,7 +124,7 @@ func refusal(at, status string, text []byte) error {
 	return &e
 }
 
-// known refuses versions of a document that this binary does not know.
+// known returns an error unless the document from the URL at has the schema version want.
 func known(at string, version, want int) error {
 	if version != want {
 		return fmt.Errorf("%s: status of schema version %d, this binary knows %d: use the weir that runs the job",

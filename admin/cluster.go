@@ -12,7 +12,8 @@ const ClusterSchemaVersion = 1
 // Group is the server's access to the cluster of a job with several instances. Any goroutine may
 // call its methods.
 type Group interface {
-	// Cluster is the cluster as this instance sees it; false before it has opened its log. It does not block.
+	// Cluster returns the cluster as this instance sees it. It returns false until the instance has
+	// opened its Raft log. It does not block.
 	Cluster() (Cluster, bool)
 	// Remove removes an instance from the cluster permanently. A *ChangeError means that nothing
 	// changed. After any other error the outcome is unknown.
@@ -27,15 +28,16 @@ type Cluster struct {
 	// Time is when the document was created.
 	Time time.Time `json:"time"`
 	Job  string    `json:"job"`
-	// Instance is the one that answers; Cluster names the cluster it belongs to, empty before it does.
+	// Instance names the instance that responds. Cluster names its cluster, and is empty until the
+	// instance has joined one.
 	Instance string `json:"instance"`
 	Cluster  string `json:"cluster"`
 	// Role is leader, follower, candidate or shutdown. The leader coordinates the job.
 	Role string `json:"role"`
-	// Leader is the instance that leads, empty where this one knows none.
+	// Leader names the Raft leader. It is empty if this instance knows none.
 	Leader string `json:"leader"`
 	Term   uint64 `json:"term"`
-	// LogCommitted and LogApplied are indices of the log.
+	// LogCommitted and LogApplied are the commit index and the applied index of the Raft log.
 	LogCommitted uint64 `json:"log_committed"`
 	LogApplied   uint64 `json:"log_applied"`
 	// Servers are the members of the cluster.
@@ -53,11 +55,12 @@ type Cluster struct {
 // ClusterServer is a member of the cluster: an instance together with its disk.
 type ClusterServer struct {
 	Instance string `json:"instance"`
-	// Incarnation tells the disks of one instance apart.
+	// Incarnation tells the disks of one instance apart: an instance that has lost its Raft log
+	// returns under the same name with another incarnation.
 	Incarnation string `json:"incarnation"`
 	// Address is where the other instances reach it.
 	Address string `json:"address"`
-	// Voter says that it counts for the majority; others are spares.
+	// Voter is true if the member counts towards the Raft majority.
 	Voter bool `json:"voter"`
 	// LostSeconds is how long the server has been unresponsive, or 0. Only the leader reports it.
 	LostSeconds *float64 `json:"lost_seconds,omitempty"`
@@ -78,16 +81,16 @@ type Removal struct {
 	Answering int `json:"answering"`
 }
 
-// Reason says why a cluster was not changed.
+// Reason says why the server refused a request, such as a change of the cluster.
 type Reason string
 
 // The reasons.
 const (
-	// NotCoordinator: another instance coordinates, which is to be asked, or none.
+	// NotCoordinator: this instance is not the coordinator. Ask the coordinator, if there is one.
 	NotCoordinator Reason = "not_coordinator"
 	// NotMember: the cluster has no such instance.
 	NotMember Reason = "not_member"
-	// NoQuorum: too few voters would be left that answer.
+	// NoQuorum: after the change, too few voters would respond to form a majority.
 	NoQuorum Reason = "no_quorum"
 	// NotReady: this instance takes part in no cluster yet, or another change is under way.
 	NotReady Reason = "not_ready"
@@ -99,7 +102,8 @@ const (
 	OneInstance Reason = "one_instance"
 )
 
-// ChangeError means that a cluster was not changed, or cannot be shown.
+// ChangeError is a refused request. Despite its name it is not only for changes of the cluster: a
+// denied access, a refused stop and a failed handover use it too.
 type ChangeError struct {
 	Reason Reason `json:"reason"`
 	// Text is a line for people that says what to do.

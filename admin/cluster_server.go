@@ -10,10 +10,14 @@ import (
 	"github.com/weirstream/weir/internal/report/jobstatus"
 )
 
+// This file serves the routes below /api/v1/cluster. It also has answer, with which most other
+// routes send their JSON responses.
+
 const (
 	clusterPath   = "/api/v1/cluster"
 	instancesPath = clusterPath + "/instances/"
-	// changeTimeout bounds a change of the cluster; it is shorter than the time to write its answer.
+	// changeTimeout bounds a change of the cluster. It is shorter than writeTimeout, so that the
+	// response can still be sent.
 	changeTimeout = 15 * time.Second
 )
 
@@ -35,7 +39,8 @@ func (r Reason) status() int {
 	return http.StatusServiceUnavailable
 }
 
-// group returns the handler of a request to a job of several instances.
+// group returns a handler that calls answer with Options.Group and sends the result. A job of a
+// single instance has no Group, and refuses the request with the reason OneInstance.
 func (s *Server) group(answer func(*http.Request, Group) (any, error)) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		var doc any
@@ -48,6 +53,9 @@ func (s *Server) group(answer func(*http.Request, Group) (any, error)) http.Hand
 	}
 }
 
+// answer sends doc as JSON, or err if it is not nil. A *ChangeError gets the HTTP status of its
+// Reason. Any other error gets status 500 and an empty Reason, by which the client tells the two
+// apart.
 func (s *Server) answer(w http.ResponseWriter, doc any, err error) {
 	status := http.StatusOK
 	if err != nil {

@@ -14,6 +14,7 @@ import (
 type collector struct {
 	job   Job
 	table []series
+	// descs[i] describes table[i].
 	descs []*prometheus.Desc
 }
 
@@ -58,6 +59,8 @@ func (c *collector) Collect(to chan<- prometheus.Metric) {
 	}
 }
 
+// histogramMetric converts h, which counts each bucket separately, to the cumulative buckets of
+// Prometheus. The last count of h has no upper bound, and so adds only to the total.
 func histogramMetric(desc *prometheus.Desc, h Histogram, labels []string) prometheus.Metric {
 	buckets, count := map[float64]uint64{}, uint64(0)
 	for i, n := range h.Counts {
@@ -73,7 +76,9 @@ func histogramMetric(desc *prometheus.Desc, h Histogram, labels []string) promet
 	return m
 }
 
-// group makes one value from all items of a status that have the same labels.
+// group aggregates a list in the status, such as the source partitions, as GROUP BY does in SQL.
+// Items with the same label values become one sample. Its methods return a function for
+// series.read.
 type group[T any] struct {
 	items  func(*Status) []T
 	labels func(T) []string
@@ -83,10 +88,12 @@ func (g group[T]) sum(value func(T) int64) func(*Status, emit) {
 	return g.reduce(value, func(a, b int64) int64 { return a + b })
 }
 
+// most emits the maximum of each group.
 func (g group[T]) most(value func(T) int64) func(*Status, emit) {
 	return g.reduce(value, func(a, b int64) int64 { return max(a, b) })
 }
 
+// reduce combines the values of each group with the function both, starting from 0.
 func (g group[T]) reduce(value func(T) int64, both func(a, b int64) int64) func(*Status, emit) {
 	return func(s *Status, emit emit) {
 		values, labels := map[string]int64{}, map[string][]string{}
@@ -105,7 +112,8 @@ func (g group[T]) reduce(value func(T) int64, both func(a, b int64) int64) func(
 // codes.
 const codesKept = 160
 
-// bounded emits counts by name, and adds up those beyond codesKept as "other".
+// bounded emits the counts of the first codesKept names in sorted order, with the name as the
+// label. It adds up the rest under the label "other".
 func bounded(counts map[string]int64, emit emit) {
 	var other int64
 	for i, name := range slices.Sorted(maps.Keys(counts)) {

@@ -13,13 +13,15 @@ const maxKeptConnections = maxConnections / 2
 // connections counts the open connections of a server.
 type connections struct {
 	open atomic.Int64
-	// extra raises each limit, for the streams and the waiting reads of views.
+	// extra is added to each limit. It is the number of connections that clients of views may hold
+	// for long, to follow changes or to wait for a checkpoint.
 	extra int64
 }
 
+// exceed reports whether more connections are open than limit plus extra.
 func (c *connections) exceed(limit int64) bool { return c.open.Load() > limit+c.extra }
 
-// note is the server's ConnState.
+// note keeps the count up to date. It is the ConnState hook of the http.Server.
 func (c *connections) note(_ net.Conn, state http.ConnState) {
 	switch state {
 	case http.StateNew:

@@ -6,6 +6,11 @@ import (
 	"github.com/weirstream/weir/internal/report/jobstatus"
 )
 
+// This file has the metrics of the flow of records through a job: sources, subtasks, the channels
+// between subtasks, keyed state and output topics. table in series.go collects them.
+
+// sourceSeries are the metrics of the input, aggregated over the partitions of each source and
+// topic.
 func sourceSeries() []series {
 	labels := []string{"source", "topic"}
 	of := group[SourcePartition]{
@@ -47,6 +52,7 @@ func outputSeries() []series {
 	}
 }
 
+// subtaskSeries are the metrics of the subtasks and their Kafka buffers, summed over the instance.
 func subtaskSeries() []series {
 	of := group[Subtask]{
 		items: func(s *Status) []Subtask { return s.Subtasks }, labels: func(Subtask) []string { return nil },
@@ -71,6 +77,7 @@ func subtaskSeries() []series {
 	)
 }
 
+// channelSeries are the metrics of the channels between subtasks, summed for each edge of the plan.
 func channelSeries() []series {
 	of := group[Channel]{
 		items: func(s *Status) []Channel { return s.Channels }, labels: func(c Channel) []string { return []string{c.Edge} },
@@ -79,7 +86,9 @@ func channelSeries() []series {
 		func(c Channel) Buffer { return c.Buffer })
 }
 
-// bufferSeries are the three metrics of each kind of bounded buffer.
+// bufferSeries returns the three metrics of one kind of bounded buffer: its size, its limit, and
+// how many are full. name is their prefix, and the parameter what describes the content for the
+// help text. buffer picks the buffer from each item of the group.
 func bufferSeries[T any](name, what string, labels []string, of group[T], buffer func(T) Buffer) []series {
 	return []series{
 		{name: name + "_bytes", labels: labels, help: "Memory of " + what + ", over all subtasks.",
@@ -91,6 +100,9 @@ func bufferSeries[T any](name, what string, labels []string, of group[T], buffer
 	}
 }
 
+// stateSeries are the metrics of keyed state, summed over the subtasks of each operator. At a
+// barrier, a subtask freezes its changes since the last checkpoint: it sets them aside to be made
+// durable.
 func stateSeries() []series {
 	labels := []string{"operator"}
 	of := group[OperatorState]{

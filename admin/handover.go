@@ -53,7 +53,7 @@ func (s *Server) leaving() (leaving, known bool) {
 	return known && h.Leaving(), known
 }
 
-// startHandover serves the POST route.
+// startHandover serves the POST route, which begins a handover and waits for its end.
 func (s *Server) startHandover(w http.ResponseWriter, r *http.Request) {
 	if refusal := s.authorize(r, "a handover"); refusal != nil {
 		s.answer(w, nil, refusal)
@@ -66,7 +66,9 @@ func (s *Server) startHandover(w http.ResponseWriter, r *http.Request) {
 	s.awaitHandover(w, r)
 }
 
-// watchHandover serves the GET route, which is open and changes nothing.
+// watchHandover serves the GET route, which only waits for a handover and needs no authorization.
+// The preStop hook of a service in the same pod uses it, so that the service outlives the subtasks
+// that call it.
 func (s *Server) watchHandover(w http.ResponseWriter, r *http.Request) {
 	defer s.handoverWaiters.Add(-1)
 	if s.handoverWaiters.Add(1) > maxHandoverWaiters {
@@ -76,6 +78,9 @@ func (s *Server) watchHandover(w http.ResponseWriter, r *http.Request) {
 	s.awaitHandover(w, r)
 }
 
+// awaitHandover waits for the end of a handover and sends the outcome. It gives up with NotReady if
+// no handover has begun after handoverGrace, or if the handover exceeds its timeout. Any other
+// failure is sent as Undrained, with a redacted text unless the client may see records.
 func (s *Server) awaitHandover(w http.ResponseWriter, r *http.Request) {
 	h := s.opts.Handover
 	if h == nil {
@@ -83,7 +88,8 @@ func (s *Server) awaitHandover(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	wait := h.HandoverTimeout() + handoverGrace
-	// The error is that of a ResponseWriter without deadlines.
+	// The wait may be longer than the server's writeTimeout, so extend the deadline. That fails
+	// only for a ResponseWriter without deadlines, which needs no extension.
 	_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(wait + writeTimeout))
 	ctx, cancel := context.WithTimeout(r.Context(), wait)
 	defer cancel()

@@ -7,6 +7,11 @@ import (
 	"github.com/weirstream/weir/internal/report/notice"
 )
 
+// This file has the metrics that warn of trouble: expiring certificates, input that retention may
+// delete, notices, overdue savepoints, broker quotas and lost trace spans.
+
+// credentialSeries are the metrics of certificates and secret files. The label setting is the
+// configuration key that names the file.
 func credentialSeries() []series {
 	each := func(of func(*Status, Certificate) time.Duration) func(*Status, emit) {
 		return func(s *Status, emit emit) {
@@ -28,7 +33,8 @@ func credentialSeries() []series {
 	}
 }
 
-// inputSeries are those of the last committed checkpoint.
+// inputSeries tell whether Kafka's retention may delete input that a restore of the last committed
+// checkpoint would read. Status.Inputs also has entries for savepoints, which are left out.
 func inputSeries() []series {
 	each := func(s *Status, f func(InputRisk)) {
 		for _, r := range s.Inputs {
@@ -62,7 +68,8 @@ func inputSeries() []series {
 	}
 }
 
-// noticeSeries are the metrics of the notices.
+// noticeSeries are the metrics of notices. A notice counts the records of a source, a step or a
+// sink that were treated unusually for one cause, such as being late; see package notice.
 func noticeSeries() []series {
 	each := func(wanted func(notice.Cause) bool) func(*Status, emit) {
 		return func(s *Status, emit emit) {
@@ -73,6 +80,8 @@ func noticeSeries() []series {
 			}
 		}
 	}
+	// Delays have their own metric below. The causes of join progress only serve to detect a join
+	// that never matches, and have no metric.
 	ofOperator := func(c notice.Cause) bool { return !c.IsDelay() && !c.IsJoinProgress() }
 	return []series{
 		{name: "weir_operator_notices_total", counter: true, labels: []string{"operator", "cause"}, read: each(ofOperator),
@@ -85,6 +94,8 @@ func noticeSeries() []series {
 	}
 }
 
+// delayNames lists the causes for which a record can be behind its watermark. They are consecutive
+// constants that begin with notice.Disorder.
 func delayNames() string {
 	var names []string
 	for c := notice.Disorder; c.IsDelay(); c++ {
@@ -93,6 +104,7 @@ func delayNames() string {
 	return strings.Join(names, ", ")
 }
 
+// savepointSeries are the metrics of scheduled savepoints.
 func savepointSeries() []series {
 	return []series{
 		{name: "weir_savepoint_age_seconds",
@@ -120,6 +132,8 @@ func savepointSeries() []series {
 	}
 }
 
+// throttleSeries are the metrics of broker quotas. Each kind of request has a sample, which is 0
+// until a broker throttles it.
 func throttleSeries() []series {
 	each := func(value func(Throttle) float64) func(*Status, emit) {
 		return func(s *Status, emit emit) {

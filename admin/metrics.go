@@ -25,7 +25,8 @@ const (
 	PhaseWrite Phase = "write"
 	// PhaseBarrier: from the trigger until every subtask has reported.
 	PhaseBarrier Phase = "barrier"
-	// PhaseManifest: the manifest is written, and the group's offsets into the transaction.
+	// PhaseManifest: the manifest is stored, and the consumer group's offsets are added to the
+	// transaction.
 	PhaseManifest Phase = "manifest"
 	// PhaseOffsets is the part of PhaseManifest that commits the group's offsets.
 	PhaseOffsets Phase = "offsets"
@@ -49,7 +50,8 @@ func phases() []Phase {
 	}
 }
 
-// phaseBuckets reach from a freeze of microseconds to a checkpoint that is near its transaction's timeout, in seconds.
+// phaseBuckets returns the upper bounds of the histogram, in seconds. They range from a freeze of
+// microseconds to a checkpoint that is near the timeout of its transaction.
 func phaseBuckets() []float64 {
 	return []float64{0.00001, 0.0001, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2, 3, 5, 10, 30, 60, 300}
 }
@@ -58,7 +60,8 @@ func phaseBuckets() []float64 {
 type Metrics struct {
 	registry *prometheus.Registry
 	phases   map[Phase]prometheus.Observer
-	lookups  *prometheus.CounterVec
+	// lookups counts the reads of keyed state over HTTP, by result; see state.go.
+	lookups *prometheus.CounterVec
 }
 
 // NewMetrics returns metrics in a registry of their own, next to those of the Go runtime and the process.

@@ -10,7 +10,10 @@ import (
 	"github.com/weirstream/weir/internal/report/scriptnames"
 )
 
-// recordsTimeout is shorter than the time to write the answer.
+// This file has the routes that feed the web page. Package page serves the page itself.
+
+// recordsTimeout bounds the reading of dead letters or sink records. It is shorter than
+// writeTimeout, so that the response can still be sent.
 const recordsTimeout = 15 * time.Second
 
 // DeadLetterReader is what the server asks for dead letters. Any goroutine may call it.
@@ -79,8 +82,9 @@ func (s *Server) deadLetters(w http.ResponseWriter, r *http.Request) {
 	})
 }
 
-// serveRecords answers with the records that read finds in time, as the list member. action names the
-// request in a refusal.
+// serveRecords serves a protected route that lists records. It calls read with recordsTimeout, and
+// responds with a JSON object that has the list under the name member. action names the request if
+// access is refused.
 func serveRecords[T any](s *Server, w http.ResponseWriter, r *http.Request, action, member string,
 	read func(context.Context) ([]T, error),
 ) {

@@ -10,12 +10,16 @@ import (
 	"github.com/weirstream/weir/internal/report/jobstatus"
 )
 
-// commitGrace is how long after its start an instance that knows no commit may fail a probe for its views.
-// A longer wait would keep a service out of its load balancer while Kafka is down.
+// commitGrace is how long a new instance that knows no committed checkpoint fails a probe with
+// views=1. It cannot load its views without a checkpoint. A longer wait would keep the service that
+// reads the views out of its load balancer while Kafka is down.
 const commitGrace = 30 * time.Second
 
-// probe answers a health route. With views=1, it also fails during the first load of the declared views.
-// That ends with the first success, because a later load can affect all instances at once.
+// probe returns the handler of /healthz or /readyz, which fails if check does.
+//
+// With the query views=1, the probe also fails until this instance has loaded the views that the
+// pipeline declares. After the first success it ignores the views: a later load can affect all
+// instances at once, and they would all fail their probes together.
 func (s *Server) probe(check func(*Status) error) http.HandlerFunc {
 	var passed atomic.Bool
 	plain := s.verdict(check)
@@ -40,6 +44,10 @@ func (s *Server) probe(check func(*Status) error) http.HandlerFunc {
 	}
 }
 
+// pendingView describes a declared view that this instance is still loading, or returns "".
+//
+// A view in the state ViewStarting waits for a committed checkpoint. It counts as pending only
+// while one can be expected soon: during commitGrace, or if the job is ready and so is committing.
 func (s *Server) pendingView(st *Status) string {
 	own := slices.DeleteFunc(slices.Clone(st.Views), func(v View) bool { return v.Instance != st.Instance })
 	if st.Time.Sub(st.Started) < commitGrace || st.Ready(s.opts.ReadyWithin) == nil {

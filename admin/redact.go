@@ -9,13 +9,15 @@ import (
 // maySeeRecords reports whether the response to r may quote records.
 func (s *Server) maySeeRecords(r *http.Request) bool { return s.authorize(r, "reading records") == nil }
 
-// statusFor returns the status as the client of r may see it. The diagnosis and the probes quote
-// the texts after their redaction.
+// statusFor returns the status as the client of r may see it. Errors and warnings can quote
+// records, so a client without authorization gets their redacted forms. The redaction comes before
+// Complete, because Complete copies those texts into derived fields such as the diagnosis.
 func (s *Server) statusFor(r *http.Request) Status {
 	st := s.opts.Job.Status()
 	if !s.maySeeRecords(r) {
 		jobstatus.Redact(&st)
 	}
+	// This map from full texts to redacted ones is only for other instances, never for a client.
 	st.Redactions = nil
 	return jobstatus.Complete(st)
 }

@@ -12,7 +12,7 @@ import (
 
 const (
 	savepointsPath = "/api/v1/savepoints"
-	// savepointsMaxAge is how long a listing, or its error, answers further requests.
+	// savepointsMaxAge is how long a listing, or its error, is reused for further requests.
 	savepointsMaxAge = 10 * time.Second
 	// savepointsTimeout bounds one listing.
 	savepointsTimeout = 10 * time.Second
@@ -39,8 +39,8 @@ type SavepointLister interface {
 	Savepoints(context.Context) ([]Savepoint, error)
 }
 
-// savepointCache serves /api/v1/savepoints. The route is open, so the number of requests must not
-// decide the load on the store.
+// savepointCache serves /api/v1/savepoints. The route needs no authorization, so requests share a
+// listing: otherwise any client could overload the store.
 type savepointCache struct {
 	lister SavepointLister
 	mu     sync.Mutex
@@ -55,6 +55,7 @@ type savepointListing struct {
 	err   error
 }
 
+// expired reports whether l is too old to reuse. A listing in progress never is.
 func (l *savepointListing) expired() bool {
 	select {
 	case <-l.done:

@@ -15,7 +15,8 @@ type Statement = jobstatus.Statement
 // GraphView is a group of operators that one SQL statement defines.
 type GraphView = jobstatus.GraphView
 
-// script is restricted, because the open routes show no expressions.
+// script serves the SQL of the job. It needs authorization, because the script has the expressions
+// of the pipeline, which no open route shows.
 func (s *Server) script(w http.ResponseWriter, r *http.Request) {
 	if refusal := s.authorize(r, "reading the script"); refusal != nil {
 		s.answer(w, nil, refusal)

@@ -9,14 +9,16 @@ import (
 // series is one metric that is rendered from a Status.
 type series struct {
 	name, help string
-	counter    bool
-	labels     []string
-	// read emits the values of s, each with the values of the labels.
+	// counter is false for a gauge.
+	counter bool
+	labels  []string
+	// read calls emit for each sample of the metric in s.
 	read func(s *Status, emit emit)
 	// histograms replaces read in a histogram.
 	histograms func(s *Status, emit func(h Histogram, labels ...string))
 }
 
+// emit reports one sample. labels are the label values, in the order of series.labels.
 type emit func(value float64, labels ...string)
 
 // table lists every metric that is rendered from a Status. Labels take their values from the
@@ -31,6 +33,7 @@ func table() []series {
 		credentialSeries(), verdictSeries(), diskSeries())
 }
 
+// jobSeries are the metrics of the job and the process: identity, state, restarts and memory.
 func jobSeries() []series {
 	return []series{
 		{name: "weir_info", help: "Always 1; the labels name the job, the instance and the version of the binary.",
@@ -66,7 +69,8 @@ func jobSeries() []series {
 	}
 }
 
-// clusterSeries are those of a job of several instances; others have none of them.
+// clusterSeries are the metrics of a cluster. A job of a single instance has no Status.Peers, and
+// emits none of them.
 func clusterSeries() []series {
 	return []series{
 		{name: "weir_cluster_coordinator", help: "1 at the instance that coordinates a job of several, 0 at the others.",
@@ -109,6 +113,7 @@ func clusterSeries() []series {
 	}
 }
 
+// checkpointSeries are the metrics of checkpoints, the checkpoint store and Kafka transactions.
 func checkpointSeries() []series {
 	return []series{
 		{name: "weir_checkpoint_committed_id", help: "Number of the last committed checkpoint.",

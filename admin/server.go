@@ -62,9 +62,10 @@ type Options struct {
 	Stop func()
 	// Handover is nil while there is no job to hand over.
 	Handover Handover
-	// Metrics are those that the job's parts report to.
+	// Metrics holds the timed events that the job reports. It must not be nil.
 	Metrics *Metrics
-	// ReadyWithin is the age of the last commit from which on the job is not ready. 0 means DefaultReadyWithin.
+	// ReadyWithin is how old the last commit may be before /readyz fails. 0 means
+	// DefaultReadyWithin.
 	ReadyWithin time.Duration
 	// Token, unless it is empty, must be sent as a bearer token to read keyed state, take profiles
 	// or change anything. Without it only local clients may use those routes.
@@ -87,6 +88,7 @@ type Server struct {
 	opts     Options
 	listener net.Listener
 	http     *http.Server
+	// farewell lets the client that stopped the job fetch the final status; see stop.go.
 	farewell farewell
 
 	connections connections
@@ -94,7 +96,9 @@ type Server struct {
 	handoverWaiters atomic.Int64
 }
 
-// Listen binds the address, so that one that is taken is found at start. Run must follow.
+// Listen binds the address and returns a server that does not serve yet; Run must follow. The
+// separate step reports an address in use at the start. Listen also limits the connections, and
+// warns if a token could cross the network without TLS.
 func Listen(ctx context.Context, o Options) (*Server, error) {
 	if o.Listen == "" {
 		o.Listen = DefaultListen
@@ -170,6 +174,7 @@ func (s *Server) Run(ctx context.Context) error {
 	return err
 }
 
+// handler returns the handler of all routes. Each protected route checks the access itself.
 func (s *Server) handler() http.Handler {
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /healthz", s.probe(jobstatus.Alive))
@@ -192,7 +197,9 @@ func (s *Server) handler() http.Handler {
 	return closeByDefault(s.withViews(mux))
 }
 
-// verdict answers 200, or 503 with the reason.
+// verdict returns the handler of a probe. It responds with 200 if the given function accepts the
+// status, and otherwise with 503 and the error. Both texts also warn of input that retention has
+// deleted or soon will, and the text of a 200 tells if this instance is excluded.
 func (s *Server) verdict(of func(*Status) error) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		st := s.statusFor(r)
@@ -205,6 +212,7 @@ func (s *Server) verdict(of func(*Status) error) http.HandlerFunc {
 	}
 }
 
+// job serves the status document, with the operators of a SQL job grouped by their statements.
 func (s *Server) job(w http.ResponseWriter, r *http.Request) {
 	st := s.statusFor(r)
 	st.Graph = jobstatus.WithViews(st.Graph, s.opts.Script)
@@ -221,6 +229,7 @@ func (s *Server) write(w http.ResponseWriter, kind string, text []byte) {
 	s.writeStatus(w, http.StatusOK, kind, text)
 }
 
+// writeStatus sends a response with the HTTP status code status and the media type kind.
 func (s *Server) writeStatus(w http.ResponseWriter, status int, kind string, text []byte) {
 	w.Header().Set("Content-Type", kind)
 	w.Header().Set("Cache-Control", "no-store")

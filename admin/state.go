@@ -11,6 +11,9 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
+// This file serves the routes below /api/v1/state, which read keyed state from the last committed
+// checkpoint.
+
 const statePath = "/api/v1/state/"
 
 // Limits of lookups.
@@ -61,6 +64,7 @@ func stateReasons() []StateReason {
 	}
 }
 
+// status returns the HTTP status for r. The temporary reasons get 503.
 func (r StateReason) status() int {
 	switch r {
 	case UnknownOperator, NoEntry:
@@ -100,6 +104,7 @@ func (e *NoEntryError) Unwrap() error { return e.StateError }
 
 // lookups limits and counts state reads.
 type lookups struct {
+	// running is a semaphore with lookupsAtOnce places.
 	running chan struct{}
 	count   *prometheus.CounterVec
 }
@@ -110,9 +115,11 @@ const (
 		"or the reason why there was nothing to show."
 )
 
+// newLookups creates the counter of each result at 0. Prometheus would not see the first lookup as
+// an increase if the counter appeared with the value 1.
 func newLookups(m *Metrics) *lookups {
 	for _, result := range append(stateReasons(), "found", "failed") {
-		m.lookups.WithLabelValues(string(result)) // so that the first one shows as an increase
+		m.lookups.WithLabelValues(string(result))
 	}
 	return &lookups{running: make(chan struct{}, lookupsAtOnce), count: m.lookups}
 }
@@ -136,7 +143,8 @@ func (s *Server) stateRoutes(mux *http.ServeMux) {
 // read is a lookup that a request asks for.
 type read func(context.Context) ([]byte, error)
 
-// lookup returns the handler of a route whose requests parse decodes.
+// lookup returns the handler of a route that reads state. The handler checks the access, lets parse
+// turn the request into a read, and runs that read within lookupsAtOnce and lookupTimeout.
 func (s *Server) lookup(l *lookups, parse func(*http.Request) (read, error)) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		if err := s.authorizeLookup(r); err != nil {
@@ -152,7 +160,7 @@ func (s *Server) lookup(l *lookups, parse func(*http.Request) (read, error)) htt
 			s.answerLookup(w, l, nil, err)
 			return
 		}
-		defer l.end() // after the reply has left memory
+		defer l.end() // only after the reply is sent, because the limit bounds the memory of replies
 		ctx, cancel := context.WithTimeout(r.Context(), lookupTimeout)
 		defer cancel()
 		text, err := do(ctx)
@@ -160,6 +168,7 @@ func (s *Server) lookup(l *lookups, parse func(*http.Request) (read, error)) htt
 	}
 }
 
+// authorizeLookup is authorize with a refusal in the form of a *StateError.
 func (s *Server) authorizeLookup(r *http.Request) error {
 	refusal := s.authorize(r, "reading keyed state")
 	switch {
@@ -171,7 +180,8 @@ func (s *Server) authorizeLookup(r *http.Request) error {
 	return &StateError{OnlyLocal, refusal.Text}
 }
 
-// begin waits until fewer than lookupsAtOnce are running.
+// begin waits until fewer than lookupsAtOnce lookups are running. It fails with the reason Busy
+// after lookupWait, or when ctx ends. After a success the caller must call end.
 func (l *lookups) begin(ctx context.Context) error {
 	select {
 	case l.running <- struct{}{}:
@@ -199,7 +209,7 @@ func (s *Server) answerLookup(w http.ResponseWriter, l *lookups, text []byte, er
 		if absent := (*NoEntryError)(nil); errors.As(err, &absent) {
 			body = absent
 		}
-		text, _ = json.Marshal(body) // strings, a number and a time that was read from JSON
+		text, _ = json.Marshal(body) // cannot fail: strings, a number and a time read from JSON
 	}
 	l.count.WithLabelValues(result).Inc()
 	s.writeStatus(w, status, "application/json", append(text, '\n'))

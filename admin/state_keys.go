@@ -12,6 +12,9 @@ import (
 	"unicode/utf8"
 )
 
+// This file parses a multi-key read: a POST to /api/v1/state/OPERATOR with a body such as
+// {"keys":["a","b"]}. state.go has the route.
+
 // Limits of a multi-key read.
 const (
 	// MaxStateKeys limits the keys of one request.
@@ -33,7 +36,8 @@ type KeysReader interface {
 
 // keysRequest is the body of a multi-key read.
 type keysRequest struct {
-	// Keys are strings with the text of a key. Any other JSON value stands for its own text.
+	// Keys are usually JSON strings. Any other value except null is taken as it is written, so 42
+	// and "42" are the same key.
 	Keys []json.RawMessage `json:"keys"`
 	// Base64 means that every key is a string in base64.
 	Base64 bool `json:"base64"`
@@ -70,6 +74,8 @@ func readKeys(body io.Reader) ([]string, error) {
 	return keys, nil
 }
 
+// decode fills r from the body of a request, which must be exactly one JSON object with keys and
+// without unknown members. It words a type error without the names of Go types.
 func (r *keysRequest) decode(text []byte) error {
 	if !utf8.Valid(text) { // the decoder would replace the bytes, and another key would be read
 		return errors.New(`it is not UTF-8; send binary keys in base64, with "base64":true`)
@@ -91,7 +97,7 @@ func (r *keysRequest) decode(text []byte) error {
 	return nil
 }
 
-// key returns the text of an element of Keys.
+// key returns the key that an element of Keys stands for, decoded from base64 if r.Base64 is set.
 func (r *keysRequest) key(raw json.RawMessage) (key string, err error) {
 	switch {
 	case raw[0] == '"':

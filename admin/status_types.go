@@ -2,7 +2,14 @@ package admin
 
 import "github.com/weirstream/weir/internal/report/jobstatus"
 
-// WaitBackfill means that new or changed readers are being computed from a stored table.
+// This file re-exports the types of the status document, so that programs outside this module can
+// name them. Package internal/report/jobstatus defines them and documents their fields.
+//
+// A node is a source, an operator, a sink or a dead-letter topic of the pipeline. The readers of a
+// table are the operators and sinks that take it as input.
+
+// WaitBackfill means that a watermark waits for a recomputation: new or changed readers are being
+// computed from the stored rows of a table.
 const WaitBackfill = jobstatus.WaitBackfill
 
 // Backfill is the progress of a table whose rows are passed to new or changed readers.
@@ -11,7 +18,7 @@ type Backfill = jobstatus.Backfill
 // Bounded is the progress of a bounded run, as of its last committed checkpoint.
 type Bounded = jobstatus.Bounded
 
-// ChannelSum counts the channels whose bytes and limits one Channel adds up.
+// ChannelSum counts the channels behind a Channel entry that adds up several of them.
 type ChannelSum = jobstatus.ChannelSum
 
 // Credentials are the certificates and the secret files of one instance.
@@ -61,10 +68,11 @@ type View = jobstatus.View
 // ViewState tells whether a view can be read, and why not.
 type ViewState = jobstatus.ViewState
 
-// Recent is what instances know from watching the job over time.
+// Recent holds what the instances have observed over time, such as stalled watermarks and the
+// notices of the last five minutes.
 type Recent = jobstatus.Recent
 
-// RecordCount counts the records of one node that had the same fate.
+// RecordCount counts the recent records of one node that have the same cause, such as a Notice.
 type RecordCount = jobstatus.RecordCount
 
 // Stall is an operator whose watermark does not advance although its input does.
@@ -139,7 +147,7 @@ const (
 // GraphEdge connects two nodes, which it names by their IDs.
 type GraphEdge = jobstatus.GraphEdge
 
-// Load tells how hard a node works.
+// Load tells how busy a node is.
 type Load = jobstatus.Load
 
 // PastCheckpoint is a committed checkpoint with the durations of its phases.
@@ -156,8 +164,8 @@ const (
 	InputGone   = jobstatus.InputGone
 )
 
-// InputRisk is the input of one source that is read again after a restore, in the partition where
-// the least time is left.
+// InputRisk tells how close retention is to deleting input of one source that a restore would read
+// again. It describes the partition with the least time left.
 type InputRisk = jobstatus.InputRisk
 
 // Notice counts the records of a source, a step or a sink that were late, dropped, unmatched or
@@ -311,7 +319,7 @@ type Throttle = jobstatus.Throttle
 // Tracing counts the spans of one instance.
 type Tracing = jobstatus.Tracing
 
-// Wait tells why the watermark of an operator is not further, and so why its windows stay open.
+// Wait tells what holds the watermark of an operator back, and so keeps its windows open.
 type Wait = jobstatus.Wait
 
 // WaitReason classifies a Wait.
@@ -332,7 +340,8 @@ const (
 	WaitData        = jobstatus.WaitData
 )
 
-// WatermarkState tells whether a watermark is a time.
+// WatermarkState tells whether a watermark is an ordinary time, is missing, or is the special value
+// for the beginning or the end of time.
 type WatermarkState = jobstatus.WatermarkState
 
 // The states of a watermark, from the lowest to the highest.

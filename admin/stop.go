@@ -8,6 +8,10 @@ import (
 	"time"
 )
 
+// This file has both sides of a graceful shutdown over HTTP. The client sends DELETE /api/v1/job
+// and then polls the status. The server delays its exit until the client has seen how the job
+// ended.
+
 // followed is the query parameter with which a client that requested a stop polls for its outcome.
 const followed = "stopping"
 
@@ -20,7 +24,8 @@ type farewell struct {
 	told    chan struct{}
 }
 
-// note is called for each status that is given out.
+// note is called after a status was sent. It closes told if the status is final and r is a poll of
+// FollowStop. The query parameter tells such a poll from the requests of other clients.
 func (f *farewell) note(r *http.Request, st *Status) {
 	if r.URL.Query().Has(followed) && (st.State == Stopped || st.State == Failed) {
 		f.once.Do(func() { close(f.told) })

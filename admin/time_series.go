@@ -2,6 +2,8 @@ package admin
 
 import "github.com/weirstream/weir/internal/report/jobstatus"
 
+// This file has the metrics of operators and of event time: watermarks, late records and disorder.
+
 // operatorSeries are the metrics of the steps of the plan.
 func operatorSeries() []series {
 	labels := []string{"operator"}
@@ -9,6 +11,8 @@ func operatorSeries() []series {
 		items:  func(s *Status) []Operator { return s.Operators },
 		labels: func(o Operator) []string { return []string{o.Operator} },
 	}
+	// timed is for values that mainly concern operators with a watermark. Other operators get a
+	// sample only while their value is above 0.
 	timed := func(value func(Operator) int64) func(*Status, emit) {
 		return func(s *Status, emit emit) {
 			for _, o := range s.Operators {
@@ -43,6 +47,7 @@ func operatorSeries() []series {
 	}
 }
 
+// emitViews emits 1 for each step of a SQL job, with the view or table that the step belongs to.
 func emitViews(s *Status, emit emit) {
 	for _, o := range s.Operators {
 		if o.Location.View != "" {
@@ -51,6 +56,8 @@ func emitViews(s *Status, emit emit) {
 	}
 }
 
+// emitWatermark emits w in seconds since the Unix epoch. It emits nothing if w is missing, or is
+// the beginning or the end of time.
 func emitWatermark(emit emit, w Watermark, label string) {
 	if w.Time != nil {
 		emit(float64(w.Time.UnixMilli())/1000, label)
@@ -98,6 +105,8 @@ func clockSeries() []series {
 	}
 }
 
+// emitConditions emits how many partitions of a source are in each condition, such as idle or
+// paused. A condition without partitions gets 0.
 func emitConditions(c *SourceClock, emit emit) {
 	counts := map[string]float64{}
 	for _, p := range c.Partitions {

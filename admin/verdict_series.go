@@ -2,6 +2,7 @@ package admin
 
 import "github.com/weirstream/weir/internal/report/jobstatus"
 
+// verdictSeries is the metric of the verdict, the summary of a job's health.
 func verdictSeries() []series {
 	return []series{{
 		name: "weir_job_verdict", labels: []string{"verdict"},
@@ -14,6 +15,8 @@ func verdictSeries() []series {
 	}}
 }
 
+// diskSeries are the metrics of the file systems that the job writes to. The label setting is the
+// configuration key of the directory, such as state.dir.
 func diskSeries() []series {
 	labels := []string{"setting"}
 	each := func(value func(Disk) float64) func(*Status, emit) {

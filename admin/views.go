@@ -11,9 +11,14 @@ import (
 	"github.com/weirstream/weir/internal/formats/viewhttp"
 )
 
+// This file puts access control, connection limits and metrics around the ViewServer, which serves
+// the rows of views. Two kinds of request hold a connection for long: a stream follows the changes
+// of a view, and a waiting read blocks until a checkpoint or an input offset is committed.
+
 const viewsPath = "/api/v1/views"
 
-// maxViewConnections keeps streams and waiting reads from taking the connections that probes need.
+// maxViewConnections is the number of open connections above which requests for views are refused.
+// It leaves 32 connections for probes and the other routes.
 const maxViewConnections = maxConnections - 32
 
 // ViewServer answers the authorized requests below /api/v1/views. Any goroutine may call it.
@@ -37,12 +42,16 @@ func heldByViews(views ViewServer) int {
 type ViewStats struct {
 	View string
 	// Ready is true if the view can be read. Age is then that of its checkpoint.
-	Ready                    bool
-	Age                      time.Duration
+	Ready bool
+	Age   time.Duration
+	// Reads counts the authorized requests, and Refusals those of them that failed. Streams is the
+	// number of clients that currently follow the view.
 	Reads, Refusals, Streams int64
 }
 
-// withViews serves views in front of others. A ServeMux would redirect a key that is empty or a dot.
+// withViews returns a handler that serves the routes of views and passes all other requests to
+// others. Views bypass the ServeMux because a key is part of the path, and a ServeMux would
+// redirect a path whose key is empty or a dot.
 func (s *Server) withViews(others http.Handler) http.Handler {
 	if s.opts.Views == nil {
 		return others
@@ -58,12 +67,13 @@ func (s *Server) withViews(others http.Handler) http.Handler {
 			refusal = &StateError{Busy, "the instance has too many connections; retry the request, or use a smaller pool"}
 		}
 		if refusal != nil {
-			text, _ := json.Marshal(refusal) // two strings
+			text, _ := json.Marshal(refusal) // cannot fail for two strings
 			status, kind, body := viewhttp.Refusal(r, refusal.Reason.status(), text)
 			s.writeStatus(w, status, kind, body)
 			return
 		}
-		// A client that must connect again reaches another instance, before this one exits.
+		// During a handover or a shutdown the connection is closed after the response. The client
+		// then connects again, and can reach another instance before this one exits.
 		if leaving, _ := s.leaving(); !leaving {
 			s.connections.keepAlive(w)
 		}
@@ -71,7 +81,8 @@ func (s *Server) withViews(others http.Handler) http.Handler {
 	})
 }
 
-// authorizeViews accepts the read-only token, and each request that authorize accepts.
+// authorizeViews returns nil if r has the read-only token, or if authorize accepts r. If the server
+// has a read-only token, each refusal asks for a token, since that would admit a remote client too.
 func (s *Server) authorizeViews(r *http.Request) *StateError {
 	token, sent := bearerToken(r)
 	if sent && s.opts.ReadToken != "" && equalTokens(token, s.opts.ReadTokenFile.Or(s.opts.ReadToken)) {

@@ -36,7 +36,8 @@ const policyFormat = "default-src 'none'; script-src 'self' 'sha256-%s'; style-s
 	"connect-src 'self'; " +
 	"base-uri 'none'; form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'; trusted-types 'none'"
 
-// Register adds a route for each file. Other paths stay unknown to mux.
+// Register adds a route for each file. Other paths stay unknown to mux. boot.js is inlined into
+// index.html, and the Content-Security-Policy allows it by its digest.
 func Register(mux *http.ServeMux) {
 	script := strings.ReplaceAll(boot, "\r\n", "\n") // as the browser does before it computes the digest
 	digest := sha256.Sum256([]byte(script))
@@ -66,7 +67,7 @@ func (f file) ServeHTTP(w http.ResponseWriter, _ *http.Request) {
 	h.Set("X-Frame-Options", "DENY")
 	h.Set("Referrer-Policy", "no-referrer")
 	h.Set("Cache-Control", "no-cache") // the next instance at this address may be another release
-	_, _ = w.Write(f.text)             // the client has gone
+	_, _ = w.Write(f.text)             // fails only if the client has gone
 }
 
 // contentType does not use package mime, whose answers depend on the files of the host.
