@@ -52,7 +52,8 @@ type Batch struct {
 	LeaderEpoch             int32
 	ProducerID              int64
 	ProducerEpoch           int16
-	// Transactional and Control say that the batch belongs to a transaction, and that it ends one.
+	// Transactional is true if the batch belongs to a transaction. Control is true if it holds a
+	// control record, such as the marker that commits or aborts a transaction.
 	Transactional, Control bool
 	// Count is the number of records: fewer than the offsets, even none, where a topic is compacted.
 	Count int
@@ -62,7 +63,8 @@ type Batch struct {
 	records                      []byte
 }
 
-// Next takes the first batch off what a partition's response holds.
+// Next cuts the first batch off data, the fetched bytes of one partition, and verifies its
+// checksum. The batch is a view into data.
 func Next(data []byte) (b Batch, rest []byte, err error) {
 	if len(data) <= atMagic {
 		return b, nil, ErrCut
@@ -73,6 +75,7 @@ func Next(data []byte) (b Batch, rest []byte, err error) {
 	if data[atMagic] > magic {
 		return b, nil, fmt.Errorf("it has format %d, which this binary does not know", data[atMagic])
 	}
+	// The length field counts the bytes after itself, which begin with the leader epoch.
 	size := int64(binary.BigEndian.Uint32(data[atLength:])) + atLeaderEpoch
 	if size < atRecords {
 		return b, nil, fmt.Errorf("it is damaged: %d bytes are too few for a record batch", size)
@@ -106,10 +109,11 @@ func parse(data []byte) Batch {
 	}
 }
 
-// controlAbort is the type of an abort marker, in the second half of a control record's key.
+// controlAbort is the type of an abort marker. The key of a control record is a version and a type,
+// of two bytes each.
 const controlAbort = 0
 
-// Aborts says that the batch ends a transaction of its producer by aborting it.
+// Aborts reports whether the batch is the marker that aborts a transaction of its producer.
 func (b *Batch) Aborts() bool {
 	if !b.Control {
 		return false

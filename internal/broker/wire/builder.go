@@ -9,8 +9,8 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
-// Builder encodes a record batch. Add copies each record to the place that it is sent from. The
-// zero value is an empty batch.
+// Builder encodes a record batch. Add copies each record to the place that it is sent from. Reset
+// must come before the first Add, because the zero value has no room for the head of the batch.
 type Builder struct {
 	buf []byte
 	// Count is the number of records.
@@ -46,10 +46,12 @@ func Bound(r *record.Record) int {
 	return n
 }
 
-// Reset starts a new batch that uses room as its buffer.
+// Reset starts a new batch. It reuses the memory of room, which may be nil, and reserves the bytes
+// of the batch's head, which Seal fills in.
 func (b *Builder) Reset(room []byte) { *b = Builder{buf: append(room[:0], make([]byte, atRecords)...)} }
 
-// GoOn copies the unfinished batch of other into the buffer of b.
+// GoOn copies the unfinished batch of other into the buffer of b, so that the batch can continue
+// there when it outgrows its first buffer.
 func (b *Builder) GoOn(other *Builder) {
 	room := b.buf
 	*b = *other
@@ -106,7 +108,7 @@ func (b *Builder) Seal(p Producer, c *Compressor) ([]byte, error) {
 	head := b.buf
 	binary.BigEndian.PutUint64(head, 0) // the broker gives the offset
 	binary.BigEndian.PutUint32(head[atLength:], uint32(len(b.buf)-atLeaderEpoch))
-	binary.BigEndian.PutUint32(head[atLeaderEpoch:], ^uint32(0))
+	binary.BigEndian.PutUint32(head[atLeaderEpoch:], ^uint32(0)) // -1: the broker sets it
 	head[atMagic] = magic
 	binary.BigEndian.PutUint16(head[atAttributes:], attributes)
 	binary.BigEndian.PutUint32(head[atLastDelta:], uint32(b.Count-1))
@@ -137,7 +139,7 @@ func appendVarint(dst []byte, v int64) []byte {
 // differs from an empty one.
 func appendField(dst, b []byte) []byte {
 	if b == nil {
-		return append(dst, 1)
+		return append(dst, 1) // the zigzag encoding of -1
 	}
 	return append(appendVarint(dst, int64(len(b))), b...)
 }

@@ -61,6 +61,9 @@ type Decompressor struct {
 	all  []byte // for snappy, which needs a preallocated buffer
 }
 
+// decompress returns the records of a batch with the codec c. Uncompressed data is returned as it
+// is. Any other result is a copy, which later calls leave alone. A result of more than d.Limit
+// bytes is an error.
 func (d *Decompressor) decompress(c Codec, data []byte) ([]byte, error) {
 	if c == None {
 		return data, nil
@@ -94,7 +97,7 @@ func (d *Decompressor) decompress(c Codec, data []byte) ([]byte, error) {
 // Decompressor.Limit still bounds the output.
 const zstdWindow = 128 << 20
 
-// spareBytes is the most that a Decompressor keeps for the next batch.
+// spareBytes is the largest capacity of Decompressor.out that is kept for the next batch.
 const spareBytes = 16 << 20
 
 func (d *Decompressor) tooLarge() error {
@@ -188,6 +191,7 @@ func (c *Compressor) compress(data []byte) ([]byte, error) {
 // lz4Block is the size of the blocks that Kafka's own clients write.
 const lz4Block = lz4.Block64Kb
 
+// stream returns the reused gzip or lz4 writer, set to write to c.out.
 func (c *Compressor) stream() (io.WriteCloser, error) {
 	switch c.Codec {
 	case GZIP:

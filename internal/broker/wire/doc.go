@@ -10,6 +10,11 @@
 //
 // A record is a view into the memory of its partition.
 //
+// The package also has the request OffsetForLeaderEpoch, and reads two responses of the handshake
+// of a connection. Constants such as fetchKey are Kafka's API keys. A request starts with four
+// bytes that hold the size of the rest. In a call such as r.array(length, 6), the number is the
+// least size of an element in bytes, by which the length is checked.
+//
 // The format is documented at https://kafka.apache.org/documentation/#messageformat, the requests
 // at https://kafka.apache.org/protocol. Whatever a broker sends may be damaged: every length is
 // checked against what is there, and a batch against its checksum, before anything is allocated for

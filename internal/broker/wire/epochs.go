@@ -21,9 +21,10 @@ type EpochsRequest struct{ Partitions []EpochPartition }
 type EpochPartition struct {
 	Topic     string
 	Partition int32
-	// LeaderEpoch is that of the metadata, -1 where it is not known.
+	// LeaderEpoch is the epoch of the current leader according to the metadata, or -1.
 	LeaderEpoch int32
-	Epoch       int32
+	// Epoch is the leader epoch whose end offset is requested.
+	Epoch int32
 }
 
 // Append appends the request to dst, as it is sent.
@@ -31,7 +32,7 @@ func (q *EpochsRequest) Append(dst []byte, h Header) []byte {
 	start := len(dst)
 	dst = h.append(dst, epochsKey, EpochsVersion)
 	i32 := func(v int32) { dst = binary.BigEndian.AppendUint32(dst, uint32(v)) }
-	i32(-1) // no replica
+	i32(-1) // replica_id: the client is a consumer
 	topics := byTopic(q.Partitions, func(p *EpochPartition) string { return p.Topic })
 	i32(int32(len(topics)))
 	for _, parts := range topics {

@@ -48,7 +48,8 @@ const (
 
 // FetchRequest asks for records as a read_committed consumer does: up to the last stable offset.
 type FetchRequest struct {
-	// MaxWait is how long the broker may wait for data, in milliseconds; MaxBytes bounds the response, but for one batch.
+	// MaxWait is how long the broker may wait for data, in milliseconds. MaxBytes limits the size
+	// of the response, except that the first batch always comes whole.
 	MaxWait, MaxBytes int32
 	// Partitions are read in their order until the response is full.
 	Partitions []FetchPartition
@@ -62,7 +63,7 @@ type FetchRequest struct {
 type FetchPartition struct {
 	Topic     string
 	Partition int32
-	// LeaderEpoch is that of the metadata, -1 where it is not known.
+	// LeaderEpoch is the epoch of the current leader according to the metadata, or -1.
 	LeaderEpoch int32
 	Offset      int64
 	MaxBytes    int32
@@ -83,7 +84,7 @@ func (q *FetchRequest) Append(dst []byte, version int16, h Header) []byte {
 	start := len(dst)
 	dst = h.append(dst, fetchKey, version)
 	i32 := func(v int32) { dst = binary.BigEndian.AppendUint32(dst, uint32(v)) }
-	i32(-1) // no replica
+	i32(-1) // replica_id: the client is a consumer
 	i32(q.MaxWait)
 	i32(1) // min_bytes
 	i32(q.MaxBytes)
@@ -93,7 +94,7 @@ func (q *FetchRequest) Append(dst []byte, version int16, h Header) []byte {
 		dst = append(dst, readCommitted)
 	}
 	if version >= fetchSessions {
-		i32(0)
+		i32(0) // session_id
 		i32(sessionless)
 	}
 	topics := neighbours(q.Partitions)
@@ -160,7 +161,7 @@ type FetchResponse struct {
 	// Throttle is throttle_time_ms. A broker that throttles a fetch returns no partitions.
 	Throttle   time.Duration
 	Partitions []Fetched
-	// next is where Partition begins to look.
+	// next is the index at which the method Partition starts its search: after its last hit.
 	next int
 }
 
@@ -168,18 +169,18 @@ type FetchResponse struct {
 type Fetched struct {
 	Topic                     string
 	Partition                 int32
-	Code                      int16
+	Code                      int16 // Kafka's error code
 	HighWatermark, LastStable int64
 	Aborted                   []Aborted
 	// PreferredReplica is the broker to fetch this partition from (KIP-392), or -1.
 	PreferredReplica int32
-	// Records are record batches, the last of which may be cut. The memory is of this partition
-	// alone, and may go to reuse.GiveBack.
+	// Records holds record batches, the last of which may be incomplete. No other partition shares
+	// this memory, so the caller may recycle it with reuse.GiveBack.
 	Records []byte
 }
 
-// Aborted is a transaction that was aborted: batches of its producer from one offset on, up to the
-// marker, do not count.
+// Aborted is an aborted transaction. A consumer skips the batches of the producer from FirstOffset
+// up to the abort marker.
 type Aborted struct{ ProducerID, FirstOffset int64 }
 
 // TooLargeError means that one record batch makes a response exceed the size limit. A broker always
@@ -200,8 +201,9 @@ func (e *TooLargeError) Error() string {
 		e.Size, maxResponse>>20, e.Topic, e.Partition, e.Next)
 }
 
-// tooLarge scans an oversized response without buffering it. It returns a *TooLargeError if one
-// batch takes more than half of it.
+// tooLarge looks for the cause of an oversized response, without buffering the response. It returns
+// a *TooLargeError if the first batch of a partition takes more than half of the size. Otherwise it
+// returns nil, or the error of reading.
 func tooLarge(src *bufio.Reader, size int, version int16) error {
 	r := reader{src: src, left: size}
 	r.fetchHead(version)
@@ -231,7 +233,7 @@ const fetchedBytes = 30
 // ReadFetch reads the response of size bytes to a fetch, after its size and correlation id.
 func ReadFetch(src *bufio.Reader, size int, version int16) (*FetchResponse, error) {
 	r := newReader(src, size)
-	if r.err != nil {
+	if r.err != nil { // the response exceeds maxResponse
 		return nil, cmp.Or(tooLarge(src, size, version), r.err)
 	}
 	resp := r.fetchHead(version)
@@ -265,7 +267,7 @@ func (r *reader) fetchedHead(topic string, version int16) Fetched {
 		PreferredReplica: -1,
 	}
 	if version >= fetchLogStart {
-		r.skip(8)
+		r.skip(8) // the log start offset
 	}
 	for range r.array(int(r.int32()), 16) {
 		f.Aborted = append(f.Aborted, Aborted{ProducerID: r.int64(), FirstOffset: r.int64()})

@@ -5,13 +5,17 @@ import (
 	"bytes"
 )
 
+// A client library opens the connections. This file lets Weir inspect two responses of that
+// handshake: ApiVersions and SaslAuthenticate.
+
 // VersionRange is the versions of one API that a broker supports, both ends included.
 type VersionRange struct{ Min, Max int16 }
 
 // Versions are the APIs that a broker supports, by key.
 type Versions map[int16]VersionRange
 
-// The first flexible versions of ApiVersions and SaslAuthenticate.
+// The first flexible versions of ApiVersions and SaslAuthenticate, in which lengths are varints and
+// structures end with tagged fields (KIP-482).
 const (
 	versionsFlexible     = 3
 	authenticateFlexible = 2
@@ -55,5 +59,6 @@ func SessionLifetimeAt(response []byte, version int16) (offset int, ok bool) {
 	r.skip(2)                  // the error code
 	_ = r.string()             // the error message
 	r.skip(max(r.length(), 0)) // the mechanism's bytes
+	// Version 0 lacks the field, which takes eight bytes.
 	return len(response) - r.left, version > 0 && r.err == nil && r.left >= 8
 }

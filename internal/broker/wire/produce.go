@@ -45,6 +45,8 @@ const smallBatch = 4 << 10
 
 // frame is a request as a list of buffers: encoded fields, and references to record batches.
 type frame struct {
+	// pieces are the finished buffers, and size is the sum of their lengths. text has the bytes
+	// that were encoded since the last piece.
 	pieces net.Buffers
 	text   []byte
 	size   int
@@ -75,13 +77,15 @@ func (f *frame) string(s string) {
 	f.text = append(f.text, s...)
 }
 
-// noTags ends a structure.
+// noTags ends a structure with an empty list of tagged fields, if the version has those.
 func (f *frame) noTags() {
 	if f.flexible {
 		f.text = append(f.text, 0)
 	}
 }
 
+// batch writes a record batch with its length. A large batch is not copied, and becomes a piece of
+// its own.
 func (f *frame) batch(data []byte) {
 	f.length(len(data))
 	if len(data) < smallBatch {
@@ -93,7 +97,7 @@ func (f *frame) batch(data []byte) {
 	f.size += len(data)
 }
 
-// cut ends a piece of text.
+// cut finishes f.text as a piece. Later fields continue in the rest of the same buffer.
 func (f *frame) cut() {
 	f.pieces = append(f.pieces, f.text)
 	f.size += len(f.text)
@@ -133,7 +137,7 @@ type ProduceResponse struct {
 	Throttle time.Duration
 	// Brokers are the addresses of leaders named in Partitions, by broker id.
 	Brokers map[int32]Address
-	// next is where Partition begins to look.
+	// next is the index at which the method Partition starts its search: after its last hit.
 	next int
 }
 
@@ -141,7 +145,7 @@ type ProduceResponse struct {
 type Produced struct {
 	Topic     string
 	Partition int32
-	Code      int16
+	Code      int16 // Kafka's error code
 	// Offset is that of the batch's first record.
 	Offset int64
 	// Leader and LeaderEpoch are the leader hint of a NOT_LEADER_OR_FOLLOWER response, or -1.
@@ -172,18 +176,19 @@ func ReadProduce(src *bufio.Reader, size int, version int16) (*ProduceResponse, 
 	}
 	resp.Throttle = r.throttle()
 	r.tags(func(tag int) {
-		if tag == 0 {
+		if tag == 0 { // node_endpoints
 			resp.Brokers = r.addresses()
 		}
 	})
 	return resp, r.end()
 }
 
+// produced reads the response for one partition of topic.
 func (r *reader) produced(topic string, version int16) Produced {
 	p := Produced{Topic: topic, Partition: r.int32(), Code: r.int16(), Offset: r.int64(), Leader: -1, LeaderEpoch: -1}
 	r.skip(8) // the log append time
 	if version >= produceLogStart {
-		r.skip(8)
+		r.skip(8) // the log start offset
 	}
 	if version < produceRecordErrors {
 		return p
@@ -198,13 +203,14 @@ func (r *reader) produced(topic string, version int16) Produced {
 	}
 	_ = r.string() // error_message
 	r.tags(func(tag int) {
-		if tag == 0 {
+		if tag == 0 { // current_leader
 			p.Leader, p.LeaderEpoch = r.int32(), r.int32()
 		}
 	})
 	return p
 }
 
+// addresses reads the brokers of the tagged field node_endpoints.
 func (r *reader) addresses() map[int32]Address {
 	all := map[int32]Address{}
 	for range r.array(r.length(), 11) {

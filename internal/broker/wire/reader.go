@@ -19,10 +19,10 @@ var errShort = errors.New("a response ends in the middle of a value")
 // returns zero values.
 type reader struct {
 	src *bufio.Reader
-	// left is what the response still has.
+	// left is the number of unread bytes of the response.
 	left int
 	err  error
-	zero [8]byte
+	zero [8]byte // what fixed returns after an error
 	// flexible is true if lengths are varints and structures end with tagged fields (KIP-482).
 	flexible bool
 }
@@ -75,7 +75,8 @@ func (r *reader) bytes(n int) []byte {
 	return b
 }
 
-// uvarint takes an unsigned number of the flexible versions.
+// uvarint reads an unsigned varint of up to five bytes, as the flexible versions have them. It caps
+// the result at math.MaxInt32.
 func (r *reader) uvarint() int {
 	v := uint64(0)
 	for shift := 0; shift < 35 && r.err == nil; shift += 7 {
@@ -91,7 +92,9 @@ func (r *reader) uvarint() int {
 	return 0
 }
 
-// array takes the length of an array whose elements have at least size bytes each.
+// array checks the length of an array, which the caller has just read, against the rest of the
+// response. Each element has at least size bytes. It returns the number of elements to read, which
+// is 0 for a null array and after an error.
 func (r *reader) array(length, size int) int {
 	if r.err == nil && length > r.left/size {
 		r.err = fmt.Errorf("a response of %d more bytes cannot have %d elements of %d", r.left, length, size)
@@ -148,7 +151,7 @@ func (r *reader) tags(known func(tag int)) {
 	}
 }
 
-// end returns what was wrong with the response, which must have nothing left.
+// end returns the first error of reading, or an error if the response has unread bytes.
 func (r *reader) end() error {
 	if r.err == nil && r.left > 0 {
 		return fmt.Errorf("a response has %d bytes too many", r.left)

@@ -13,8 +13,9 @@ import (
 // Records are the records of a batch that are not read yet.
 type Records struct {
 	batch *Batch
-	data  []byte
-	left  int
+	// data is the encoding of the unread records, and left is their number.
+	data []byte
+	left int
 	// slab has room for headers: one allocation serves those of many records.
 	slab []record.Header
 	// Headers counts the headers read.
@@ -50,9 +51,8 @@ func (r *Records) Unread() []byte { return r.data }
 // Bytes is the size of what is not read yet.
 func (r *Records) Bytes() int { return len(r.data) }
 
-// Append reads up to n records and appends them to dst. Each is like the template but for its key,
-// value, headers, timestamp and offset; keys and values are views into the response, or into what
-// it was decompressed to.
+// Append reads up to n records and appends them to dst. Each record gets the Partition, Source and
+// Group of template. Keys and values are views into the response, or into the decompressed batch.
 func (r *Records) Append(dst []record.Record, template record.Record, n int) ([]record.Record, error) {
 	n = min(n, r.left)
 	at := len(dst)
@@ -74,6 +74,7 @@ func (r *Records) Append(dst []record.Record, template record.Record, n int) ([]
 func (r *Records) next(into *record.Record) error {
 	data := r.data
 	size, n := varint(data)
+	// After its length, a record has six fields of at least one byte each.
 	if n <= 0 || size < 6 || size > int64(len(data)-n) {
 		return errDamaged
 	}
@@ -100,7 +101,9 @@ func (r *Records) next(into *record.Record) error {
 	return nil
 }
 
-// place completes a record with its offset and timestamp, given relative to those of the batch.
+// place sets the offset and the timestamp of a record, and counts it as read. delta and stamp are
+// relative to the first offset and timestamp of the batch. With LogAppendTime, all records have the
+// broker's timestamp, which the batch stores as its maximum.
 func (r *Records) place(into *record.Record, delta, stamp int64) {
 	into.Offset = r.batch.FirstOffset + delta
 	into.SetTimestamp(r.batch.firstTimestamp + stamp)
@@ -113,6 +116,9 @@ func (r *Records) place(into *record.Record, delta, stamp int64) {
 // nextPlain reads one record quickly if it is of the usual kind: it has a value and no headers, and
 // each of its numbers takes at most two bytes. For any other record it changes nothing and returns
 // false.
+//
+// The numbers stay in zigzag encoding until they are used: the low bit is the sign, n>>1 is a value
+// that is not negative, and 1 stands for -1.
 func (r *Records) nextPlain(into *record.Record) bool {
 	data := r.data
 	if len(data) < 9 { // the attributes and four numbers
@@ -123,11 +129,15 @@ func (r *Records) nextPlain(into *record.Record) bool {
 	delta, at := shortVarint(data, at)
 	keySize, keyAt := shortVarint(data, at)
 	end, keyEnd := start+size>>1, keyAt+keySize>>1
+	// Leave the record to next if a number is long, if the size is negative or exceeds the data, or
+	// if the key leaves no room for the value's length and the header count.
 	if size|stamp|delta|keySize >= longVarint || size&1 != 0 || end > len(data) || keyEnd+2 > end {
 		return false
 	}
 	valueSize, valueAt := shortVarint(data, keyEnd)
 	last := end - 1 // the number of headers
+	// The value must end right before the header count, and that count must be 0. The only negative
+	// key length taken here is -1, a null key.
 	if valueSize != (last-valueAt)<<1 || data[last] != 0 || keySize&1 != 0 && keySize != 1 {
 		return false
 	}
@@ -196,9 +206,11 @@ func field(data []byte) (value, rest []byte, ok bool) {
 // headerSlab is the most headers that room is made for at once.
 const headerSlab = 1024
 
-// headers reads the last part of a record.
+// headers reads the headers, which are the last part of a record. It reports false if they are
+// damaged or do not end exactly where data ends.
 func (r *Records) headers(data []byte) ([]record.Header, bool) {
 	count, n := varint(data)
+	// A header takes at least two bytes, for the lengths of its key and its value.
 	if n <= 0 || count < 0 || count > int64(len(data)-n)/2 {
 		return nil, false
 	}
@@ -207,6 +219,7 @@ func (r *Records) headers(data []byte) ([]record.Header, bool) {
 		return nil, len(data) == 0
 	}
 	if need := int(count); need > len(r.slab) {
+		// Expect the remaining records to have as many headers as this one.
 		r.slab = make([]record.Header, max(need, min(need*r.left, headerSlab)))
 	}
 	headers := r.slab[:count:count]

@@ -4,7 +4,8 @@ import "slices"
 
 // Columns is a set of columns or top-level JSON members. The zero value is empty.
 type Columns struct {
-	// With all, the set has every column except names.
+	// If all is false, the set consists of names. If it is true, the set has every column except
+	// names.
 	all   bool
 	names []string
 }
@@ -34,6 +35,7 @@ func (c Columns) complement() Columns { return Columns{all: !c.all, names: c.nam
 // Union returns the columns that c or other has.
 func (c Columns) Union(other Columns) Columns {
 	all := c.all || other.all
+	// If the union has the form "all except", it lists only the names that neither set has.
 	names := slices.DeleteFunc(slices.Concat(c.names, other.names), func(name string) bool {
 		return all && (c.Has(name) || other.Has(name))
 	})
@@ -47,7 +49,8 @@ func (c Columns) Has(name string) bool { return c.all != slices.Contains(c.names
 // IsEmpty reports whether the set includes no name.
 func (c Columns) IsEmpty() bool { return !c.all && len(c.names) == 0 }
 
-// Names returns the sorted names. The result is nil only for a set that derives from All.
+// Names returns the sorted names. It returns nil for a set that cannot be listed, because it is All
+// or all but some columns. An empty set gives an empty slice that is not nil.
 func (c Columns) Names() []string {
 	if c.all {
 		return nil

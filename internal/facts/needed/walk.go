@@ -1,5 +1,6 @@
-// Package needed finds the columns that the readers of each stream need. The lowering of SQL and all
-// phases of the compiler use this one walk, and state only what a single step reads.
+// Package needed finds the columns that the readers of each stream need. It walks a graph from the
+// sinks to the sources. The translation of SQL into operators and all phases of the compiler share
+// this walk, and each states only what a single step reads.
 package needed
 
 import "slices"
@@ -11,8 +12,9 @@ type Need struct {
 	Inputs  []Columns
 }
 
-// Walk returns the Need of the given nodes and of all nodes upstream. reads returns what a node
-// needs of one input if its own readers need results. Walk calls it once for each edge.
+// Walk returns the Need of the given nodes and of all nodes upstream. The callback reads returns
+// the columns that n needs of the input with the given index, provided that the readers of n need
+// the columns in results. Walk calls it once for each edge, after all readers of n.
 func Walk[N comparable](nodes []N, inputs func(N) []N, reads func(n N, input int, results Columns) Columns) map[N]Need {
 	needs := map[N]Need{}
 	for _, n := range slices.Backward(inputsFirst(nodes, inputs)) {

@@ -8,10 +8,12 @@ import (
 	"github.com/weirstream/weir/internal/sql/types"
 )
 
-// Key is what is known of a unique key, or of a part of one. The zero value knows nothing.
+// Key describes a unique key, or a part of one: a member of a struct or an element of a list. The
+// zero value is a key about which nothing is known.
 type Key struct {
 	Type types.Type
-	// IsColumn is true for a column of primary_key, which has the type that its readers state.
+	// IsColumn is true for a column of a source's primary_key. Such a column has the type as which
+	// it is read, so reading it never counts as a lossy conversion.
 	IsColumn bool
 	// Parts has the members by name, or the elements by their position from 1. It is nil if they are
 	// unknown, and empty for a constant.
@@ -60,7 +62,9 @@ const (
 	Distinct
 )
 
-// Judge tells whether reads together determine k.
+// Judge tells whether two rows with different keys k always differ in one of reads. That is so if
+// one read keeps the whole key, or if every part of the key is determined in turn. For the key
+// {region, id}, reading both members gives Distinct, and reading only id gives Merges.
 func (k Key) Judge(reads ...Read) Verdict {
 	verdict := Merges
 	byPart := map[string][]Read{}
@@ -74,6 +78,7 @@ func (k Key) Judge(reads ...Read) Verdict {
 	}
 
 	if k.Parts == nil {
+		// The reads take parts of a key whose parts are unknown, so they may or may not cover it.
 		if len(byPart) > 0 {
 			return max(verdict, Unknown)
 		}
@@ -87,6 +92,8 @@ func (k Key) Judge(reads ...Read) Verdict {
 	return max(verdict, worstPart)
 }
 
+// readAs judges a read of the whole of k that converts it to t. The kind Invalid means no
+// conversion in t, and an unknown type in k.Type.
 func (k Key) readAs(t types.Type) Verdict {
 	switch {
 	case k.IsColumn, t.Kind == types.Invalid, KeepsApart(k.Type, t):
@@ -99,7 +106,8 @@ func (k Key) readAs(t types.Type) Verdict {
 	return Unknown
 }
 
-// KeepsApart reports whether a conversion gives different results for different values.
+// KeepsApart reports whether a conversion gives different results for different values. That holds
+// for the text of anything but bytes, between integer types, and for a lossless assignment.
 func KeepsApart(from, to types.Type) bool {
 	return to.Kind == types.String && from.Kind != types.Bytes || from.IsInteger() && to.IsInteger() ||
 		types.Assignable(from, to) && types.Lossless(from, to)

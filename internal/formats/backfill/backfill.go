@@ -1,5 +1,9 @@
 // Package backfill describes the work of computing new and changed readers from stored tables.
 //
+// A job stores all current rows of a table. After an edit of the pipeline, it can scan the table,
+// which sends those rows downstream again. A reader is an operator that builds its state from such
+// a scan. The manual calls this a recomputation. Package recompute plans it.
+//
 // The comparison of two pipelines decides on a [Work]. Checkpoints store it until it is done, and
 // the coordinator sends it to the workers. Each worker derives a [Scan] for each table from it.
 package backfill
@@ -9,28 +13,33 @@ import "slices"
 // Version is the version of Work, and of the state that tables keep during a backfill.
 const Version = 1
 
-// SecondVersion marks a Work with one of these additions. A reader may have windows, or be an operator
-// without state that stores the positions of a ranking. A table may list keys for which it has no
-// entry, and retired keys. A reader may have saved the places of the rows that share a key.
+// SecondVersion is the version of a Work that uses a feature which the first version lacks. A
+// reader may have windows, or be a stateless operator that stores the positions of a ranking. A
+// table may list keys for which it has no entry, and retired keys (see retired.go). A reader may
+// have saved the order in which the rows that share a key have changed, so that the same row wins
+// after the backfill.
 const SecondVersion = 2
 
-// Work is a backfill. Blueprints store it as JSON.
+// Work is a backfill. Checkpoints store it as JSON within the blueprint, the stored job graph.
 type Work struct {
 	Version int `json:"version"`
 	// Tables are the stages whose rows are scanned, such as customers.rows.
 	Tables []string `json:"tables"`
 	// Readers are the operators whose state is computed from those rows.
 	Readers []string `json:"readers,omitempty"`
-	// Changed are the stateless operators on the way that have not processed the rows before.
+	// Changed are the stateless operators downstream of the tables that have not processed the rows
+	// before.
 	Changed []string `json:"changed,omitempty"`
 	Sinks   []Sink   `json:"sinks,omitempty"`
 }
 
 // Sink is an input of a sink that receives all rows of its table.
 type Sink struct {
+	// Name is the name of the sink, and From is that of its input.
 	Name string `json:"name"`
 	From string `json:"from"`
-	// Tombstones is true if the topic may have rows that the sink no longer writes.
+	// Tombstones is true if the topic may have rows that the sink no longer writes, as after a
+	// filter was made stricter. A scanned key that gives no row then gets a tombstone.
 	Tombstones bool `json:"tombstones,omitempty"`
 	// Within is the last unchanged operator that all former rows of the topic have passed, or "".
 	// A key whose row does not pass it gets no tombstone.
@@ -38,10 +47,13 @@ type Sink struct {
 	Guard  Guard  `json:"guard,omitzero"`
 }
 
-// Guard limits tombstones to keys in the notation of the new rows; see package notation.
+// Guard limits tombstones to keys that are written in the same notation as those of the new rows. A
+// database may take [7,1] and ["7",1] for one key, so a tombstone in an old notation could delete a
+// new row. See package notation.
 type Guard struct {
 	On bool `json:"on"`
-	// Example is a key in that notation, or "" if the types do not tell. It serves a subtask that has no row.
+	// Example is a key in that notation, or "" if the types do not tell. A subtask learns the
+	// notation from its rows, and uses Example while it has none.
 	Example string `json:"example,omitempty"`
 }
 
@@ -68,14 +80,16 @@ type Scan struct {
 	Routes     []Route
 }
 
-// Route leads the scanned rows to the readers that need them, and past all others.
+// Route is a tree of the steps that get the scanned rows. It leaves out the other steps downstream
+// of the table, which have those rows already.
 type Route struct {
 	// Step is the index of a step in the chain of the table.
 	Step int
 	// Next continues the route downstream of a stateless step. It is empty for the first step of a
 	// reader, whose results take their usual way.
 	Next []Route
-	// Repeats is true if the step has already applied on_error to these rows.
+	// Repeats is true if the step has processed these rows before. Its errors are then ignored,
+	// because on_error has been applied to them once.
 	Repeats bool
 	// Tombstones is true if the step needs a deletion for each scanned key that has no row here.
 	Tombstones bool

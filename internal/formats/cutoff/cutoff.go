@@ -1,5 +1,8 @@
 // Package cutoff describes the event times at which the input of a window is incomplete, because
 // the job reads only a part of a topic. Checkpoints store this description.
+//
+// If a source starts at 10:20, for example, the window from 10:00 to 11:00 lacks records. Such a
+// window is either skipped, which means not written, or it is written and reported as incomplete.
 package cutoff
 
 import "math"
@@ -47,7 +50,8 @@ type Delayer interface {
 	LastResult(t int64) int64
 }
 
-// Through returns the cutoff of the results of an operator whose input has c.
+// Through returns the cutoff of the results of an operator, where c is that of its input and d is
+// its state. A missing record affects results up to d.LastResult, so Skipped and Missed move there.
 func (c Cutoff) Through(d Delayer) Cutoff {
 	if c.Skipped != None().Skipped {
 		c.Skipped = d.LastResult(c.Skipped)
@@ -66,6 +70,7 @@ func (c Cutoff) Moved(earlier, later int64) Cutoff {
 	return c.Through(delay(later))
 }
 
+// delay is a Delayer whose results are at most that many milliseconds later than their records.
 type delay int64
 
 // LastResult implements Delayer.

@@ -5,6 +5,8 @@ import (
 	"strings"
 )
 
+// missedWindows captures how many of its windows a late record has missed, and how many it has. If
+// the two differ, the remaining windows have counted the record.
 var missedWindows = regexp.MustCompile(`, so (\d+) of its (\d+) windows had closed`)
 
 // LegacyReason returns the reason of a dead letter that has no weir.reason, given its weir.error. It

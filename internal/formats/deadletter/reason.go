@@ -7,7 +7,8 @@ import "errors"
 // Reason is the value of the header weir.reason. Topics keep these values, so they must never change.
 type Reason string
 
-// The reasons. A reader must assume the worst of any other.
+// The reasons. A reader that meets an unknown one must assume that the job may have used the
+// record.
 const (
 	// Failed means that on_error has applied.
 	Failed Reason = "error"

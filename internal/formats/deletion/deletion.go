@@ -21,12 +21,14 @@ const failedMark = record.InternalPrefix + "row fails"
 // MarkFailed declares that r takes a row away only because an expression fails on its new version.
 // The results of r inherit the mark.
 func MarkFailed(r *record.Record) {
-	if !IsFailed(r) { // other steps expect their header at the end
+	// The mark goes first, because other steps expect their own header at the end.
+	if !IsFailed(r) {
 		r.Headers = slices.Concat([]record.Header{{Value: []byte(failedMark)}}, r.Headers)
 	}
 }
 
-// IsFailed reports whether r or its cause has the mark of MarkFailed.
+// IsFailed reports whether r has the mark of MarkFailed, which it may have inherited from the
+// record that caused it.
 func IsFailed(r *record.Record) bool {
 	return slices.ContainsFunc(r.Headers, func(h record.Header) bool { return string(h.Value) == failedMark })
 }
@@ -73,12 +75,14 @@ func Plain(r record.Record, topic string) record.Record {
 	return r
 }
 
+// marks returns a test for the header with the given name whose value is topic.
 func marks(name, topic string) func(record.Header) bool {
 	return func(h record.Header) bool { return string(h.Key) == name && string(h.Value) == topic }
 }
 
-// Hold tells which tombstones of a topic wait for a barrier that follows all results of the input
-// before it. A later record of the same key cancels such a tombstone.
+// Hold selects the tombstones of a topic that a sink holds back. They wait for a checkpoint barrier
+// that arrives after all results of the input before it. A later record of the same key cancels a
+// waiting tombstone.
 type Hold uint8
 
 // The values of Hold, each of which includes the previous one.

@@ -53,6 +53,7 @@ func sum(text string) (total time.Duration, ok bool) {
 		total += time.Duration(int64(d) * factor)
 		matched += len(m[0])
 	}
+	// The search skips text that is no term, so the terms must add up to the whole length.
 	return total, matched > 0 && matched == len(text)
 }
 

@@ -11,7 +11,8 @@ import (
 
 var (
 	// Pattern matches a reference, also an escaped or an invalid one.
-	Pattern    = regexp.MustCompile(`\$?\$\{[^}]*\}`)
+	Pattern = regexp.MustCompile(`\$?\$\{[^}]*\}`)
+	// variableIn captures the name of a valid reference, and its default with the leading colon.
 	variableIn = regexp.MustCompile(`^\$\{([A-Za-z_][A-Za-z0-9_]*)(:[^}]*)?\}$`)
 	// ErrSyntax marks an invalid reference.
 	ErrSyntax = errors.New("expected ${NAME} or ${NAME:default}; $${ stands for ${ itself")

@@ -55,7 +55,7 @@ func Decode(dst []byte, format string, data []byte) ([]byte, error) {
 		return nil, fmt.Errorf("the value has %d bytes, %s has %d", len(data), withArticle(format), width(format))
 	}
 
-	bits := int64(int8(data[0]))
+	bits := int64(int8(data[0])) // the first byte carries the sign
 	for _, b := range data[1:] {
 		bits = bits<<8 | int64(b)
 	}
@@ -91,6 +91,8 @@ func Encode(dst []byte, format string, text []byte) ([]byte, error) {
 // maxShown is the number of bytes of a text that an error shows.
 const maxShown = 64
 
+// parseBits returns the bit pattern of the value that text spells, in the low bytes of bits. ok is
+// false if text is no value of the format.
 func parseBits(format string, text []byte) (bits int64, ok bool) {
 	switch format {
 	case Bool:
@@ -117,12 +119,14 @@ func parseFinite(text []byte, size int) (f float64, ok bool) {
 
 // EncodeInt appends n in a format of integers. It fails if the format cannot hold n.
 func EncodeInt(dst []byte, format string, n int64) ([]byte, error) {
+	// If n fits, the format's sign bit and all bits above it are equal.
 	if sign := n >> (8*width(format) - 1); sign != 0 && sign != -1 {
 		return nil, fmt.Errorf("%d does not fit an %s; use key_format: int64", n, format)
 	}
 	return appendBits(dst, format, n), nil
 }
 
+// appendBits appends as many low bytes of bits as the format has, in big-endian order.
 func appendBits(dst []byte, format string, bits int64) []byte {
 	for shift := 8*width(format) - 8; shift >= 0; shift -= 8 {
 		dst = append(dst, byte(bits>>shift))

@@ -3,8 +3,9 @@
 // Such a conversion has the result of the explicit one wherever that succeeds, and never fails. It
 // therefore changes no stored value, and checkpoints describe it as the explicit one.
 //
-// Checkpoints also describe KafkaMetadata by another name, that of the call which it corrects. A job
-// that has stored that call thus keeps its state.
+// Checkpoints store expressions as text, and a changed text counts as an edit. KAFKA_METADATA is a
+// corrected form of the call METADATA, and checkpoints describe it by that older name too. A job
+// that has stored METADATA thus keeps its state.
 package implied
 
 import "strings"
@@ -18,8 +19,8 @@ const (
 	LenientCast = "IMPLIED_LENIENT_CAST"
 )
 
-// KafkaMetadata is METADATA for the column of a table. Its timestamp is that of the Kafka record, even
-// if the event time has replaced it.
+// KafkaMetadata is the call that reads a METADATA column of a SQL table. Unlike the call METADATA,
+// it gives the timestamp of the Kafka record even if the event time has replaced that.
 const KafkaMetadata = "KAFKA_METADATA"
 
 // Explicit returns the name by which checkpoints describe a call.

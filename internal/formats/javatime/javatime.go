@@ -30,17 +30,19 @@ type fields struct {
 	year, month, day, hour, minute, second, millis int
 	// nanos is the rest of the millisecond.
 	nanos int
-	// offset is in seconds.
+	// offset is the offset from UTC in seconds.
 	offset    int
 	hasOffset bool
 }
 
-// carried returns the time with the excess of each field carried over to the next.
+// carried returns the time with the excess of each field carried over to the next larger one:
+// February 30 is a day in March.
 func (f *fields) carried() time.Time {
 	t := time.Date(f.year, time.Month(f.month), f.day, f.hour, f.minute, f.second-f.offset, f.nanos, time.UTC)
 	return t.Add(time.Duration(f.millis) * time.Millisecond)
 }
 
+// hasPlausibleDate checks the ranges of the date, but allows 31 days in every month.
 func (f *fields) hasPlausibleDate() bool {
 	return f.year >= 1 && f.month >= 1 && f.month <= 12 && f.day >= 1 && f.day <= 31
 }
@@ -49,7 +51,9 @@ func (f *fields) lastDay() int {
 	return time.Date(f.year, time.Month(f.month+1), 0, 0, 0, 0, 0, time.UTC).Day()
 }
 
-// clamped takes the last day of a month that is too short, and 24:00 as the next midnight.
+// clamped returns the time as a Parser does. A day beyond the end of its month becomes the last
+// day: February 30 is February 28 or 29. 24:00 is the next midnight. Any other field out of range
+// makes ok false.
 func (f *fields) clamped() (t time.Time, hasOffset, ok bool) {
 	isClock := f.hour < 24 && f.minute < 60 && f.second < 60 || f.hour == 24 && f.minute+f.second+f.millis == 0
 	ok = isClock && f.hasPlausibleDate()
@@ -63,14 +67,16 @@ var (
 	escapeForm    = regexp.MustCompile(`^(\d{4})-(\d\d?)-(\d\d?)(?: (\d{1,9}):(\d{1,9}):(\d{1,9})(?:\.(\d{1,9}))?)?$`)
 )
 
-// match reads a form whose groups are the first fields. Without a match, the year is 0.
+// match reads text with a form whose groups are year, month, day, hour, minute, second and
+// fraction, or the first few of those. Without a match, the year is 0, which hasPlausibleDate
+// rejects.
 func match(form *regexp.Regexp, text string) *fields {
 	f := &fields{month: 1, day: 1}
 	targets := []*int{&f.year, &f.month, &f.day, &f.hour, &f.minute, &f.second}
 	for i, digits := range form.FindStringSubmatch(text) {
 		switch {
 		case i == 0, digits == "":
-		case i > len(targets):
+		case i > len(targets): // the fraction
 			f.millis = millisOf(digits)
 			f.nanos, _ = strconv.Atoi((digits + "000000000")[3:9])
 		default:

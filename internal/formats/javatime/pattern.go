@@ -7,12 +7,15 @@ import (
 	"time"
 )
 
-// piece is a letter of a pattern with the number of its repetitions, or one literal byte with 0.
+// piece is an element of a Java date pattern. The field yyyy is {'y', 4}. A literal byte has the
+// count 0.
 type piece struct {
 	letter byte
 	count  int
 }
 
+// isNumber reports whether the piece is a numeric field. M and MM are the number of a month, and
+// MMM or more is its name.
 func (p piece) isNumber() bool {
 	return p.count > 0 && (strings.IndexByte("yudHhmsS", p.letter) >= 0 || p.letter == 'M' && p.count < 3)
 }
@@ -41,7 +44,8 @@ func split(pattern string) (pieces []piece) {
 }
 
 // Lenient returns the Parser of a SimpleDateFormat. It takes numbers of any width and range, and
-// ignores the text after the pattern.
+// ignores the text after the pattern. It refuses years before firstGregorianYear, for which that
+// class uses the Julian calendar.
 func Lenient(pattern string) Parser {
 	pieces := split(pattern)
 	return func(text string) (time.Time, bool, bool) {
@@ -52,7 +56,8 @@ func Lenient(pattern string) Parser {
 	}
 }
 
-// Smart returns the Parser of a DateTimeFormatter. The whole text must fit the pattern.
+// Smart returns the Parser of a DateTimeFormatter with Java's ResolverStyle.SMART. The whole text
+// must fit the pattern.
 func Smart(pattern string) Parser {
 	pieces := split(pattern)
 	return func(text string) (time.Time, bool, bool) {
@@ -67,13 +72,15 @@ func Smart(pattern string) Parser {
 // scanner reads the fields of one text.
 type scanner struct {
 	fields
-	rest    string
-	lenient bool
+	rest    string // the unread text
+	lenient bool   // true for the rules of Lenient, false for those of Smart
 	// halfDay is 1 for PM. It counts if the hour is that of a 12-hour clock.
 	halfDay     int
 	twelveHours bool
 }
 
+// scan reads all pieces into s.fields, and reports whether the text fits them. A field that the
+// pattern lacks is that of 1970-01-01 00:00.
 func (s *scanner) scan(pieces []piece) bool {
 	s.fields = fields{year: 1970, month: 1, day: 1}
 	for i, p := range pieces {
@@ -116,7 +123,9 @@ func (s *scanner) read(p piece, abuts bool) (ok bool) {
 	return ok
 }
 
-// name returns the index of the next name, which may be cut to three letters.
+// name consumes one of names and returns its index. A lenient scanner takes the full name or its
+// first three letters. Otherwise the pattern decides: MMMM needs the full name, and MMM the short
+// one.
 func (s *scanner) name(names []string, p piece) (index int, ok bool) {
 	for i, long := range names {
 		short := long[:min(len(long), 3)]
@@ -127,6 +136,7 @@ func (s *scanner) name(names []string, p piece) (index int, ok bool) {
 	return 0, false
 }
 
+// word consumes want if it comes next, and reports whether it did. A lenient scanner ignores case.
 func (s *scanner) word(want string) bool {
 	next := s.rest[:min(len(want), len(s.rest))]
 	found := next == want || s.lenient && strings.EqualFold(next, want)
@@ -136,6 +146,8 @@ func (s *scanner) word(want string) bool {
 	return found
 }
 
+// offsetForms has the offset that each pattern letter reads: Z or +01:00 for X, and +0100 for Z.
+// The groups are the sign, the hours and the minutes.
 var offsetForms = map[byte]*regexp.Regexp{
 	'X': regexp.MustCompile(`^(?:Z|([+-])([01]\d):([0-5]\d))`),
 	'Z': regexp.MustCompile(`^([+-])([01]\d)([0-5]\d)`),
@@ -158,7 +170,8 @@ func (s *scanner) zone(p piece) bool {
 const maxDigits = 9
 
 // number reads the digits of the field p. abuts is true if another number follows without a
-// separator, as in yyyyMMdd, so that the field has a fixed width.
+// separator, as in yyyyMMdd, so that the field has a fixed width. Unless the scanner is lenient, a
+// repeated letter fixes the width too, and all of those digits must be there.
 func (s *scanner) number(p piece, abuts bool) bool {
 	text := s.rest
 	if abuts || !s.lenient && p.count > 1 {
@@ -179,6 +192,8 @@ func (s *scanner) number(p piece, abuts bool) bool {
 	return digits != "" && len(digits) <= maxDigits && (s.lenient || len(digits) >= p.count) && s.set(p, digits)
 }
 
+// set stores digits in the field of p. It reports false only for an hour above 12 on a 12-hour
+// clock, unless the scanner is lenient. Two digits for yy are a year from 1969 to 2068.
 func (s *scanner) set(p piece, digits string) bool {
 	n, _ := strconv.Atoi(digits)
 	switch p.letter {
@@ -204,6 +219,8 @@ func (s *scanner) set(p piece, digits string) bool {
 	case 's':
 		s.second = n
 	case 'S':
+		// SimpleDateFormat reads a count, so .5 is 5 ms. DateTimeFormatter reads a fraction: 500
+		// ms.
 		s.millis = n
 		if !s.lenient {
 			s.millis = millisOf(digits)

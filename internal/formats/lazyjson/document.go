@@ -55,6 +55,8 @@ func explain(data []byte, err error) error {
 	return err
 }
 
+// isUTF16 reports whether data starts with a byte order mark of UTF-16, or with { or [ in either of
+// its byte orders.
 func isUTF16(data []byte) bool {
 	for _, start := range []string{"\xff\xfe", "\xfe\xff", "\x00{\x00", "\x00[\x00", "{\x00", "[\x00"} {
 		if bytes.HasPrefix(data, []byte(start)) {

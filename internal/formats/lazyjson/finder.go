@@ -5,7 +5,7 @@ import "encoding/binary"
 // Finder locates the members with given names in a stream of JSON objects. Consecutive documents
 // nearly always have the same members in the same order. A Finder remembers the text before each
 // value, such as `,"price":`, and compares that text instead of parsing it and looking up the name.
-// It belongs to one goroutine.
+// That text is called a lead. A Finder belongs to one goroutine.
 type Finder struct {
 	names []string
 	// leads has the last lead that was seen at each position in an object.
@@ -14,13 +14,14 @@ type Finder struct {
 	spans []Span
 	texts [][]byte
 	// inner has the Finder, or nil, for the objects within the value at each position. depth counts
-	// the objects and arrays around those of f.
+	// the objects and arrays that enclose the objects which this Finder scans.
 	inner []*Finder
 	depth int
-	// spare is the number of inner Finders that may still be added. All of them share it. It is nil
-	// in the zero Finder.
+	// spare is the number of inner Finders that may still be added. A Finder shares this counter
+	// with all its inner ones. It is nil in the zero Finder, which gets no inner ones.
 	spare *int
-	// lister is nil unless the Finder works for one.
+	// lister is the Lister that owns this Finder, or nil. With one, the Finder reports every
+	// member, by its position in the object.
 	lister *Lister
 	// listers has the Lister, or nil, for the value of each name. It is nil before Lister.Within.
 	listers []*Lister
@@ -33,12 +34,14 @@ const maxLeads, maxLeadSize = 256, 64
 type lead struct {
 	// words are the first 16 bytes of text, and masks select those that belong to the lead.
 	words, masks [2]uint64
-	size         int
+	size         int // the length of the lead in text
 	// index is that of the member's name in Finder.names, or -1.
 	index int
-	// text must follow at least 32 bytes of other fields, which skipMembers loads and ignores.
+	// text must follow at least 32 bytes of other fields, which the assembly code of skipMembers
+	// loads and ignores.
 	text [maxLeadSize]byte
-	// common is true if the last value here was neither an object nor an array, which is worth skipMembers.
+	// common is true if the last value after this lead was neither an object nor an array. Only
+	// then is it worth trying skipMembers, which stops at those.
 	common bool
 }
 
@@ -48,10 +51,12 @@ func NewFinder(names []string) *Finder {
 	return &Finder{names: names, spans: make([]Span, len(names)), texts: make([][]byte, len(names)), spare: &spare}
 }
 
-// NamesOf returns the argument of NewFinder. A method would be public, through package topology/lazyjson.
+// NamesOf returns the names that f looks for. It is no method, because the public package
+// topology/lazyjson exports Finder with all its methods.
 func NamesOf(f *Finder) []string { return f.names }
 
-// Fields has the results and the errors of the function Fields.
+// Fields sets out[i] to the text of the member with the i-th name of f, or to nil. Its results and
+// errors are those of the function Fields.
 func (f *Finder) Fields(data []byte, out [][]byte) error {
 	err := f.Locate(data, f.spans)
 	clear(out[len(f.spans):])
@@ -63,6 +68,9 @@ func (f *Finder) Fields(data []byte, out [][]byte) error {
 
 // object returns the end of the valid object that starts at data[at], or -1. It sets the elements of
 // out for the members that it finds.
+//
+// For member n, it tries the fastest way first: skipMembers passes a run of members at once, then
+// the remembered lead is compared, and only then does learn parse the text.
 func (f *Finder) object(data []byte, at int, out []Span) int {
 	for n := 0; ; n++ {
 		if n < len(f.leads) && f.leads[n].common {
@@ -73,7 +81,7 @@ func (f *Finder) object(data []byte, at int, out []Span) int {
 		switch {
 		case n < len(f.leads) && f.leads[n].starts(data[at:]):
 			at, index = at+f.leads[n].size, f.leads[n].index
-		case n > 0 && at < len(data) && data[at] == '}':
+		case n > 0 && at < len(data) && data[at] == '}': // the usual end, without space before the brace
 			return at + 1
 		default:
 			if end := skipClosing(data, at, n); end > 0 {
@@ -112,8 +120,8 @@ func (l *lead) starts(text []byte) bool {
 		binary.LittleEndian.Uint64(text[8:])&l.masks[1] == l.words[1]
 }
 
-// skipClosing returns the end of an object that has nothing more after n members, or -1. at is the end
-// of the last member, or the start of the object if n is 0.
+// skipClosing returns the end of an object that has nothing more after n members, or -1. The index
+// at is the end of the last member, or the opening brace if n is 0.
 func skipClosing(data []byte, at, n int) int {
 	if n == 0 {
 		at++
@@ -132,7 +140,8 @@ func skipSpace(data []byte, at int) int {
 }
 
 // skipCommonValue returns the end of the string or the positive int at data[at] within an object. It
-// returns -1 for any other text.
+// returns -1 for any other text, and for an int that no comma or brace follows directly, since that
+// may be the start of 1.5 or 1e3.
 func skipCommonValue(data []byte, at int) (int, Form) {
 	if at >= len(data) {
 		return -1, Unknown
@@ -155,7 +164,8 @@ func skipCommonValue(data []byte, at int) (int, Form) {
 }
 
 // learn parses and remembers the lead of member n, which starts at data[at]. It returns the end of
-// the lead, or -1 if there is no valid one, and the index of the member's name.
+// the lead, or -1 if there is no valid one, and the index of the member's name in f.names, or -1.
+// For a Lister, the index is n, and a lead that cannot be remembered counts as invalid.
 func (f *Finder) learn(data []byte, at, n int) (end, index int) {
 	s, opening := scanner{data: data, at: at}, byte('{')
 	if n > 0 {
@@ -183,6 +193,8 @@ func (f *Finder) learn(data []byte, at, n int) (end, index int) {
 	return s.at, index
 }
 
+// remember stores text as the lead of member n, with the index of the member's name. A text that is
+// too long leaves an existing lead in place.
 func (f *Finder) remember(n int, text []byte, index int) {
 	if len(text) > maxLeadSize {
 		if n < len(f.leads) {

@@ -6,6 +6,10 @@ const maxInner = 32
 // skipValue returns the end of the valid value of member n, which starts at data[at], or -1. The
 // objects within documents repeat their members too, so each place has its own Finder.
 // index is that of the member's name in f.names, or -1.
+//
+// If a Lister is attached to the member (Lister.Within), it lists the value in the same pass. An
+// object, or an array that starts with one, goes to the inner Finder. The plain scanner takes all
+// other values.
 func (f *Finder) skipValue(data []byte, at, n, index int) int {
 	switch {
 	case at+1 >= len(data):
@@ -19,6 +23,8 @@ func (f *Finder) skipValue(data []byte, at, n, index int) int {
 	return skipAny(data, at, f.depth+1)
 }
 
+// skipAny returns the end of the valid value at data[at], or -1. depth counts the objects and
+// arrays around the value.
 func skipAny(data []byte, at, depth int) int {
 	s := scanner{data: data, at: at}
 	if s.value(depth) != nil {
@@ -27,7 +33,9 @@ func skipAny(data []byte, at, depth int) int {
 	return s.at
 }
 
-// enter prepares f.inner[n] for objects that lie some levels deeper, and reports whether it could.
+// enter prepares f.inner[n] for the objects within member n. levels is 1 if the value is such an
+// object, and 2 if it is an array of them. It reports false if a new Finder is needed and the
+// limits allow none.
 func (f *Finder) enter(n, levels int) bool {
 	if n >= len(f.inner) || f.inner[n] == nil {
 		if f.spare == nil || *f.spare == 0 || n >= maxLeads {
@@ -62,8 +70,9 @@ func (f *Finder) elements(data []byte, at int) int {
 	return -1
 }
 
-// SkipWith returns the end of the valid value that starts at data[at], or -1. f must have no names, and
-// remembers the members of an object. A method would be public.
+// SkipWith returns the end of the valid value that starts at data[at], or -1. f must have no names,
+// and remembers the members of an object. Like NamesOf, this is no method, to keep it out of the
+// public API.
 func SkipWith(f *Finder, data []byte, at int) int {
 	if at < len(data) && data[at] == '{' {
 		return f.object(data, at, nil)

@@ -13,7 +13,8 @@ import (
 // goroutine.
 type Lister struct {
 	finder *Finder
-	// names has the name in each lead of finder. spans always ends with a zero Span.
+	// names has the member's name for each lead of finder. spans has the values of the last object,
+	// followed by a zero Span that marks their end.
 	names [][]byte
 	spans [maxLeads + 1]Span
 	// object is the text that spans describes, or nil.
@@ -27,8 +28,10 @@ func NewLister() *Lister {
 	return l
 }
 
-// List returns the names and the values of a valid object, in their order. Both are valid until the next
-// call. It reports false for any other text, and for an object that needs the function Members.
+// List returns the names and the values of a valid object, in their order. Both are valid until the
+// next call. It reports false for any other text. It also does so for an object with more than
+// maxLeads members, a lead above maxLeadSize or an escape sequence in a name. The function Members
+// reads those.
 func (l *Lister) List(data []byte) (names [][]byte, values []Span, ok bool) {
 	if !l.scan(data) {
 		return nil, nil, false

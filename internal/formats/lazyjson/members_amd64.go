@@ -2,9 +2,10 @@
 
 package lazyjson
 
-// skipMembers steps over the members from data[at] on, as long as each has the next of leads and a
-// value that is neither an object nor an array. It may stop earlier. It stores their spans in out,
-// and returns the end of the last one and their number.
+// skipMembers is the fast path of Finder.object. It steps over the members from data[at] on, as
+// long as the text before each value equals the next element of leads, and the value is neither an
+// object nor an array. It may stop earlier. It stores their spans in out, and returns the end of
+// the last one and their number.
 func skipMembers(data []byte, at int, leads []lead, out []Span) (end, n int) {
 	if !hasVectors || len(data) < vectorSize {
 		return at, 0

@@ -9,6 +9,7 @@ import (
 // A plain byte stands for itself in a JSON string and needs no check. Quotes, backslashes, control
 // characters and non-ASCII bytes are not plain.
 
+// ones and highBits serve to test the eight bytes of a word at once. ones*c has c in every byte.
 const ones, highBits = 0x0101010101010101, 0x8080808080808080
 
 // IsPlain reports whether text is ASCII that needs no escape sequence in a JSON string.
@@ -52,6 +53,7 @@ func notPlain(w uint64) uint64 {
 func skipDigits(data []byte, at int) int {
 	for ; at+8 <= len(data); at += 8 {
 		w := binary.LittleEndian.Uint64(data[at:]) ^ ones*'0'
+		// The XOR has turned digits into 0 to 9. Adding 0x80-10 sets the high bit of a larger byte.
 		if matches := (w | (w + ones*(0x80-10))) & highBits; matches != 0 {
 			return at + bits.TrailingZeros64(matches)/8
 		}

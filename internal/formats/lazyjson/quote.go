@@ -29,13 +29,15 @@ func Unquote(dst, quoted []byte) ([]byte, error) {
 	}
 }
 
-// unescapeQuotes appends the start of text, up to the first escape sequence that is not a quote. JSON
-// inside a string has a quote every few bytes. It may stop earlier, and returns the rest of text.
+// unescapeQuotes is a fast path for a string that holds JSON, and so has a \" every few bytes. It
+// unescapes text eight bytes at a time, and stops at any other escape sequence or near the end. It
+// returns the extended dst and the rest of text.
 func unescapeQuotes(dst, text []byte) (_, rest []byte) {
 	// This much text gives at least eight bytes, so no word is written beyond the final result.
 	const least = 8 * len(`\u0000`)
 	for len(text) >= least {
 		w := binary.LittleEndian.Uint64(text)
+		// n is the number of bytes before the first backslash in w, or 8 without one.
 		others := w ^ ones*'\\'
 		n := bits.TrailingZeros64((others-ones)&^others&highBits) / 8
 		dst, text = binary.LittleEndian.AppendUint64(dst, w)[:len(dst)+n], text[n:]
@@ -81,6 +83,8 @@ func unescapeUnicode(dst, text []byte, r rune) ([]byte, int) {
 	return utf8.AppendRune(dst, r), 6
 }
 
+// unicodeEscape returns the code unit of the \uXXXX that text starts with, or false if there is
+// none.
 func unicodeEscape(text []byte) (rune, bool) {
 	if len(text) < 6 || text[0] != '\\' || text[1] != 'u' {
 		return 0, false
@@ -152,7 +156,7 @@ func SkipUnescaped(data []byte, at int) int {
 			return at + 1
 		}
 		_, size := utf8.DecodeRune(data[at:])
-		if size == 1 {
+		if size == 1 { // a backslash, a control character or invalid UTF-8
 			break
 		}
 		at += size

@@ -1,6 +1,9 @@
 // Package lazyjson reads single members of a JSON object straight from its bytes, without building
 // a tree. The whole text is validated in the same pass (RFC 8259, in UTF-8), so an invalid document
 // is found whichever members are asked for.
+//
+// The functions of this file use a plain scanner. [Finder] and [Lister] are faster for a stream of
+// similar objects. In this package, the "end" of a value is the index of the byte after it.
 package lazyjson
 
 import (
@@ -118,6 +121,7 @@ func (s *scanner) space() {
 	}
 }
 
+// end fails unless only white space remains.
 func (s *scanner) end() error {
 	s.space()
 	if s.at != len(s.data) {
@@ -155,6 +159,7 @@ func (s *scanner) word(w string) error {
 	return nil
 }
 
+// number steps over a number. As JSON demands, a leading zero is the whole integer part.
 func (s *scanner) number() error {
 	if s.peek() == '-' {
 		s.at++

@@ -30,6 +30,7 @@ func (s Span) In(document []byte) []byte {
 
 // Locate finds members of the JSON object data as Fields does, but returns their places in data.
 func (f *Finder) Locate(data []byte, out []Span) error {
+	// Forget what the attached Listers have found in the previous document.
 	for _, l := range f.listers {
 		if l != nil {
 			l.object = nil
@@ -45,9 +46,12 @@ func (f *Finder) Locate(data []byte, out []Span) error {
 		}
 	}
 
+	// The fast path has failed: data is invalid, is no object, or starts with space or a byte order
+	// mark. The plain scanner handles these cases, and gives the exact error.
 	err := Fields(data, f.names, f.texts)
 	clear(out)
 	for i, text := range f.texts {
+		// text is a view into data, so the difference of the capacities is its offset.
 		if start := cap(data) - cap(text); text != nil {
 			out[i] = Span{Start: uint32(start), End: uint32(start + len(text))}
 		}

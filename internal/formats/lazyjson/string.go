@@ -45,6 +45,7 @@ func special(text []byte) (size int, want string) {
 	return size, ""
 }
 
+// escapeSize is the part of special for a text that starts with a backslash.
 func escapeSize(text []byte) (size int, want string) {
 	if len(text) > 1 {
 		switch text[1] {

@@ -1,4 +1,5 @@
-// Package notation tells whether keys are written in the same way.
+// Package notation tells whether keys are written in the same way. The notation of a key is its
+// JSON text without the values: brackets, member names, quotes and spaces.
 //
 // PostgreSQL takes [7,1], ["7",1] and {"a":7,"b":1} for one row. Such keys go to different partitions, so the
 // tombstone of one could delete the row of another at any time.
@@ -14,7 +15,8 @@ import (
 // maxNotations limits a Set, which then takes no further notation.
 const maxNotations = 64
 
-// Set has the notations of some keys, as checksums. A repair stores it.
+// Set has the notations of some keys, as checksums. A rebuild stores it, so the checksums must not
+// change.
 type Set []uint32
 
 // Add adds the notation of a key.
@@ -27,7 +29,8 @@ func (s *Set) Add(key []byte) {
 // Has reports whether s has the notation of a key.
 func (s *Set) Has(key []byte) bool { return slices.Contains(*s, of(key)) }
 
-// of returns the checksum of a key without its values, such as {"a":,"b":""}. All plain texts have that of a number.
+// of returns the checksum of a key without its values, such as {"a":,"b":""}. A key that is not
+// JSON has the same empty notation as a bare number, with the checksum 0.
 func of(key []byte) uint32 {
 	if !bytes.ContainsAny(key, `"[{`) || !json.Valid(key) {
 		return 0
@@ -41,7 +44,7 @@ func of(key []byte) uint32 {
 			quoted = key[i:closingQuote(key, i)]
 			i += len(quoted)
 			frame = append(frame, '"')
-		case ':':
+		case ':': // the last string was a member's name, which is part of the notation
 			frame = append(frame, quoted...)
 		case '{', '}', '[', ']', ',', ' ', '\t', '\r', '\n':
 			frame = append(frame, key[i])
@@ -50,7 +53,8 @@ func of(key []byte) uint32 {
 	return crc32.ChecksumIEEE(frame)
 }
 
-// closingQuote needs valid JSON.
+// closingQuote returns the index of the quote that ends the string at text[opening]. text must be
+// valid JSON.
 func closingQuote(text []byte, opening int) int {
 	i := opening + 1
 	for ; text[i] != '"'; i++ {

@@ -44,6 +44,7 @@ func cutSign(text []byte) (negative bool, rest []byte) {
 	return false, text
 }
 
+// parseExponent reads an exponent such as e-5, which must be the whole of text. text is not empty.
 func parseExponent(text []byte) (exponent int64, ok bool) {
 	if text[0] != 'e' && text[0] != 'E' {
 		return 0, false

@@ -1,4 +1,5 @@
-// Package redrive defines what a redrive leaves in Kafka.
+// Package redrive defines what a redrive leaves in Kafka. A redrive (weir dlq redrive) writes a
+// copy of a dead letter's original record to an input topic, so that the job processes it again.
 package redrive
 
 import (

@@ -23,16 +23,18 @@ var errQuote = errors.New(`a quote is misplaced or not closed; put the value in 
 type csvRows struct {
 	in     *csv.Reader
 	budget *budget
-	// skipped counts the lines before those of in, and line is that of the last row.
+	// skipped counts the lines of the file before the first one that the CSV reader gets. line is
+	// the line number of the last row. hasTitle is true if lines of a title were skipped.
 	skipped, line int
 	hasTitle      bool
-	// header is as in the file. names has the spellings of the declared columns, and members has
-	// the names as JSON.
+	// header has the cells of the header as in the file. names has the column names, spelled as
+	// they were declared. members has each name as JSON, followed by a colon.
 	header, names []string
 	members       [][]byte
 }
 
-// budget is a reader that fails after left bytes.
+// budget is a reader that fails after left bytes. Its user resets left for each row, so that an
+// unclosed quote cannot pull the whole file into memory.
 type budget struct {
 	in   io.Reader
 	left int
@@ -47,12 +49,16 @@ func (b *budget) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// newCSVRows reads the header. With live, it waits for no line below that.
+// newCSVRows finds and reads the header, which may be below a title. skipped is the number of lines
+// that the caller has consumed, and columns are the declared columns, if any. live is Reader.Live:
+// it forbids waiting for a line below the header.
 func newCSVRows(in *bufio.Reader, skipped int, columns []string, live bool) (_ format, err error) {
 	h := &head{in: in}
 	if !h.has(0) {
 		return nil, h.err
 	}
+	// Excel's first line sep=; names the separator. An empty line replaces it, which keeps the line
+	// numbers right.
 	if separator := h.separatorAt(0); strings.EqualFold(h.lines[0], "sep="+string(separator)+"\n") {
 		h.separator, h.lines[0] = separator, "\n"
 	}
@@ -86,6 +92,9 @@ func separatorOf(header string) rune {
 	return best
 }
 
+// nameColumns sets c.names and c.members from the header, without its empty cells at the end. Each
+// declared column must be in the header. A name that differs only in case gets the declared
+// spelling, unless it is itself declared.
 func (c *csvRows) nameColumns(declared []string) error {
 	seen := map[string]bool{}
 	for _, name := range c.header {
@@ -141,6 +150,8 @@ func (c *csvRows) cells() (cells []string, err error) {
 	return cells, nil
 }
 
+// next returns the next row as an object of strings, with null for an empty cell. A row may have
+// more cells than the header only if the surplus ones are empty.
 func (c *csvRows) next() (Row, error) {
 	cells, err := c.cells()
 	for len(cells) > 1 && slices.Equal(cells, c.header) { // concatenated files repeat the header
@@ -164,6 +175,6 @@ func (c *csvRows) next() (Row, error) {
 		}
 	}
 	r.Value = append(r.Value, '}')
-	r.Value[0] = '{'
+	r.Value[0] = '{' // replaces the comma before the first member
 	return r, nil
 }

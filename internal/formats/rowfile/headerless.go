@@ -24,7 +24,8 @@ type Layout struct {
 	SkipsFirst bool
 	// Unquoted is true if a quote is an ordinary character.
 	Unquoted bool
-	// Lenient is true if a row may lack its last columns, and the table's policy decides about a damaged one.
+	// Lenient is true if a row may lack its last columns. A damaged row is then no error of the
+	// reader. It is returned with Row.Damage, so that the error policy of its table can decide.
 	Lenient bool
 }
 
@@ -45,7 +46,8 @@ type headerlessRows struct {
 	*Layout
 	in     *csv.Reader
 	budget *budget
-	// lines replaces in with Unquoted, and line counts them.
+	// With Unquoted, rows are read from lines and not from the CSV reader. line then counts the
+	// lines read.
 	lines *bufio.Reader
 	line  int
 	// begun is true after the first row.
@@ -75,6 +77,8 @@ func (h *headerlessRows) cells() (cells []string, line int, err error) {
 	return cells, line, err
 }
 
+// splitLine returns the cells of the next line that is neither empty nor a comment, and its number.
+// It gives quotes no meaning. The last line of the file needs no line end.
 func (h *headerlessRows) splitLine() (cells []string, line int, err error) {
 	for {
 		text, err := h.lines.ReadString('\n')
@@ -90,6 +94,8 @@ func (h *headerlessRows) splitLine() (cells []string, line int, err error) {
 	}
 }
 
+// next returns the next row as an object with the names of h.Columns. A bad quote that spans
+// several lines is an error even with Lenient.
 func (h *headerlessRows) next() (Row, error) {
 	h.budget.left = maxRow
 	cells, line, err := h.cells()
@@ -125,10 +131,12 @@ func (h *headerlessRows) next() (Row, error) {
 			object = lazyjson.AppendQuoted(append(object, ':'), []byte(cell))
 		}
 	}
-	object[0] = '{'
+	object[0] = '{' // replaces the comma before the first member
 	return Row{Line: line, Value: append(object, '}'), Untyped: true}, nil
 }
 
+// damaged returns a row that carries cause if the layout is lenient, and otherwise cause as the
+// error.
 func (h *headerlessRows) damaged(line int, cause error) (Row, error) {
 	if h.Lenient {
 		return Row{Line: line, Damage: cause}, nil

@@ -15,7 +15,8 @@ type jsonRows struct {
 	// inArray is true between the brackets of an array of rows. loose is true after a row outside
 	// an array; a later array is then a damaged row.
 	inArray, loose bool
-	text           []byte
+	// text is the row that scan has read last.
+	text []byte
 }
 
 // skip consumes the bytes of set, and returns the next byte without consuming it.
@@ -33,6 +34,9 @@ func (j *jsonRows) skip(set string) (byte, error) {
 	}
 }
 
+// next returns the next row. It steps over the brackets of an array of rows, commas and Markdown
+// code fences. A + or - may precede an object, and - marks a deletion. Outside an array, a line
+// that is no object is returned as it is, as a damaged row.
 func (j *jsonRows) next() (Row, error) {
 	for {
 		c, err := j.skip(" \t\n,")
@@ -88,7 +92,9 @@ func (j *jsonRows) value() []byte {
 	return bytes.Clone(j.text)
 }
 
-// scan reads an object, or else the rest of the line, into j.text.
+// scan reads a row into j.text: up to the matching brace if object is true, and otherwise the rest
+// of the line. A truncated object ends at a line break within a string, or before a line that
+// starts another row, so that it does not swallow the rows below it.
 func (j *jsonRows) scan(object bool) error {
 	var n nesting
 	for j.text = j.text[:0]; len(j.text) < maxRow; {
@@ -110,8 +116,10 @@ func (j *jsonRows) scan(object bool) error {
 	return errTooLong
 }
 
-// startsRow reports whether the next line starts a row, which a truncated row must not swallow. A
-// pretty-printed object has nothing but its brace on its first line.
+// startsRow reports whether the next line starts a row, which a truncated row must not swallow.
+// Outside an array, that is a line that begins with a brace. The exception is a brace alone on its
+// line within a pretty-printed object, which also began with a lone brace: it opens a nested
+// object.
 func (j *jsonRows) startsRow() bool {
 	next, _ := j.in.Peek(2) // the next read meets an error again
 	return !j.inArray && len(next) == 2 && next[0] == '{' && (next[1] != '\n' || !bytes.HasPrefix(j.text, []byte("{\n")))

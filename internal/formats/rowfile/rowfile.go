@@ -25,7 +25,8 @@ type Row struct {
 	File string
 	// Line is the line on which the row starts.
 	Line int
-	// Value is invalid JSON for a damaged row of a JSON file, so that the table's policy can decide.
+	// Value is the row as a JSON object. For a damaged row of a JSON file it is the invalid text,
+	// so that the error policy of the table that reads the file can decide.
 	Value []byte
 	// Damage tells what is wrong with a row of a lenient Layout. Value then has that message.
 	Damage error
@@ -42,7 +43,8 @@ type format interface{ next() (Row, error) }
 
 // Reader reads one file.
 type Reader struct {
-	// Live is true for input that may pause. Only given columns then show that a line of CSV is a title.
+	// Live is true for input that may pause, such as a pipe. The reader then does not look ahead to
+	// tell a title of a CSV file from its header, and skips a title only if columns are given.
 	Live bool
 
 	name    string
@@ -54,7 +56,7 @@ type Reader struct {
 }
 
 // NewReader returns a reader that chooses the format by the extension of name, or else by the first
-// character. The header of a CSV file must have the given columns, in any case.
+// character. The header of a CSV file must have the given columns, in upper or lower case.
 func NewReader(name string, in io.Reader, columns []string) *Reader {
 	return &Reader{name: name, in: in, columns: columns}
 }
@@ -109,7 +111,9 @@ func (r *Reader) detect() (format, error) {
 		return nil, err
 	}
 	extension := strings.ToLower(filepath.Ext(r.name))
+	// A backtick starts a Markdown code fence, and a sign may precede a JSON object.
 	isJSON := strings.Contains(extension, "json") || isOneOf(first, "{[`\t") || j.signLength() > 0
+	// A layout that gets here has no columns, which declares JSON.
 	if r.layout != nil || extension != ".csv" && extension != ".tsv" && isJSON {
 		return j, nil
 	}

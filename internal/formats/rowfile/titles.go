@@ -22,7 +22,8 @@ type head struct {
 	in *bufio.Reader
 	// lines are each limited by the buffer of in.
 	lines []string
-	// err has ended the reading of lines.
+	// err is the error that ended the reading of lines: io.EOF, bufio.ErrBufferFull for a very long
+	// line, or a failure of the input.
 	err error
 	// separator is that of a first line such as sep=; or 0.
 	separator rune
@@ -45,7 +46,8 @@ func (h *head) from(i int) io.Reader {
 	return io.MultiReader(strings.NewReader(strings.Join(h.lines[i:], "")), h)
 }
 
-// Read returns what follows the lines.
+// Read reads the part of the file after h.lines. A line that was too long for the buffer has ended
+// only the search for the header, so its error is not passed on.
 func (h *head) Read(p []byte) (int, error) {
 	if h.err != nil && !errors.Is(h.err, bufio.ErrBufferFull) {
 		return 0, h.err
@@ -100,6 +102,8 @@ func (h *head) headerBelowTitle() int {
 	for i := 0; i <= maxTitleLines && h.has(i+1); i++ {
 		width := len(h.cells(i, h.separatorAt(i)))
 		switch {
+		// The first line that is not empty is the header if it has several cells, or if it opens a
+		// quote, as a name with a line break does.
 		case widest == 0 && (width > 1 || strings.Count(h.lines[i], `"`)%2 == 1):
 			return 0
 		case widest > 0 && width > widest && h.startsTable(i):
@@ -110,8 +114,10 @@ func (h *head) headerBelowTitle() int {
 	return 0
 }
 
-// startsTable tells a header from the values of a single column, such as red;green. A header has only
-// names, and has an empty line above it or a number below it.
+// startsTable reports whether line i is a header, and not a value of a single column that contains
+// a separator, such as red;green. A header has no cell that looks like a number. The line below it
+// has at least two cells, and no more than the header. Also, the line above is empty, or the line
+// below has a number.
 func (h *head) startsTable(i int) bool {
 	separator := h.separatorAt(i)
 	names, below := h.cells(i, separator), h.cells(i+1, separator)

@@ -19,11 +19,14 @@ const (
 	// MaxPartial is the highest limit for the partial matches of one key.
 	MaxPartial = 100_000
 
+	// maxSteps limits the steps of a pattern, and maxCount the numbers in a quantifier.
 	maxSteps, maxCount = 32, 1_000_000
 )
 
 // Step is a variable with its quantifier.
 type Step struct {
+	// Variable matches from Min to Max records. A Reluctant step, such as A+?, prefers fewer
+	// records.
 	Variable  string
 	Min, Max  int
 	Reluctant bool
@@ -56,6 +59,7 @@ func (p Pattern) String() string {
 
 var shorthands = map[string][2]int{"*": {0, Unbounded}, "+": {1, Unbounded}, "?": {0, 1}}
 
+// quantifier returns the shortest spelling of the bounds, which is "" for exactly one record.
 func (s Step) quantifier() string {
 	for symbol, bounds := range shorthands {
 		if bounds == [2]int{s.Min, s.Max} {
@@ -107,7 +111,7 @@ func Parse(tokens []string) (pattern Pattern, _ *Error) {
 		}
 		pattern = append(pattern, p.step())
 	}
-	p.at = 0
+	p.at = 0 // the next error concerns the whole pattern, so it points at the first token
 	if !slices.ContainsFunc(pattern, func(s Step) bool { return s.Min > 0 }) {
 		p.fail("the pattern would match without any record; make one variable required")
 	}
@@ -138,6 +142,7 @@ func (p *parser) accept(symbol string) bool {
 	return found
 }
 
+// variable consumes the name of a variable. Standard syntax that Weir lacks gets its own error.
 func (p *parser) variable() string {
 	t := p.peek(0)
 	switch {
@@ -156,6 +161,9 @@ func (p *parser) variable() string {
 	return t
 }
 
+// step consumes a variable and its quantifier. The tokens {- start an exclusion and no quantifier,
+// so they are left for the next call of variable to report. A final ? has no effect on a fixed
+// count.
 func (p *parser) step() Step {
 	s := Step{Variable: p.variable(), Min: 1, Max: 1}
 	if bounds, ok := shorthands[p.peek(0)]; ok {
@@ -175,6 +183,8 @@ func (p *parser) step() Step {
 	return s
 }
 
+// number consumes a number from 0 to maxCount. For any other token, it consumes nothing and returns
+// the given default.
 func (p *parser) number(otherwise int) int {
 	n, err := strconv.Atoi(p.peek(0))
 	if err != nil || n < 0 || n > maxCount {

@@ -5,4 +5,7 @@
 // A source decodes each value to JSON, and a sink encodes from JSON. Operators, state and in-flight
 // data therefore never depend on the version of a schema. The JSON form of each [Kind] is part of
 // stored state and must not change.
+//
+// A payload is the encoded key or value of a record. As in Avro, the writer is the schema with
+// which a payload was written, and the reader is the schema that the job expects.
 package schema

@@ -43,24 +43,26 @@ const (
 type Type struct {
 	Kind     Kind
 	Nullable bool
-	// NullableIfNew marks the element of a List or a Map that a derived Avro schema lets be null, unless
-	// the earlier schema of the subject has it without. A registry or a consumer may refuse that change.
+	// NullableIfNew marks the element type of a List or a Map. A derived Avro schema lets such an
+	// element be null, unless the subject's earlier schema has it as not nullable. A registry or a
+	// consumer might refuse that change.
 	NullableIfNew bool `json:"-"`
 	// Precision is the number of digits of a Decimal, and 0 if that is not limited. Scale is the
 	// number of digits after the point: 3, 6 or 9 for the kinds of time.
 	Precision, Scale int
-	Element          *Type
-	Fields           []Field
+	Element          *Type   // of a List or a Map
+	Fields           []Field // of a Record
 	// Zoned marks a String that holds Debezium's ZonedTimestamp. Its text is that of a Timestamp of
 	// scale 6, but a derived schema keeps it a string.
 	Zoned bool
-	// Mixed marks a String that holds times of several forms. Declared lists the fields, as
-	// SOURCE.FIELD, that a time comes from and that their sources declare as times. Only the static
-	// types of the compiler have either.
+	// Mixed marks a String that holds times of several forms. Declared lists the source fields from
+	// which a time comes, as SOURCE.FIELD, if their sources declare them as times. Only the types
+	// that the compiler infers have these two, and never those of a parsed schema.
 	Mixed    bool
 	Declared []string
-	// Quotient marks a Decimal that comes from a division of decimals without a precision. Only the
-	// static types of the compiler have it, and the Parquet columns that round such a value.
+	// Quotient marks a Decimal that comes from a division of decimals without a precision. The
+	// compiler sets it in the types that it infers. A Parquet column with the mark rounds its
+	// values to its scale.
 	Quotient bool
 }
 

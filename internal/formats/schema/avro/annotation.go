@@ -9,6 +9,8 @@ import (
 	"github.com/weirstream/weir/internal/formats/schema/logical"
 )
 
+// logicalType is the meaning that a schema gives to an underlying Avro type, such as date to an
+// int. isTime and isDecimal depend on the order of the constants.
 type logicalType uint8
 
 const (
@@ -31,6 +33,7 @@ var (
 		"", "decimal", "big-decimal", "VariableScaleDecimal", "uuid", "duration",
 		"date", "time", "timestamp", "local-timestamp",
 	}
+	// unitNames is indexed by the number of digits after the seconds.
 	unitNames = [...]string{3: "millis", 6: "micros", 9: "nanos"}
 	// durationFields are the members of a duration's JSON form, in the order of their bytes.
 	durationFields = [...]string{"months", "days", "milliseconds"}
@@ -58,6 +61,8 @@ func annotationOf(n *node, attributes object) annotation {
 	return annotation{}
 }
 
+// standardAnnotation reads Avro's attribute logicalType. Among the times and timestamps,
+// time-millis must be an int, and all others must not be.
 func standardAnnotation(n *node, attributes object) annotation {
 	name, _ := attributes["logicalType"].(string)
 	switch name {
@@ -83,6 +88,8 @@ func standardAnnotation(n *node, attributes object) annotation {
 	return annotation{}
 }
 
+// connectAnnotation reads the attribute connect.name, by which Kafka Connect and Debezium mark
+// their decimals, UUIDs and times.
 func connectAnnotation(n *node, attributes object) annotation {
 	name, _ := attributes["connect.name"].(string)
 	switch {
@@ -119,7 +126,8 @@ func decimalAnnotation(precision, scale any) annotation {
 	return annotation{logicalDecimal, p, s}
 }
 
-// intAttribute reads a number or a string of digits. A missing attribute is 0.
+// intAttribute reads a number or a string of digits, and reports false for anything else. A missing
+// attribute is a valid 0.
 func intAttribute(attribute any) (int, bool) {
 	text, _ := attribute.(string)
 	if number, ok := attribute.(json.Number); ok {
@@ -129,6 +137,8 @@ func intAttribute(attribute any) (int, bool) {
 	return int(n), err == nil || attribute == nil
 }
 
+// fits reports whether n is an underlying type that the logical type allows. The two fields of a
+// VariableScaleDecimal are the scale and the unscaled bytes.
 func (a annotation) fits(n *node) bool {
 	switch a.logical {
 	case logicalNone:

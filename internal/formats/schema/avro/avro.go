@@ -8,6 +8,11 @@
 // the writer's, the value keeps the writer's form, and a missing field without a default stays
 // missing. Such a record fails only if an expression needs the field. Conflicts applies the rules
 // of the specification.
+//
+// The writer is the schema of a payload, and the reader is the schema that the job expects. The
+// alternatives of a type are the branches of a union, or else the type itself. A "sized" value is a
+// string or bytes, which start with their length. A decimal is its unscaled integer and a scale:
+// 12.50 is 1250 with the scale 2. A counter named work limits the effort that a schema can cause.
 package avro
 
 import (

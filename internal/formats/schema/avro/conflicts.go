@@ -36,10 +36,14 @@ func (m *message) Conflicts(writer schema.Message) []string {
 // other readers would silently misread.
 type comparison struct {
 	reasons
+	// seen has the pairs of named types that were compared, which ends the recursion of a recursive
+	// schema. work counts toward maxResolutionWork.
 	seen map[pair]bool
 	work int
 }
 
+// compare adds a reason for each alternative of writer that reader cannot read, and descends into
+// arrays, maps and named types. path names the field for the messages.
 func (c *comparison) compare(path string, writer, reader *node, depth int) {
 	for _, w := range writer.alternatives() {
 		c.work += 1 + len(reader.branches)
@@ -61,7 +65,8 @@ func (c *comparison) compare(path string, writer, reader *node, depth int) {
 }
 
 // sameMeaning reports whether the logical types of two nodes let the reader take the writer's
-// values. If only one node has a logical type, that matters only if it is a decimal.
+// values. If only one node has a logical type, that matters only if it is a decimal. Otherwise both
+// need the same type and scale, and the reader's precision must suffice, where 0 is unlimited.
 func sameMeaning(writer, reader *node) bool {
 	if writer.logical == logicalNone || reader.logical == logicalNone {
 		return writer.logical.isDecimal() == reader.logical.isDecimal()

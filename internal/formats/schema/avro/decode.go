@@ -16,6 +16,8 @@ var (
 	errTooLarge = fmt.Errorf("the value becomes larger than %d MiB", schema.MaxDecodedBytes>>20)
 )
 
+// decoder turns a payload into JSON by running the steps that plan.go has compiled. Its methods
+// return no errors: the first one stays in the cursor.
 type decoder struct {
 	root *step
 	cursor
@@ -97,6 +99,7 @@ func (d *decoder) value(dst []byte, s *step, depth int) []byte {
 	return dst
 }
 
+// check records err, if there is one, and passes dst through.
 func (d *decoder) check(dst []byte, err error) []byte {
 	if err != nil {
 		d.fail(err)
@@ -112,6 +115,7 @@ func (d *decoder) boolean() bool {
 	return b != nil && b[0] == 1
 }
 
+// whole reads an int or a long.
 func (d *decoder) whole(n *node) int64 {
 	if n.kind == kindInt {
 		return int64(d.int())
@@ -136,6 +140,8 @@ func (d *decoder) bytes(n *node) []byte {
 	return d.sized()
 }
 
+// record appends a record as an object: the wanted fields of the writer, and then the defaults of
+// the fields that only the reader has. The output may exceed d.limit by one byte, a trailing comma.
 func (d *decoder) record(dst []byte, s *step, depth int) []byte {
 	if depth > schema.MaxDepth {
 		return d.check(dst, errTooDeep)
@@ -162,6 +168,7 @@ func (d *decoder) record(dst []byte, s *step, depth int) []byte {
 	return logical.CloseWith(append(dst, s.defaults...), '}')
 }
 
+// collection appends an array, or a map as an object.
 func (d *decoder) collection(dst []byte, s *step, depth int) []byte {
 	if depth > schema.MaxDepth {
 		return d.check(dst, errTooDeep)
@@ -186,6 +193,7 @@ func (d *decoder) collection(dst []byte, s *step, depth int) []byte {
 
 func (n *node) isSized() bool { return n.kind == kindString || n.kind == kindBytes }
 
+// hasEmptyElements reports whether n is an array whose elements take no bytes, such as nulls.
 func (n *node) hasEmptyElements() bool { return n.kind == kindArray && n.element.width == 0 }
 
 // annotated appends a value of a logical type.
@@ -213,6 +221,7 @@ func (d *decoder) annotated(dst []byte, s *step) []byte {
 	case logicalLocalTimestamp:
 		return logical.AppendLocalTimestamp(dst, d.whole(s.writer), s.scale)
 	}
+	// What remains is a duration, or a UUID in a fixed or in a string.
 	switch data := d.bytes(s.writer); {
 	case d.err != nil:
 		return dst
@@ -225,6 +234,8 @@ func (d *decoder) annotated(dst []byte, s *step) []byte {
 	}
 }
 
+// zonedTimestamp appends the string of Debezium's ZonedTimestamp, and then converts it to UTC in
+// place.
 func (d *decoder) zonedTimestamp(dst []byte) []byte {
 	out := d.check(logical.AppendString(dst, d.sized()))
 	if d.err != nil {
@@ -261,12 +272,13 @@ func (d *decoder) skip(n *node, depth int) {
 		}
 	case n.width != variableWidth:
 		d.take(n.width)
-	case n.kind <= kindLong || n.kind == kindEnum:
+	case n.kind <= kindLong || n.kind == kindEnum: // a varint; null and boolean have a fixed width
 		d.long()
 	case n.kind == kindUnion:
 		if i, ok := d.index(len(n.branches)); ok {
 			d.skip(n.branches[i], depth)
 		}
+	// A record with a logical type becomes a number in JSON, and adds no level.
 	case depth >= schema.MaxDepth && n.logical == logicalNone:
 		d.fail(errTooDeep)
 	case n.kind == kindRecord:

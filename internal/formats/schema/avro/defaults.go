@@ -19,8 +19,9 @@ const maxDefaultsWork = 2 * schema.MaxSchemaBytes
 // defaults converts the defaults of fields from the JSON of a schema to the binary encoding.
 // Registries accept defaults that do not fit their type, so such a default counts as none.
 type defaults struct {
+	// fields has the fields with a default, in the order of parsing.
 	fields []*field
-	// pending has the defaults that are not yet converted or being converted.
+	// pending has the JSON of each default whose conversion has not begun.
 	pending map[*field]any
 	work    int
 }
@@ -41,6 +42,8 @@ func (d *defaults) encodeAll() error {
 	return nil
 }
 
+// encodeField converts the default of f, unless that has begun already. A default that includes
+// itself therefore finds none, and does not recurse forever.
 func (d *defaults) encodeField(f *field) {
 	if value, ok := d.pending[f]; ok {
 		delete(d.pending, f)
@@ -48,6 +51,9 @@ func (d *defaults) encodeField(f *field) {
 	}
 }
 
+// encode appends the binary encoding of value, a default in parsed JSON, as the type n. It reports
+// false if the value does not fit n, or if maxDefaultsWork is exceeded. A union takes the first
+// branch that fits.
 func (d *defaults) encode(dst []byte, n *node, value any) ([]byte, bool) {
 	d.work++
 	if d.work > maxDefaultsWork {
@@ -93,6 +99,8 @@ func encodeNumberDefault(dst []byte, n *node, value []byte) ([]byte, bool) {
 	return dst, false
 }
 
+// encodeStringDefault appends a default that is a JSON string, and reports whether it fits n. For a
+// float or a double, the string must be "NaN", "Infinity" or "-Infinity".
 func encodeStringDefault(dst []byte, n *node, value string) ([]byte, bool) {
 	switch n.kind {
 	case kindString:
@@ -142,6 +150,8 @@ func (d *defaults) encodeMap(dst []byte, n *node, members object) (_ []byte, ok 
 	return closeBlock(dst, start, len(members)), true
 }
 
+// encodeRecord appends the default of a record, and reports whether it fits n. A field that members
+// lacks takes its own default.
 func (d *defaults) encodeRecord(dst []byte, n *node, members object) ([]byte, bool) {
 	for _, f := range n.fields {
 		value, ok := members[f.name]

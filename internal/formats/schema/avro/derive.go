@@ -42,8 +42,9 @@ type fieldDefinition struct {
 	Default json.RawMessage `json:"default,omitzero"`
 }
 
-// Derive implements schema.Format. A nullable field has the default null. So has a field that
-// earlier lacks or has as nullable, because the new schema must read what earlier has written.
+// Derive implements schema.Format. A nullable field has the default null. A field also becomes
+// nullable if the earlier schema lacks it or has it as nullable, because the new schema must read
+// what was written with the earlier one.
 func (format) Derive(name string, t *schema.Type, earlier schema.Message) (string, error) {
 	if slices.ContainsFunc(strings.Split(name, "."), func(part string) bool { return !validName.MatchString(part) }) {
 		return "", fmt.Errorf("%q cannot name a record: %s; set schema.record", name, nameRule)
@@ -61,13 +62,17 @@ func (format) Derive(name string, t *schema.Type, earlier schema.Message) (strin
 	return string(text), err
 }
 
+// deriver builds the JSON tree of a schema. In its methods, the parameter before is the type at the
+// same place in the subject's earlier schema, or nil.
 type deriver struct {
 	namespace string
 	// names has the names of the records so far.
 	names map[string]bool
 }
 
-// derive returns the schema of t. name is for a record, and before is nil or the earlier type.
+// derive returns the schema of t, and whether that is a union with null. It is such a union if the
+// caller asks for it with nullable, or if t or the earlier type allows null. name is used if t is a
+// record.
 func (d *deriver) derive(name string, t *schema.Type, before *node, nullable bool) (tree any, _ bool, err error) {
 	if tree, err = d.required(name, t, before); err != nil {
 		return nil, false, err
@@ -96,6 +101,7 @@ func (d *deriver) required(name string, t *schema.Type, before *node) (any, erro
 	return deriveLeaf(t)
 }
 
+// alternativeOf returns the first alternative of n with the kind k, or nil. n may be nil.
 func alternativeOf(n *node, k kind) *node {
 	if n == nil {
 		return nil
@@ -108,6 +114,8 @@ func alternativeOf(n *node, k kind) *node {
 	return nil
 }
 
+// element returns the schema of the elements of the list or map t. NullableIfNew applies only if
+// the earlier schema has no such collection.
 func (d *deriver) element(name string, t *schema.Type, before *node) (any, error) {
 	if before != nil {
 		before = before.element
@@ -120,6 +128,9 @@ func (d *deriver) element(name string, t *schema.Type, before *node) (any, error
 	return tree, nil
 }
 
+// record returns the definition of a record. Underscores are added to name until it differs from
+// the other records and the primitive types. Only the outermost record states the namespace, which
+// the others inherit.
 func (d *deriver) record(name string, t *schema.Type, before *node) (any, error) {
 	for d.names[name] || primitive(name) != nil {
 		name += "_"
@@ -139,6 +150,9 @@ func (d *deriver) record(name string, t *schema.Type, before *node) (any, error)
 	return record, nil
 }
 
+// field returns the definition of f within the record with the given name. before is the earlier
+// version of that record. A field that is new in an existing record is nullable, since old payloads
+// lack it.
 func (d *deriver) field(record string, f schema.Field, before *node) (fieldDefinition, error) {
 	derived := fieldDefinition{Name: f.Name}
 	if !validName.MatchString(f.Name) {
@@ -156,6 +170,8 @@ func (d *deriver) field(record string, f schema.Field, before *node) (fieldDefin
 	return derived, err
 }
 
+// deriveLeaf returns the schema of a type that is no list, map or record. The scale of a time is
+// rounded up to milliseconds, microseconds or nanoseconds.
 func deriveLeaf(t *schema.Type) (any, error) {
 	// connectPrecision is what Kafka Connect gives a decimal that has only a scale.
 	const connectPrecision = 64

@@ -18,11 +18,14 @@ var (
 	errUnknownField = errors.New("the schema has no such field; drop it, or add it to the schema")
 )
 
+// encoder turns JSON into the binary encoding by walking the nodes of the schema.
 type encoder struct {
 	root *node
 	// prefix is the index of root in a top-level union, if Named has selected it.
 	prefix []byte
-	// slots is a stack of the members of the open records, each in the order of the schema.
+	// slots is a stack with the JSON value of each field of the records that are being encoded.
+	// JSON may have its members in any order, so they are first sorted into the order of the
+	// schema.
 	slots [][]byte
 	// limit is the greatest length of the output.
 	limit int
@@ -60,7 +63,7 @@ func (e *encoder) value(dst []byte, n *node, value []byte, depth int) ([]byte, e
 		return dst, errTooLarge
 	case n.logical != logicalNone:
 		return encodeAnnotated(dst, n, value)
-	case n.kind < kindArray:
+	case n.kind < kindArray: // a primitive, a fixed or an enum
 		return encodePlain(dst, n, value)
 	case n.kind == kindUnion:
 		return e.union(dst, n, value, depth)
@@ -100,6 +103,7 @@ func elementError(element []byte, err error) error {
 		"('weir.schema.version' in SQL)", err)
 }
 
+// entries appends the members of a JSON object as a map.
 func (e *encoder) entries(dst []byte, n *node, value []byte, depth int) ([]byte, error) {
 	start, count := len(dst), 0
 	err := lazyjson.Members(value, func(key, element []byte) (err error) {
@@ -143,6 +147,8 @@ func assignMembers(slots [][]byte, n *node, value []byte) error {
 	})
 }
 
+// field appends the value of f. value is nil if the object lacks the member. The field then gets
+// its default, or else null if its type allows that.
 func (e *encoder) field(dst []byte, f *field, value []byte, depth int) ([]byte, error) {
 	switch {
 	case value != nil:

@@ -25,6 +25,7 @@ func encodeAnnotated(dst []byte, n *node, value []byte) ([]byte, error) {
 		}
 		return encodePlain(dst, n, value)
 	}
+	// What remains is a date, a time or a timestamp, which is stored as an int or a long.
 	count, err := parseTime(n.annotation, value)
 	if err == nil && n.kind == kindInt && count != int64(int32(count)) {
 		err = fmt.Errorf("%s does not fit into %s", logical.Show(value), n)
@@ -32,6 +33,8 @@ func encodeAnnotated(dst []byte, n *node, value []byte) ([]byte, error) {
 	return binary.AppendVarint(dst, count), err
 }
 
+// parseTime returns the number that Avro stores: the days of a date, and otherwise a count in the
+// unit of a.scale.
 func parseTime(a annotation, value []byte) (int64, error) {
 	switch a.logical {
 	case logicalDate:
@@ -45,6 +48,8 @@ func parseTime(a annotation, value []byte) (int64, error) {
 	return logical.ParseLocalTimestamp(value, a.scale)
 }
 
+// encodeDecimal appends the unscaled integer of a decimal in big-endian two's complement. For a
+// fixed, it pads the number on the left with its sign: 0x00 or 0xff.
 func encodeDecimal(dst []byte, n *node, value []byte) ([]byte, error) {
 	start := len(dst)
 	dst, err := logical.ParseDecimal(dst, value, n.precision, n.scale)
@@ -65,7 +70,8 @@ func encodeDecimal(dst []byte, n *node, value []byte) ([]byte, error) {
 	return dst, nil
 }
 
-// encodeWithScale appends a decimal that carries its own scale.
+// encodeWithScale appends a decimal that carries its own scale. Debezium's record has the scale
+// before the unscaled bytes. A big-decimal has it after them, and wraps both as bytes.
 func encodeWithScale(dst []byte, n *node, value []byte) ([]byte, error) {
 	scale, err := logical.Scale(value)
 	if err != nil {
@@ -80,6 +86,8 @@ func encodeWithScale(dst []byte, n *node, value []byte) ([]byte, error) {
 	return closeSized(appendInt(dst, scale), start), err
 }
 
+// encodeDuration appends an object of durationFields as three little-endian 32-bit numbers. A
+// missing member is 0.
 func encodeDuration(dst, value []byte) ([]byte, error) {
 	if value[0] != '{' {
 		return dst, logical.Mismatch("an object of months, days and milliseconds", value)

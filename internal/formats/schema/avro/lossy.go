@@ -28,6 +28,8 @@ type fingerprint struct {
 	lossy bool
 }
 
+// add hashes n and the types within it. A node that was visited before is hashed by its number,
+// which ends recursion. A union is lossy unless it has at most one branch besides null.
 func (f *fingerprint) add(n *node) {
 	if number, ok := f.seen[n]; ok {
 		fmt.Fprintf(f.hash, "#%d;", number)
@@ -58,6 +60,10 @@ func (m *message) Merge(dst, original, before, after []byte) []byte {
 	return mergeEdit(dst, m.root, versions{original, before, after})
 }
 
+// mergeEdit appends the merged encoding of one value of type n. A value that the edit has not
+// changed gets its original bytes. A changed record is merged field by field. A union is merged
+// within its branch if all three versions have the same branch. Anything else gets the edited
+// bytes.
 func mergeEdit(dst []byte, n *node, v versions) []byte {
 	original, before, after := v[0], v[1], v[2]
 	switch {

@@ -6,6 +6,9 @@ import (
 	"github.com/weirstream/weir/internal/formats/schema"
 )
 
+// This file tells which type a payload has, and whether two types with different names may be the
+// same one, as after a producer has renamed its record.
+
 // Aliases returns the other full names of the type.
 func (m *message) Aliases() []string { return m.selected.aliases }
 
@@ -51,7 +54,8 @@ func (m *message) Missing(writer schema.Message) (names []string) {
 	return names
 }
 
-// resembles compares two types as if they had the same name.
+// resembles reports whether reader could read writer if they had the same name. Two records must
+// also share a field.
 func (c *comparison) resembles(writer, reader *node) bool {
 	if writer.isObject() && reader.isObject() {
 		c.work += pair{writer, reader}.resolutionWork()
@@ -66,7 +70,9 @@ func (c *comparison) resembles(writer, reader *node) bool {
 	return len(c.reasons) == 0 && c.work <= maxResolutionWork
 }
 
-// renamed returns the only record of reader if that resembles writer, and otherwise nil.
+// renamed returns the type that reads a top-level record whose name matches nothing in reader. That
+// is the only alternative of reader besides null, if it resembles writer. Otherwise the result is
+// nil.
 func (p *planner) renamed(writer, reader *node) *node {
 	if reader == nil || len(reader.branches) > 2 {
 		return nil

@@ -6,7 +6,9 @@ import (
 	"strings"
 )
 
-// kind is an Avro type without its attributes.
+// kind is an Avro type without its attributes. The package compares kinds by their order: the
+// primitives come first, with the numbers in the order of promotion, and the kinds from kindArray
+// on contain other types.
 type kind uint8
 
 const (
@@ -45,9 +47,9 @@ type node struct {
 	aliases []string
 	// width is the size in bytes of every value, or variableWidth.
 	width    int
-	element  *node
-	branches []*node
-	fields   []*field
+	element  *node    // of an array or a map
+	branches []*node  // of a union
+	fields   []*field // of a record
 	// encoded has the types of the fields that have bytes. Skipping visits only those, so its time
 	// depends on the size of the payload alone.
 	encoded []*node
@@ -116,6 +118,7 @@ func shortName(full string) string { return full[strings.LastIndexByte(full, '.'
 
 func namespaceOf(full string) string { return full[:max(strings.LastIndexByte(full, '.'), 0)] }
 
+// fullName qualifies name with namespace, unless it has a dot and so is a full name already.
 func fullName(name, namespace string) string {
 	if namespace == "" || strings.Contains(name, ".") {
 		return strings.TrimPrefix(name, ".")

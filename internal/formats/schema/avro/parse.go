@@ -16,12 +16,16 @@ type object = map[string]any
 // parser builds the nodes of a schema and its references. It does not restrict the characters of
 // names, because writers and registries differ in what they allow.
 type parser struct {
+	// named has the named types of all documents so far, by their full names. The root of a
+	// referenced document is also there under the name of the reference.
 	named map[string]*node
 	// defined has the names of the current document. Two documents may both spell out a type.
 	defined  map[string]bool
 	defaults *defaults
 }
 
+// parse returns the root of a schema. It reads the references first, so that their types are known.
+// It converts the defaults last, because they need complete types.
 func parse(source schema.Source) (*node, error) {
 	size := len(source.Text)
 	for _, r := range source.References {
@@ -47,6 +51,7 @@ func parse(source schema.Source) (*node, error) {
 	return root, p.defaults.encodeAll()
 }
 
+// document parses the text of one schema, which may have comments and a byte order mark.
 func (p *parser) document(text string) (*node, error) {
 	text = WithoutComments(strings.TrimPrefix(text, "\ufeff"))
 	decoder := json.NewDecoder(strings.NewReader(text))
@@ -82,6 +87,7 @@ func (p *parser) node(tree any, namespace string) (*node, error) {
 
 // primitive returns nil if name is not that of a primitive type.
 func primitive(name string) *node {
+	// widths has the size in bytes of each primitive, in the order of kindNames.
 	widths := [...]int{0, 1, variableWidth, variableWidth, 4, 8, variableWidth, variableWidth}
 	if k := slices.Index(kindNames[:len(widths)], name); k >= 0 {
 		return &node{kind: kind(k), width: widths[k]}
@@ -89,6 +95,7 @@ func primitive(name string) *node {
 	return nil
 }
 
+// reference resolves the name of a type: as a primitive, then within namespace, and then as it is.
 func (p *parser) reference(name, namespace string) (*node, error) {
 	for _, n := range []*node{primitive(name), p.named[fullName(name, namespace)], p.named[name]} {
 		if n != nil {
@@ -98,6 +105,8 @@ func (p *parser) reference(name, namespace string) (*node, error) {
 	return nil, fmt.Errorf("unknown type %q: define it before its first use, or add a reference to its schema", name)
 }
 
+// union parses a union. Avro forbids nested unions, and two branches of one kind unless their names
+// differ.
 func (p *parser) union(branches []any, namespace string) (*node, error) {
 	type identity struct {
 		kind kind
@@ -120,6 +129,9 @@ func (p *parser) union(branches []any, namespace string) (*node, error) {
 	return n, nil
 }
 
+// definition parses a type that is written as a JSON object, with its logical type. If the
+// attribute "type" is itself a schema or the name of a defined type, the other attributes are
+// ignored.
 func (p *parser) definition(attributes object, namespace string) (n *node, err error) {
 	name, _ := attributes["type"].(string)
 	switch name {
@@ -197,6 +209,7 @@ func (p *parser) fixed(attributes object, namespace string) (*node, error) {
 	return n, nil
 }
 
+// enum parses an enum. A default that is none of its symbols is ignored.
 func (p *parser) enum(attributes object, namespace string) (*node, error) {
 	n, err := p.define(kindEnum, attributes, namespace)
 	if err != nil {
@@ -238,6 +251,8 @@ func (p *parser) record(attributes object, namespace string) (*node, error) {
 	return n, nil
 }
 
+// addField parses a field and appends it to record. Its default is only noted, for
+// defaults.encodeAll.
 func (p *parser) addField(record *node, attributes object) error {
 	name, _ := attributes["name"].(string)
 	if name == "" {
@@ -262,6 +277,8 @@ func (p *parser) addField(record *node, attributes object) error {
 	return nil
 }
 
+// widthOf returns the size in bytes of every record with these fields. It returns variableWidth if
+// the size varies, or exceeds schema.MaxDecodedBytes.
 func widthOf(fields []*field) (width int) {
 	for _, f := range fields {
 		width += f.typ.width

@@ -51,6 +51,8 @@ type planner struct {
 	work     int
 }
 
+// missingField is a field with a default that only the reader has. record is the step that outputs
+// the default, and step decodes it.
 type missingField struct {
 	record *step
 	field  *field
@@ -76,7 +78,8 @@ func (m *message) NewDecoder(o schema.DecodeOptions) (schema.Decoder, error) {
 }
 
 // root compiles the top-level value. Its records are not shared with the same records further down,
-// because only the top level is projected.
+// because only the top level is limited to the wanted fields. A nil fields means all. If no type of
+// reader has the name of the writer's record, a single record that resembles it takes its place.
 func (p *planner) root(writer, reader *node, fields []string) *step {
 	if writer.kind == kindUnion {
 		s := &step{writer: writer, form: kindUnion}
@@ -103,7 +106,9 @@ func (p *planner) root(writer, reader *node, fields []string) *step {
 	return s
 }
 
-// resolve selects the reader's alternative. It reports false once the work is used up.
+// resolve pairs writer with the alternative of reader that reads it, which may be nil. A union of
+// the writer keeps the whole reader, because each branch is resolved on its own. resolve reports
+// false once maxResolutionWork is exceeded.
 func (p *planner) resolve(writer, reader *node) (pair, bool) {
 	if p.work > maxResolutionWork {
 		return pair{}, false
@@ -146,8 +151,13 @@ func (p *planner) step(writer, reader *node) *step {
 	return s
 }
 
-// formOf decides whose type gives the JSON form. Expressions expect the reader's, but a scale or a
-// unit that the writer has stated is the only right one for its bytes.
+// formOf decides whose type gives the JSON form. Expressions expect the reader's, so that is the
+// rule. The four empty cases keep the writer's type:
+//   - There is no reader, or the type is an enum or contains other types.
+//   - The writer has a logical type, and the reader has one too or has another kind. Only the
+//     writer's scale or unit is right for its bytes.
+//   - The writer has a string and the reader a decimal. The text is no unscaled integer.
+//   - The writer has a whole number and the reader a float.
 func formOf(writer, reader *node) (kind, annotation) {
 	switch {
 	case reader == nil, writer.kind >= kindEnum:
@@ -161,6 +171,8 @@ func formOf(writer, reader *node) (kind, annotation) {
 	return writer.kind, writer.annotation
 }
 
+// symbolsOf returns the JSON string for each symbol of the writer's enum. A symbol that the reader
+// lacks becomes the reader's default, if there is one, and otherwise stays.
 func symbolsOf(writer, reader *node) []string {
 	symbols := make([]string, len(writer.symbols))
 	for i, symbol := range writer.symbols {
@@ -176,6 +188,9 @@ func symbolsOf(writer, reader *node) []string {
 
 func quote(text string) string { return string(lazyjson.AppendQuoted(nil, []byte(text))) }
 
+// record fills in the members of s, the step of a record. reader may be nil. A wanted field is
+// output under the reader's name for it. Any other field is skipped, which needs no member if it
+// has no bytes. The wanted defaults of fields that only the reader has are queued for fillDefaults.
 func (p *planner) record(s *step, reader *node, wanted func(name string) bool) {
 	if reader == nil {
 		reader = &node{name: s.writer.name}
@@ -200,7 +215,8 @@ func (p *planner) record(s *step, reader *node, wanted func(name string) bool) {
 	}
 }
 
-// fillDefaults leaves out a default that has no JSON form, such as an empty big-decimal.
+// fillDefaults converts the queued defaults to JSON, and adds each to the step of its record. It
+// leaves out a default that has no JSON form, such as an empty big-decimal.
 func (p *planner) fillDefaults() error {
 	size := 0
 	for _, m := range p.unfilled {

@@ -7,6 +7,9 @@ import (
 	"github.com/weirstream/weir/internal/formats/schema"
 )
 
+// This file checks, before any record is encoded, whether a sink's schema can take the values of
+// its stream. A node is a type of the schema, and a schema.Type is the type of the stream.
+
 var typeNames = [...]string{
 	schema.Any: "any value", schema.Bool: "a bool", schema.Int: "an int", schema.Float: "a float",
 	schema.Decimal: "a decimal",
@@ -35,6 +38,7 @@ func (r *reasons) check(path string, n *node, t *schema.Type) {
 		r.checkNames(path, candidates, t)
 	case candidates[0].element != nil:
 		r.check(path+"[]", candidates[0].element, t.Element)
+		// A map takes a record too, if each field fits the type of the map's values.
 		for _, f := range t.Fields {
 			r.check(join(path, f.Name), candidates[0].element, f.Type)
 		}
@@ -61,6 +65,8 @@ func (r *reasons) checkNames(path string, candidates []*node, t *schema.Type) {
 	}
 }
 
+// checkFields checks each field of the record n against t. t may lack a field only if the encoder
+// can fill it with a default or with null.
 func (r *reasons) checkFields(path string, n *node, t *schema.Type) {
 	for _, f := range n.fields {
 		given := t.Field(f.name)
@@ -74,6 +80,7 @@ func (r *reasons) checkFields(path string, n *node, t *schema.Type) {
 // takes reports whether n, which is no union, takes values of the kind of t. The encoder checks
 // ranges and the content of strings.
 func takes(n *node, t *schema.Type) bool {
+	// An array takes a list. A map and a record each take both kinds of JSON object.
 	if n.logical == logicalNone && n.kind >= kindArray {
 		return n.kind == kindArray && t.Kind == schema.List ||
 			n.kind != kindArray && (t.Kind == schema.Map || t.Kind == schema.Record)
@@ -81,12 +88,14 @@ func takes(n *node, t *schema.Type) bool {
 	own := leafType(n)
 	switch t.Kind {
 	case schema.Int:
+		// A date or a time takes an int as a count of its unit.
 		return own.Kind == schema.Int || own.Kind == schema.Float || own.Kind == schema.Decimal || n.logical.isTime()
 	case schema.Float:
 		return own.Kind == schema.Float || own.Kind == schema.Decimal
 	case schema.Decimal:
 		return takesDecimal(n, own, t)
 	case schema.String:
+		// A float is left out, because its only strings are those for NaN and the infinities.
 		return preferenceForString(n) != unfit && own.Kind != schema.Float
 	case schema.Bytes, schema.UUID, schema.Timestamp, schema.LocalTimestamp, schema.Date, schema.Time:
 		return takesText(n, own, t)
@@ -94,7 +103,9 @@ func takes(n *node, t *schema.Type) bool {
 	return own.Kind == t.Kind
 }
 
-// takesDecimal refuses floats, which would round.
+// takesDecimal reports whether n, whose type is own, holds the decimals of t without rounding. So a
+// float does not, and an int does only for the scale 0. A decimal that carries its scale in each
+// value takes any scale.
 func takesDecimal(n *node, own, t *schema.Type) bool {
 	if own.Kind == schema.Int {
 		return t.Scale == 0
@@ -103,7 +114,8 @@ func takesDecimal(n *node, own, t *schema.Type) bool {
 }
 
 // takesText reports whether n takes values of t, for the kinds whose JSON form is a string with a
-// fixed syntax.
+// fixed syntax. own is the type of n. It must have the same kind and at least the scale of t,
+// except that a local timestamp also takes a timestamp. A plain string takes all of these kinds.
 func takesText(n *node, own, t *schema.Type) bool {
 	alike := own.Kind == t.Kind || own.Kind == schema.LocalTimestamp && t.Kind == schema.Timestamp
 	return alike && t.Scale <= own.Scale || n.kind == kindString && n.logical == logicalNone

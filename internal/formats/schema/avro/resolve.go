@@ -48,6 +48,8 @@ func decodedAs(writer, reader *node) *node {
 	return nil
 }
 
+// matchOf returns the degree to which reader matches writer, neither of which is a union. Types
+// without names, such as two arrays, match exactly if their kinds do.
 func matchOf(writer, reader *node) int {
 	switch {
 	case promotes(writer.kind, reader.kind):
@@ -81,6 +83,7 @@ func matchFields(writer, reader *node) (matched, missing []*field) {
 	for _, f := range reader.fields {
 		found := writer.field(f.name) != nil
 		for _, alias := range f.aliases {
+			// An alias counts only if the reader's field and the writer's are both still unpaired.
 			if i, ok := writer.positions[alias]; ok && !found && matched[i] == nil {
 				matched[i], found = f, true
 			}
@@ -96,6 +99,7 @@ func matchFields(writer, reader *node) (matched, missing []*field) {
 // the writer. A producer may rename a field after the reader has loaded its schema.
 func decodedFields(writer, reader *node) (matched, missing []*field) {
 	matched, missing = matchFields(writer, reader)
+	// open has the reader's fields that are still unpaired, by name.
 	open := make(map[string]*field, len(missing))
 	for _, f := range missing {
 		open[f.name] = f

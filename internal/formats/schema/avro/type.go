@@ -17,6 +17,8 @@ func typeOf(n *node) *schema.Type {
 	}
 }
 
+// typeBuilder is one try of typeOf. It counts its nodes toward maxTypeNodes, unless it is
+// unlimited, as the last try is.
 type typeBuilder struct {
 	// open has the records that enclose the current node.
 	open      map[*node]bool
@@ -26,7 +28,8 @@ type typeBuilder struct {
 
 func (b *typeBuilder) full() bool { return b.nodes > maxTypeNodes && !b.unlimited }
 
-// build returns a new tree with at most levels of records, lists and maps.
+// build returns a new tree that nests records, lists and maps at most levels deep. Anything deeper,
+// and a record within itself, is the zero Type, which is Any.
 func (b *typeBuilder) build(n *node, levels int) *schema.Type {
 	b.nodes++
 	switch {
@@ -77,6 +80,8 @@ var (
 	}
 )
 
+// leafType returns the type of a node that has a logical type or contains no other types. A
+// negative scale becomes digits before the point: decimal(3,-2) is decimal(5,0).
 func leafType(n *node) *schema.Type {
 	if n.logical == logicalNone {
 		return &schema.Type{Kind: plainKinds[n.kind], Nullable: n.kind == kindNull, Zoned: n.zoned}
@@ -93,7 +98,8 @@ func leafType(n *node) *schema.Type {
 	return t
 }
 
-// merge returns a type for the values of all the given types.
+// merge returns a type for the values of all the given types. Decimals that differ give a decimal
+// without precision and scale. Any other difference in kind or scale gives Any.
 func merge(types []*schema.Type) *schema.Type {
 	if len(types) == 0 {
 		return &schema.Type{}

@@ -39,7 +39,8 @@ type shape struct {
 	first byte
 	// fractional tells that a number has a point or an exponent.
 	fractional bool
-	// members is the size of an object. It is 0 if the union has no choice.
+	// members is the number of members of an object. They are not counted if the union has only
+	// null and one other branch, where the ranking does not matter.
 	members int
 }
 
@@ -55,6 +56,7 @@ func shapeOf(value []byte, union *node) shape {
 	return s
 }
 
+// preferenceFor ranks the branch n for the value. The first byte of JSON tells its type.
 func (s shape) preferenceFor(n *node) preference {
 	switch {
 	case s.first == '"':
@@ -138,6 +140,8 @@ func (e *encoder) union(dst []byte, n *node, value []byte, depth int) ([]byte, e
 	s := shapeOf(value, n)
 	for p := best; p < unfit && c.chosen == nil; p++ {
 		for i, b := range n.branches {
+			// Once a branch has taken the value, only other records of the same rank are tried, to
+			// detect an ambiguity.
 			if s.preferenceFor(b) != p || c.chosen != nil && !b.isObject() {
 				continue
 			}
@@ -169,6 +173,7 @@ func (e *encoder) branch(dst []byte, index int, n *node, value []byte, depth int
 	return e.value(appendInt(dst, index), n, value, depth)
 }
 
+// failed notes the error of a branch, if the branch got deeper into the value than all before it.
 func (c *choice) failed(branch *node, err error) {
 	// A field that the branch lacks suggests that another branch was meant.
 	closeness := func(err error) int {
@@ -182,6 +187,9 @@ func (c *choice) failed(branch *node, err error) {
 	}
 }
 
+// result returns nil if a branch has taken the value, and otherwise the most helpful error. The
+// error of the closest branch stands alone if no other was tried, or if it lies within a nested
+// field.
 func (c *choice) result(union *node, value []byte) error {
 	switch {
 	case c.chosen != nil:

@@ -35,6 +35,7 @@ func (c *cursor) fail(err error) {
 
 func (c *cursor) remaining() int64 { return int64(len(c.data) - c.at) }
 
+// long reads a zigzag varint. Its tenth byte, at the shift 63, has room for only one bit.
 func (c *cursor) long() int64 {
 	var zigzag uint64
 	for at, shift := c.at, uint(0); at < len(c.data); at, shift = at+1, shift+7 {

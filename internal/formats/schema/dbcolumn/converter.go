@@ -20,9 +20,9 @@ type Options struct {
 	// Types has the type of each column. A dot separates the names of nested fields.
 	Types    map[string]Type
 	Encoding Encoding
-	// Unused reports whether a column has no effect on any result. Lenient lists the columns that a later
-	// step makes null if they do not fit. In both kinds, a string that fits no type replaces an unreadable
-	// value. Unused may be nil.
+	// Unused reports whether a column has no effect on any result. It may be nil. Lenient lists the
+	// columns that a later step makes null if they do not fit their type. In both kinds of column,
+	// an unreadable value is no error. It is replaced by a string that starts with "unreadable: ".
 	Unused  func(column string) bool
 	Lenient []string
 	// FromMySQL reports whether the current record is known to come from MySQL or MariaDB. It may be nil.
@@ -36,7 +36,8 @@ type Schema interface {
 	HasTimes(column string) bool
 }
 
-// Doubt is a number that has been read in one unit, and may have another.
+// Doubt is a number in a time or a timestamp that has been read in Unit, although it may count
+// another unit. The caller reports it.
 type Doubt struct {
 	Column string
 	Number int64
@@ -52,10 +53,11 @@ func (d Doubt) String() string {
 type field struct {
 	Type
 	members map[string]*field
-	unused  bool
+	unused  bool // the result of Options.Unused, for a column
 }
 
-// put sets the type of a field. A dot in path may also be part of a name.
+// put sets the type of a field. The path a.b may name the member b of a, or a column whose name has
+// a dot, so put registers both.
 func (f *field) put(path string, t Type) {
 	f.member(path).Type = t
 	if name, rest, nested := strings.Cut(path, "."); nested {
@@ -75,7 +77,7 @@ func (f *field) member(name string) *field {
 
 // Converter converts the rows of one source. It belongs to one goroutine.
 type Converter struct {
-	// Doubt is that of the last call of Row, or zero.
+	// Doubt is the last doubtful number that the last call of Row has met, or zero.
 	Doubt Doubt
 
 	options Options
@@ -145,7 +147,9 @@ func (c *Converter) Row(row []byte) ([]byte, error) {
 	return c.row, nil
 }
 
-// addEdit notes the new text of column i, if it has one.
+// addEdit notes the new text of column i, if it has one. It leaves alone a missing column, a number
+// that is declared as one, and Debezium's placeholder for an unchanged large value. An unused
+// column raises no Doubt.
 func (c *Converter) addEdit(i int, value []byte) error {
 	if value == nil || c.columns[i].Kind == Number && logical.IsNumber(value) || envelope.IsPlaceholder(value) {
 		return nil
@@ -226,6 +230,9 @@ func (c *Converter) appendObject(dst, object []byte, f *field) ([]byte, error) {
 	return logical.CloseWith(dst, '}'), err
 }
 
+// appendNumber converts a column that is declared as a number. Debezium's object of scale and value
+// becomes a plain number. If a schema has turned the number into the text of a time, that is
+// undone.
 func (c *Converter) appendNumber(dst, value []byte) []byte {
 	if value[0] == '{' {
 		if out, err := envelope.AppendVariableScale(dst, value); err == nil {
@@ -238,6 +245,8 @@ func (c *Converter) appendNumber(dst, value []byte) []byte {
 	return append(dst, value...)
 }
 
+// appendBytes converts hexadecimal or URL-safe base64 to standard base64. With any other
+// binary.handling.mode, it copies the value.
 func (c *Converter) appendBytes(dst, value []byte) ([]byte, error) {
 	mode, decode := c.options.Encoding.Binary, hex.AppendDecode
 	if mode == urlSafe {

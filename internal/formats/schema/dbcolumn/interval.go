@@ -16,7 +16,8 @@ const millisPerMonth = 365.25 * millisPerDay / 12
 var isoInterval = regexp.MustCompile(
 	`^"P(-?\d{1,8})Y(-?\d{1,8})M(-?\d{1,10})DT(-?\d{1,10})H(-?\d{1,10})M(-?\d{1,9}(?:\.\d+)?)S"$`)
 
-// appendInterval appends the milliseconds or the months of an interval.
+// appendInterval appends the milliseconds of an interval for the kind Interval, and otherwise its
+// months, which must be whole. A value that is no interval is copied.
 func appendInterval(dst, value []byte, kind Kind) ([]byte, error) {
 	length, ok := intervalMillis(value)
 	switch {
@@ -24,6 +25,7 @@ func appendInterval(dst, value []byte, kind Kind) ([]byte, error) {
 		return append(dst, value...), nil
 	case kind == Interval:
 		return strconv.AppendInt(dst, length, 10), nil
+	// A small number such as 14 is cut to 0 milliseconds, and must not pass as 0 months.
 	case length%millisPerMonth != 0, length == 0 && logical.IsNumber(value) && string(value) != "0":
 		return dst, fmt.Errorf("the interval %s is no whole number of months (a number counts microseconds); "+
 			"declare the column as INTERVAL DAY TO SECOND", logical.Show(value))
@@ -31,6 +33,8 @@ func appendInterval(dst, value []byte, kind Kind) ([]byte, error) {
 	return strconv.AppendInt(dst, length/millisPerMonth, 10), nil
 }
 
+// intervalMillis returns the length of an interval that is a number of microseconds or matches
+// isoInterval. It reports false for any other value.
 func intervalMillis(value []byte) (int64, bool) {
 	if n, ok := integer(value); ok {
 		return n / 1000, true
@@ -40,6 +44,7 @@ func intervalMillis(value []byte) (int64, bool) {
 		return 0, false
 	}
 
+	// The groups 1 to 6 are years, months, days, hours, minutes and seconds.
 	seconds, err := time.ParseDuration(string(parts[6]) + "s")
 	length := seconds.Milliseconds()
 	for i, size := range [...]int64{12 * millisPerMonth, millisPerMonth, millisPerDay, 3_600_000, 60_000} {

@@ -11,6 +11,10 @@ import (
 	"github.com/weirstream/weir/internal/formats/timetext"
 )
 
+// Debezium writes a time or a timestamp as a number whose unit depends on the connector's settings
+// and on the column's precision. Expressions read such a number as milliseconds. This file finds
+// the unit, and turns a number in a finer unit into text.
+
 const millisPerDay = 24 * 60 * 60 * 1000
 
 // firstMillis starts the year 1, and endMillis the year 10000.
@@ -24,6 +28,8 @@ const (
 	firstDate, firstTimestamp = `"0001-01-01"`, `"0001-01-01T00:00:00Z"`
 )
 
+// appendDate replaces an infinite date, and removes the Z of a date such as "2026-01-31Z". It
+// copies any other value.
 func appendDate(dst, value []byte) []byte {
 	switch logical.InfiniteDate(value) {
 	case logical.Infinity:
@@ -52,6 +58,8 @@ func integer(value []byte) (int64, bool) {
 	return n, err == nil
 }
 
+// appendTime converts a time of day. A text loses its final Z, a number of milliseconds stays, and
+// a number in a finer unit becomes text.
 func (c *Converter) appendTime(dst, value []byte, t Type) ([]byte, error) {
 	n, isCount := integer(value)
 	if !isCount {
@@ -68,6 +76,9 @@ func (c *Converter) appendTime(dst, value []byte, t Type) ([]byte, error) {
 	return logical.AppendTime(dst, n, unit), nil
 }
 
+// appendTimestamp converts a timestamp. An infinity becomes SQL's first or last time, and a number
+// in a finer unit than milliseconds becomes text. Any other value stays, as do microseconds outside
+// the years 1 to 9999.
 func (c *Converter) appendTimestamp(dst, value []byte, t Type) ([]byte, error) {
 	switch logical.InfiniteTimestamp(value) {
 	case logical.Infinity:
@@ -84,6 +95,7 @@ func (c *Converter) appendTimestamp(dst, value []byte, t Type) ([]byte, error) {
 	if unit == millis || err != nil || unit == micros && !t.holdsMillis(n/1000) {
 		return append(dst, value...), err
 	}
+	// The unit is doubtful if the number would be a time from 1990 to 2100 in a larger unit.
 	if timetext.IsRecent(n, time.Second) || timetext.IsRecent(n, time.Millisecond) ||
 		unit == nanos && timetext.IsRecent(n, time.Microsecond) {
 		c.Doubt = Doubt{c.column, n, unitNames[unit]}
@@ -93,16 +105,19 @@ func (c *Converter) appendTimestamp(dst, value []byte, t Type) ([]byte, error) {
 
 // unitOf returns the unit of a number in a time or a timestamp.
 //
-// Without a setting, a type with more than three digits has its declared unit if the number is too large
-// for any other. A smaller number is ambiguous. Scripts often declare TIMESTAMP or TIME for milliseconds,
-// and every release has read those, so usual values keep that meaning. The others are errors.
+// If encoding.time is set or the record has a schema, Encoding.unit decides. Otherwise a type with
+// more than three digits has its declared unit if the number is too large for any larger unit. A
+// smaller number is ambiguous. Scripts often declare TIMESTAMP or TIME for milliseconds, and every
+// release has read those, so a value that is usual in milliseconds keeps that meaning and raises a
+// Doubt. The other ambiguous numbers are errors.
 func (c *Converter) unitOf(n int64, t Type) (int, error) {
 	if c.options.Encoding.Time != "" || c.schema.HasSchema() || n == 0 {
 		return c.options.Encoding.unit(t), nil
 	}
 
 	unit := t.declaredUnit()
-	if t.Kind == Time && c.options.FromMySQL != nil && c.options.FromMySQL() { // its default ignores the precision
+	// By default, the MySQL connector writes every TIME in microseconds, whatever its precision.
+	if t.Kind == Time && c.options.FromMySQL != nil && c.options.FromMySQL() {
 		unit = micros
 	}
 	switch {
@@ -129,7 +144,10 @@ func (t Type) holdsMillis(n int64) bool {
 	return n >= firstMillis && n < endMillis
 }
 
-// isUsualInMillis includes the years 1 and 9999 and the ends of any year, which stand for "always" or "never".
+// isUsualInMillis reports whether n is a likely value if it counts milliseconds. For a time of day,
+// that is so unless its type states more than three digits. A timestamp is likely in the years 1000
+// to 3000. It is also likely in the year 1 or 9999, or at either end of any year, since such dates
+// stand for "always" or "never".
 func (t Type) isUsualInMillis(n int64) bool {
 	if t.Kind == Time {
 		return t.Digits <= millis

@@ -34,7 +34,8 @@ const TypeNames = "number, decimal(P,S), bytes, date, time, time(P), timestamp(P
 // Type is the declared type of a column, or that of the elements of an array.
 type Type struct {
 	Kind Kind
-	// Digits counts the digits after the point of a decimal or of a second.
+	// Digits counts the digits after the point of a decimal or of a second. It may be unstated
+	// (-1).
 	Digits int
 }
 
@@ -110,6 +111,10 @@ func (e Encoding) unit(t Type) int {
 
 // InKey names the conversion that a column gets in the key of a row, or returns "" for none. State is
 // stored by key, so only an explicit setting converts a key. Checkpoints store the result.
+//
+// The conversions are those of a time in a finer unit than milliseconds, bytes in another text than
+// standard base64, a date or a time with isostring's final Z, a number that a schema has turned
+// into the text of a time, and an interval.
 func (e Encoding) InKey(t Type) string {
 	hasClock := t.Kind == Time || t.Kind == Timestamp
 	switch {
@@ -128,7 +133,7 @@ func (e Encoding) InKey(t Type) string {
 // Checkpoints store it.
 type Conversion string
 
-// Conversion returns that of a column, unless it is a decimal.
+// Conversion returns the Conversion of a column of type t. For a decimal, see InBase64.
 func (e Encoding) Conversion(t Type) Conversion {
 	encoding := ""
 	switch {
@@ -147,7 +152,9 @@ func InBase64(scale int) Conversion {
 	return Conversion(fmt.Sprint("decimal in base64 with the scale ", scale))
 }
 
-// Replaces reports whether c may give a value another meaning than old, which is empty if it is not known.
+// Replaces reports whether c may give a value another meaning than old, the stored Conversion of
+// the same column. If old is empty, it is not known, and only a c that names an encoding counts as
+// a change.
 func (c Conversion) Replaces(old Conversion) bool {
 	return c != old && (old != "" || strings.Contains(string(c), " in "))
 }

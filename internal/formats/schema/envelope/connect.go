@@ -18,6 +18,9 @@ const maxCachedBytes = 1 << 20
 // content is what a key or a value holds.
 type content struct {
 	// payload is valid JSON. It is the whole text if that is not wrapped.
+	// wrapped is true if the text is an object of schema and payload. hasSchema is true if that
+	// schema is not null. converter comes from the schema, and is nil if no value needs a
+	// conversion.
 	payload            []byte
 	wrapped, hasSchema bool
 	converter          *converter
@@ -26,7 +29,8 @@ type content struct {
 // connectReader opens the envelope of Connect, which repeats its schema in every record.
 type connectReader struct {
 	// key is true for the reader of keys; see schema.DecodeOptions.Key.
-	key         bool
+	key bool
+	// cache has the converter for the text of each schema. cachedBytes is the size of those texts.
 	cache       map[string]*converter
 	cachedBytes int
 	// prefix is the text before the payload in the last record that had a schema, and last is the
@@ -39,7 +43,7 @@ type connectReader struct {
 	members members
 	// columns lists the members of a row, and oldColumns those of the old row of a change event.
 	columns, oldColumns *lazyjson.Lister
-	// schema is that of the last row or key.
+	// schema describes the schema of the last row or key.
 	schema RowSchema
 }
 
@@ -79,7 +83,8 @@ func (r *connectReader) listEventRows() {
 	}
 }
 
-// list returns the members of a row of the last text.
+// list returns the members of a row of the last text. The row of a change event was listed when the
+// event was scanned (listEventRows). Any other row is scanned here.
 func (r *connectReader) list(row []byte) (names [][]byte, values []lazyjson.Span, ok bool) {
 	if r.oldColumns != nil {
 		return r.columns.Listed(row)
@@ -87,7 +92,9 @@ func (r *connectReader) list(row []byte) (names [][]byte, values []lazyjson.Span
 	return r.columns.List(row)
 }
 
-// afterPrefix returns the valid payload of a text that has the last schema and nothing else, or nil.
+// afterPrefix is the fast path of read. If text is exactly r.prefix, a valid payload and a closing
+// brace, it returns the payload and sets r.members. Otherwise, as with space around the payload or
+// a further member after it, it returns nil.
 func (r *connectReader) afterPrefix(text []byte) []byte {
 	if len(r.prefix) == 0 || !bytes.HasPrefix(text, r.prefix) {
 		return nil
@@ -112,6 +119,8 @@ func (r *connectReader) read(text []byte) (content, error) {
 	}
 
 	definition, payload := r.members[schemaMember], r.members[payloadMember]
+	// A plain row may have columns named schema and payload. In an envelope, the schema is an
+	// object or null.
 	if definition == nil || payload == nil || definition[0] != '{' && !isNull(definition) {
 		return content{payload: lazyjson.Trim(text)}, nil
 	}
@@ -128,6 +137,7 @@ func (r *connectReader) read(text []byte) (content, error) {
 	return content{payload, true, true, c}, nil
 }
 
+// compile returns the converter for the text of a schema, from the cache if possible.
 func (r *connectReader) compile(text []byte) (*converter, error) {
 	if c, ok := r.cache[string(text)]; ok {
 		return c, nil
@@ -194,6 +204,7 @@ func (s *connectSchema) converter(key bool) (*converter, error) {
 	return nil, nil
 }
 
+// structConverter returns a converter of the fields that need one, or nil if none does.
 func (s *connectSchema) structConverter(key bool) (*converter, error) {
 	fields := map[string]*converter{}
 	for _, f := range s.Fields {
@@ -213,6 +224,8 @@ func (s *connectSchema) structConverter(key bool) (*converter, error) {
 	return &converter{kind: convertStruct, fields: fields}, nil
 }
 
+// containerOf returns the converter of an array or a map, or nil if its contents need none. keys is
+// the schema of a map's keys, and nil for an array. key is true within the key of a record.
 func containerOf(kind conversion, elements, keys *connectSchema, key bool) (_ *converter, err error) {
 	c := &converter{kind: kind}
 	c.element, err = elements.converter(key)

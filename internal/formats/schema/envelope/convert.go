@@ -11,6 +11,7 @@ import (
 	"github.com/weirstream/weir/internal/formats/schema/logical"
 )
 
+// conversion is the kind of a converter. The zero value is that of a struct.
 type conversion uint8
 
 const (
@@ -28,18 +29,20 @@ const (
 // converter rewrites the logical types within a value. A nil converter copies the value.
 type converter struct {
 	kind  conversion
-	time  schema.Kind
-	scale int
+	time  schema.Kind // Date, Time or Timestamp, for convertTime
+	scale int         // the digits after the point of a decimal or of a second
 	// finite keeps the counts that stand for infinity as ordinary times; see schema.DecodeOptions.Key.
 	finite bool
-	// guessed marks a struct that only a dot in a name suggests. Any other value is copied.
+	// guessed marks a struct that was inferred from a configured path such as a.b. The dot may also
+	// be part of a column's name, so a value that is no object is copied.
 	guessed bool
 	// lenient marks a field of Options.Lenient.
 	lenient bool
 	// ambiguous calls Options.Ambiguous. It may be nil.
 	ambiguous func()
 	// fields has only the fields that need a conversion.
-	fields       map[string]*converter
+	fields map[string]*converter
+	// element converts the elements of an array or the values of a map, and key the keys of a map.
 	key, element *converter
 }
 
@@ -127,6 +130,8 @@ func (c *converter) pair(dst, entry []byte) ([]byte, error) {
 	return logical.CloseWith(dst, ']'), err
 }
 
+// appendTime appends a date, a time or a timestamp in the JSON form of its schema.Kind. Connect
+// writes these as numbers.
 func (c *converter) appendTime(dst, value []byte) ([]byte, error) {
 	if c.time == schema.Date {
 		days, err := logical.ParseDate(value)

@@ -19,7 +19,10 @@ var (
 		"to keep the rows instead, skip the event with on_error or with skipped.operations=t in the connector")
 )
 
-// read sets e to a change event, and returns its new row if the action is Keep.
+// read sets e to a change event, whose members are in m, and returns its new row if the action is
+// Keep. Debezium's op is r for a row of a snapshot, c for an insert, u for an update, d for a
+// delete, m for a logical message and t for a truncate. A message and a heartbeat change no row,
+// and are skipped.
 func (e *Event) read(event []byte, m *members) (row []byte, what Action, err error) {
 	op, row := m[opMember], m[afterMember]
 	if op == nil {

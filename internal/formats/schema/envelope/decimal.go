@@ -35,7 +35,8 @@ func configuredConverter(o Options) (*converter, error) {
 	return root, nil
 }
 
-// put sets the converter of a field. A dot in path may also be part of a column's name.
+// put sets the converter of a field. The path a.b may name the member b of a, or a column whose
+// name has a dot, so put registers both.
 func (c *converter) put(path string, leaf *converter) {
 	c.fields[path] = leaf
 	if name, rest, nested := strings.Cut(path, "."); nested {
@@ -49,7 +50,12 @@ func (c *converter) put(path string, leaf *converter) {
 }
 
 // appendDecimal appends a decimal as a number. Connect writes a number if decimal.format is
-// NUMERIC, and base64 otherwise.
+// NUMERIC, and base64 otherwise. Debezium may also write an object of scale and value, or the text
+// of a number.
+//
+// Base64 can be read only if the scale is known. Without one, a string that is base64 and not all
+// digits is an error. Digits that are also base64, such as "1234", are read as text and reported to
+// c.ambiguous.
 func (c *converter) appendDecimal(dst, value []byte) ([]byte, error) {
 	switch {
 	case value[0] == '{':
@@ -75,7 +81,9 @@ func (c *converter) appendDecimal(dst, value []byte) ([]byte, error) {
 	return logical.AppendDecimal(dst, unscaled, max(scale, c.scale))
 }
 
-// plainNumber returns the result of appendDecimal if that is a part of value, and otherwise nil.
+// plainNumber is a fast path of appendDecimal. If value is a number such as 12.50 or the string
+// "12.50", and no scale is configured, it returns the number as a view into value. It returns nil
+// for anything else, such as a sign, an exponent or a leading zero.
 func (c *converter) plainNumber(value []byte) []byte {
 	isString := value[0] == '"'
 	if isString {
@@ -91,6 +99,7 @@ func (c *converter) plainNumber(value []byte) []byte {
 	return nil
 }
 
+// isDigits reports whether text consists of 1 to logical.MaxDigits digits.
 func isDigits(text []byte) bool {
 	isOther := func(b byte) bool { return b-'0' > 9 }
 	return len(text) > 0 && len(text) <= logical.MaxDigits && !slices.ContainsFunc(text, isOther)

@@ -1,6 +1,10 @@
 // Package envelope takes rows out of the envelopes of Kafka Connect and Debezium. It works on JSON,
 // which is either the output of Connect's JsonConverter or a value that a format has decoded.
 // Decimals, dates and times get the JSON forms of schema.Kind, so a row is the same in both cases.
+//
+// A converter (convert.go) rewrites those values. It is compiled from the schema inside a record,
+// or else from the Options. The placeholder is the value that Debezium writes for a large column
+// that an update has left unchanged (placeholder.go).
 package envelope
 
 import (
@@ -139,6 +143,8 @@ func (u *Unwrapper) Value(dst, value []byte) (out []byte, what Action, err error
 	return out, Keep, nil
 }
 
+// appendRow appends a row with converted values, by the fast path if possible. c may be nil. A
+// payload that is no object, or whose schema is no struct, is converted as a single value.
 func (u *Unwrapper) appendRow(dst, row []byte, c *converter) ([]byte, error) {
 	if row[0] != '{' || c != nil && c.kind != convertStruct {
 		return c.convert(dst, row)
@@ -158,6 +164,7 @@ func (r *connectReader) copyRow(dst, row []byte, c *converter) ([]byte, bool) {
 	var copied, end uint32
 	for i, at := range values {
 		value := at.In(row)
+		// Without space, only a comma or brace, the quoted name and a colon precede the value.
 		if int(at.Start-end) != len(names[i])+len(`,"":`) || IsPlaceholder(value) {
 			return nil, false
 		}
@@ -188,7 +195,8 @@ func (u *Unwrapper) rebuildRow(dst, row []byte, c *converter) ([]byte, error) {
 	return logical.CloseWith(dst, '}'), err
 }
 
-// appendColumn appends a member of a row, and a comma.
+// appendColumn appends a member of a row, and a comma. Two kinds of value are copied without
+// conversion: an allowed placeholder, and a value that fails to convert in an unused column.
 func (u *Unwrapper) appendColumn(dst, name, value []byte, c *converter) ([]byte, error) {
 	if u.kind != Connect && IsPlaceholder(value) {
 		if err := u.noteUnchanged(name); err != nil {
@@ -235,7 +243,8 @@ func (u *Unwrapper) Key(dst, key []byte) ([]byte, error) {
 	return out, nil
 }
 
-// Fields lists the top-level fields of an envelope that Value reads. A decoder can skip the others.
+// Fields lists the top-level fields of an envelope that Value needs. A decoder can skip the others,
+// unless the caller wants the members before or source of an Event.
 func Fields(kind string) []string {
 	if kind == Connect {
 		return []string{"schema", "payload"}
@@ -266,4 +275,5 @@ func Type(kind string, t *schema.Type) (*schema.Type, error) {
 	return &required, nil
 }
 
+// isNull reports whether a valid JSON value is null or absent.
 func isNull(value []byte) bool { return len(value) == 0 || value[0] == 'n' }

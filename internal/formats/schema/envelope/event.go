@@ -9,6 +9,7 @@ import (
 
 // Event has the parts of a change event beside its new row. They are views into the record's value.
 type Event struct {
+	// These are the JSON of the members op, before, source and ts_ms, or nil.
 	op, before, source, processed []byte
 	// converter converts a row.
 	converter *converter
@@ -21,7 +22,8 @@ type Event struct {
 // Event returns the change event of the last call of Value. It is valid until the next call.
 func (u *Unwrapper) Event() *Event { return &u.event }
 
-// Inserts reports whether the event is an insert. The read of a snapshot is none.
+// Inserts reports whether the event is an insert. A row of the connector's snapshot (op r) does not
+// count.
 func (e *Event) Inserts() bool { return string(e.op) == `"c"` }
 
 // Updates reports whether the event is an update.
@@ -30,8 +32,9 @@ func (e *Event) Updates() bool { return string(e.op) == `"u"` }
 // Deletes reports whether the event is a delete.
 func (e *Event) Deletes() bool { return string(e.op) == `"d"` }
 
-// After sets values to some columns of row, which is the result of Unwrapper.Value. It scans row only if
-// one of them is converted.
+// After sets values to the columns of the new row that the Finder looks for. row is the result of
+// Unwrapper.Value. If row was copied from the event and none of these columns was converted, the
+// earlier scan of the event has the values, and row needs no scan.
 func (e *Event) After(columns *lazyjson.Finder, row []byte, values [][]byte) error {
 	isConverted := func(name string) bool { return e.converter.field(name) != nil }
 	if !e.copied || slices.ContainsFunc(lazyjson.NamesOf(columns), isConverted) {
@@ -41,7 +44,7 @@ func (e *Event) After(columns *lazyjson.Finder, row []byte, values [][]byte) err
 }
 
 // Before sets values to some columns of the old row, converted like those of a new row. A column
-// that the event lacks is nil.
+// that the event lacks, or that has Debezium's placeholder, is nil.
 func (e *Event) Before(columns *lazyjson.Finder, values [][]byte) error {
 	clear(values)
 	if isNull(e.before) {
@@ -83,7 +86,7 @@ func (e *Event) FromMySQL() bool {
 func (e *Event) Processed() []byte { return e.processed }
 
 // Time returns when the database made the change, or else when the connector read it, in
-// milliseconds. It returns otherwise if the event has neither time.
+// milliseconds. If the event has neither time, it returns its argument.
 func (e *Event) Time(otherwise int64) int64 {
 	var changed [1][]byte
 	if !isNull(e.source) {

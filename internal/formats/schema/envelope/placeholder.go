@@ -27,6 +27,8 @@ var errUnavailable = errors.New("the value is the placeholder of Debezium for an
 // Unchanged lists the columns that have a placeholder in the last value. It is valid until the next one.
 func (u *Unwrapper) Unchanged() []string { return u.unchanged }
 
+// noteUnchanged records that a column has the placeholder. That is an error if the pipeline uses
+// the column and no table stores an earlier value to put in its place.
 func (u *Unwrapper) noteUnchanged(column []byte) error {
 	name := string(column)
 	if isStored := u.options.Stored != nil && u.options.Stored(name); !isStored && !u.isUnused(column) {
@@ -39,6 +41,7 @@ func (u *Unwrapper) noteUnchanged(column []byte) error {
 // maxCachedColumns bounds Unwrapper.unused. A table of PostgreSQL has at most 1,600 columns.
 const maxCachedColumns = 2048
 
+// isUnused returns the result of Options.Unused, from a cache. It is false without that option.
 func (u *Unwrapper) isUnused(column []byte) bool {
 	unused, known := u.unused[string(column)]
 	if !known && u.options.Unused != nil {

@@ -2,16 +2,18 @@ package envelope
 
 import "bytes"
 
-// RowSchema tells what the schema inside a key or a value has done to its columns.
+// RowSchema tells whether a key or a value had a schema in its Connect envelope, and which columns
+// that schema has turned into the text of times. Package dbcolumn needs this to convert the row
+// further.
 type RowSchema struct {
 	present   bool
 	converter *converter
 }
 
-// ValueSchema returns a RowSchema that follows the calls of Value.
+// ValueSchema returns the RowSchema of the last value. Later calls of Value update it in place.
 func (u *Unwrapper) ValueSchema() *RowSchema { return &u.values.schema }
 
-// KeySchema returns a RowSchema that follows the calls of Key.
+// KeySchema returns the RowSchema of the last key. Later calls of Key update it in place.
 func (u *Unwrapper) KeySchema() *RowSchema { return &u.keys.schema }
 
 // HasSchema reports whether there is a schema.

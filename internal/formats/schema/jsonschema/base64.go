@@ -24,7 +24,8 @@ type decimals struct {
 }
 
 // decimalsOf finds the decimals in the values that satisfy schemas. found is nil, or the result for
-// another alternative of the same value.
+// another alternative of the same value, which is then extended. The result is nil if there are no
+// decimals. The search stops where a schema recurs, and at the limits of the walk.
 func (w *walker) decimalsOf(found *decimals, schemas all, depth int) *decimals {
 	key := schemas.key()
 	if len(schemas) == 0 || w.open[key] || w.exhausted() || depth >= schema.MaxDepth {
@@ -44,6 +45,8 @@ func (w *walker) decimalsOf(found *decimals, schemas all, depth int) *decimals {
 	return found
 }
 
+// addDecimals adds the decimals of one variant to d: the value itself, or those in its members and
+// elements. If the variant allows strings, a string need not be base64, so it counts as no decimal.
 func (w *walker) addDecimals(d *decimals, v variant, depth int) {
 	if v.types()&strs == 0 && unquoted(w.texts.keyword(v, "title")) == connectDecimal {
 		scale, err := strconv.Atoi(unquoted(member(w.texts.keyword(v, connectParameters), "scale")))

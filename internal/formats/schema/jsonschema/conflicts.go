@@ -39,12 +39,16 @@ func (m *message) Missing(writer schema.Message) (names []string) {
 	return names
 }
 
-// comparison walks over two schemas. The open keys of reader are those of pairs.
+// comparison walks over the writer's and the reader's schema together. To detect recursion, it
+// keeps the pairs of schemas that are being compared in reader.open.
 type comparison struct{ writer, reader *walker }
 
 func (c *comparison) exhausted() bool { return c.writer.exhausted() || c.reader.exhausted() }
 
-// schemas tells why some values that satisfy written do not satisfy read.
+// schemas tells why some values that satisfy written do not satisfy read. For each variant of the
+// writer and each JSON type that it allows, one variant of the reader must take the values. An
+// empty read allows everything. A pair that recurs, or lies beyond the limits, counts as
+// compatible.
 func (c *comparison) schemas(path string, written, read all, depth int) (reasons []string) {
 	key := written.key() + "\n" + read.key()
 	if len(read) == 0 || c.reader.open[key] || depth > schema.MaxDepth {
@@ -72,7 +76,8 @@ func (c *comparison) schemas(path string, written, read all, depth int) (reasons
 	return slices.Compact(reasons)
 }
 
-// closest returns the reasons of the reader's variant that has the fewest, for values of one type.
+// closest compares the values of one JSON type in w with each variant in readers. It returns nil if
+// one of them takes the values, and otherwise the shortest list of reasons.
 func (c *comparison) closest(path string, w variant, readers []variant, types jsonTypes, depth int) (best []string) {
 	if reasons := missingValues(path, w, readers, types); reasons != nil {
 		return reasons
@@ -97,7 +102,8 @@ func (c *comparison) closest(path string, w variant, readers []variant, types js
 	return best
 }
 
-// missingValues compares enums, if all of readers have one.
+// missingValues returns a reason if every variant in readers has an enum or a const, and w may have
+// a value of the given JSON type that none of them lists.
 func missingValues(path string, w variant, readers []variant, types jsonTypes) []string {
 	var allowed []any
 	for _, r := range readers {
@@ -121,6 +127,8 @@ func missingValues(path string, w variant, readers []variant, types jsonTypes) [
 	return nil
 }
 
+// scales returns a reason if the reader has a decimal, and the writer's numbers may have more
+// digits after the point.
 func (c *comparison) scales(path string, w, r variant) []string {
 	written, read := c.writer.numberType(w), c.reader.numberType(r)
 	if read.Kind == schema.Decimal && (written.Kind != schema.Decimal || written.Scale > read.Scale) {
@@ -154,6 +162,8 @@ func (c *comparison) objects(path string, w, r variant, depth int) (reasons []st
 	return append(reasons, c.schemas(path+"[]", w.additional(), r.additional(), depth)...)
 }
 
+// property compares the schemas of one property, which w or r declares. If the writer has no schema
+// for it but allows it, old values may have anything under that name.
 func (c *comparison) property(path, name string, w, r variant, depth int) []string {
 	written, isWritten := w.property(name)
 	read, isRead := r.property(name)

@@ -28,7 +28,8 @@ type decoder struct {
 	project bool
 	// names are the members to look for. The other slices have an element for each.
 	names []string
-	// labels are the quoted names with a colon, and defaults are nil or the reader's.
+	// labels are the quoted names with a colon. defaults are the reader's defaults, or nil. found
+	// has the values in the current payload, or nil.
 	labels, defaults, found [][]byte
 	// decimals is nil if there are none to convert. converted holds a payload after that conversion.
 	decimals  *decimals
@@ -96,6 +97,9 @@ func (d *decoder) Decode(dst, payload []byte) ([]byte, error) {
 	return append(out[:len(dst)], d.converted...), nil
 }
 
+// decode validates payload and appends it without white space. With d.project, it builds a new
+// object of the wanted members. Otherwise it copies the object, reopens it, and adds the missing
+// defaults.
 func (d *decoder) decode(dst, payload []byte) (_ []byte, err error) {
 	if err := lazyjson.Fields(payload, d.names, d.found); err != nil {
 		return nil, err
@@ -115,7 +119,9 @@ func (d *decoder) decode(dst, payload []byte) (_ []byte, err error) {
 	return d.appendMembers(dst[:len(dst)-1]), nil
 }
 
-// appendMembers adds the missing members to an open object, and closes it.
+// appendMembers completes an object that lacks its closing brace. It adds the default of each
+// member that the payload lacks. With d.project, it adds the found members too, which otherwise are
+// there already.
 func (d *decoder) appendMembers(dst []byte) []byte {
 	for i, value := range d.found {
 		if value == nil {
@@ -172,6 +178,7 @@ func closingQuote(text []byte, at int) int {
 		for text[before] == '\\' {
 			before--
 		}
+		// The quote is not escaped if an even number of backslashes precede it.
 		if (at-before)%2 == 1 {
 			return at
 		}

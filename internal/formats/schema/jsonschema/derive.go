@@ -30,8 +30,9 @@ var derivedKeywords = map[schema.Kind]struct{ typ, more string }{
 }
 
 // Derive implements schema.Format. Records are closed, because a property cannot be added to open
-// content compatibly. The schema accepts what earlier has written: a new field is optional, a field
-// that t has lost stays as an optional one, and a field that was nullable stays so.
+// content compatibly. The schema accepts what was written with the earlier one: a new field is
+// optional, a field that t has lost stays as an optional one, and a field that was nullable stays
+// so.
 func (f format) Derive(name string, t *schema.Type, earlier schema.Message) (string, error) {
 	var d deriver
 	var before all
@@ -55,7 +56,8 @@ func object(members []string) string { return "{" + strings.Join(members, ",") +
 // deriver has a walker over the earlier schema, if there is one.
 type deriver struct{ earlier *walker }
 
-// keywords returns the members of the schema of t. before is empty for a new field.
+// keywords returns the members of the schema of t, each as JSON text. before has the earlier
+// schemas of the same value, and is empty for a new field.
 func (d deriver) keywords(t *schema.Type, before all) []string {
 	if t == nil || t.Kind == schema.Any {
 		return nil
@@ -105,6 +107,9 @@ func decimalKeywords(t *schema.Type) []string {
 	}
 }
 
+// properties returns the keywords properties and required of a record. earlier is nil for a new
+// record. A field that is never null is required, unless an earlier schema of the record did not
+// require it.
 func (d deriver) properties(t *schema.Type, earlier variant) []string {
 	var properties, required []string
 	wasRequired := earlier.required()
@@ -123,7 +128,8 @@ func (d deriver) properties(t *schema.Type, earlier variant) []string {
 	return keywords
 }
 
-// lost returns the earlier properties that t lacks. One that needs a $ref allows any value.
+// lost returns the earlier properties that t lacks, with their earlier schemas. A schema that
+// contains a $ref, or consists of several, cannot be copied and becomes {}, which allows any value.
 func (d deriver) lost(t *schema.Type, earlier variant) (properties []string) {
 	if earlier == nil {
 		return nil

@@ -32,7 +32,8 @@ var errSchemaTooLarge = fmt.Errorf("the schema and its references have more than
 // documents is the library's only loader. It serves a schema and its references from memory.
 type documents struct {
 	source schema.Source
-	base   *url.URL
+	// base is the URL against which the names of references resolve.
+	base *url.URL
 	// ids holds the $id of each reference.
 	ids   []string
 	texts texts
@@ -40,6 +41,7 @@ type documents struct {
 	loaded int
 }
 
+// newDocuments returns the loader of source. The schema's $id, if it has one, gives the base URL.
 func newDocuments(source schema.Source) (*documents, error) {
 	d := &documents{source: source, texts: texts{}}
 	size := len(source.Text)
@@ -60,6 +62,7 @@ func newDocuments(source schema.Source) (*documents, error) {
 	return d, err
 }
 
+// idOf returns the $id of a schema, or "". Draft 4 spells it id.
 func idOf(text string) string {
 	id := member([]byte(text), "$id")
 	if id == nil {
@@ -95,7 +98,8 @@ func (d *documents) Load(address string) (any, error) {
 
 // find returns the reference that has the given URL as its name or its $id. A name is relative to
 // the schema that uses it, which may be another reference. So the longest name that the URL ends
-// with counts too.
+// with counts too, though less than an exact match. Equally good matches with different texts are
+// an error.
 func (d *documents) find(address string) (schema.Source, error) {
 	if address == rootURL {
 		return d.source, nil
@@ -131,6 +135,7 @@ type texts map[string][]byte
 
 var pointerEscaper = strings.NewReplacer("~", "~0", "/", "~1")
 
+// add stores every object within text, which is at location, under its URL and JSON pointer.
 func (t texts) add(location string, text []byte) error {
 	switch {
 	case text[0] != '{' && text[0] != '[':

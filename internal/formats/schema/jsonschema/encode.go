@@ -68,6 +68,9 @@ func explain(err *validator.ValidationError, tree any) error {
 	return fmt.Errorf("field %s: %s", clip.Middle(pathOf(v.location, tree), maxQuotedBytes), v.text)
 }
 
+// violationOf picks one violation from the library's tree of causes. It prefers one that is not
+// vague, and then the deepest. Location and text break ties. A violation of propertyNames is
+// reported as a whole, without its causes.
 func violationOf(err *validator.ValidationError) violation {
 	if _, isName := err.ErrorKind.(*kind.PropertyNames); len(err.Causes) == 0 || isName {
 		return describeViolation(err)
@@ -81,6 +84,8 @@ func violationOf(err *validator.ValidationError) violation {
 			slices.Compare(a.location, b.location), cmp.Compare(a.text, b.text))
 	})
 	// An alternative whose const or type differs was not intended, whatever else is wrong with it.
+	// That applies to the value itself, and to a direct member, such as one that names the type of
+	// an event.
 	best.vague = slices.ContainsFunc(causes, func(v violation) bool {
 		return v.vague && len(v.location) <= len(err.InstanceLocation)+1
 	})
@@ -94,6 +99,8 @@ func (v violation) vagueness() int {
 	return 0
 }
 
+// describeViolation words a single cause without repeating the value. Two causes are vague: a const
+// that differs, and a value that is not null where the schema allows only null.
 func describeViolation(err *validator.ValidationError) violation {
 	v := violation{location: err.InstanceLocation}
 	switch k := err.ErrorKind.(type) {

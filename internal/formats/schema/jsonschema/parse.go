@@ -3,6 +3,11 @@
 // A payload is JSON already, so the decoder only checks its syntax, converts the decimals of Kafka
 // Connect, and copies it. The encoder validates each value against the schema. No number passes
 // through a float.
+//
+// "The library" is the imported validator. Types, comparisons and derived schemas work on variants.
+// A variant is one way to satisfy a schema, with one choice from each oneOf and anyOf (variant.go).
+// The type all is a list of schemas that a value must all satisfy. An object is closed if it allows
+// only its declared properties, and otherwise has open content.
 package jsonschema
 
 import (
@@ -50,10 +55,12 @@ func (format) Parse(source schema.Source) (schema.Schema, error) {
 	return &parsed{root: root, texts: docs.texts, badPattern: p.unsupported}, nil
 }
 
-// patterns compiles regular expressions. Go's lack lookaround and backreferences. A schema that has
-// those can still be read, because only the encoder matches patterns.
+// patterns compiles the regular expressions of a schema. Go's regexp lacks lookaround and
+// backreferences. A schema that has those can still be read, because only the encoder validates
+// values.
 type patterns struct {
-	// compiled is true once the schema is. Later calls check values of the format "regex".
+	// compiled is true once the schema is compiled. Later calls of compile check values of the
+	// format "regex". unsupported is the error for a pattern of the schema that Go cannot compile.
 	compiled    bool
 	unsupported error
 }
@@ -61,6 +68,8 @@ type patterns struct {
 // escapes matches an escape sequence, and captures the digits of \uXXXX, which Go spells \x{XXXX}.
 var escapes = regexp.MustCompile(`\\(?:u([[:xdigit:]]{4})|.)`)
 
+// compile is the library's regexp engine. It notes an unsupported pattern of the schema in
+// p.unsupported, and replaces it by one that matches everything.
 func (p *patterns) compile(pattern string) (validator.Regexp, error) {
 	re, err := regexp.Compile(escapes.ReplaceAllStringFunc(pattern, func(escape string) string {
 		if digits := escapes.FindStringSubmatch(escape)[1]; digits != "" {
@@ -78,8 +87,9 @@ func (p *patterns) compile(pattern string) (validator.Regexp, error) {
 
 // parsed implements schema.Schema.
 type parsed struct {
-	root       *validator.Schema
-	texts      texts
+	root  *validator.Schema
+	texts texts
+	// badPattern is patterns.unsupported. If it is not nil, NewEncoder fails with it.
 	badPattern error
 }
 
@@ -125,6 +135,7 @@ func references(s *validator.Schema) (chain []*validator.Schema) {
 	return chain
 }
 
+// target returns the last schema in the chain of $ref that starts at s.
 func target(s *validator.Schema) *validator.Schema {
 	chain := references(s)
 	return chain[len(chain)-1]

@@ -47,6 +47,9 @@ func typesOf(t *schema.Type) jsonTypes {
 	return strs
 }
 
+// refuses returns the reasons why schemas do not take the values of the stream's type t. It finds
+// none if t is unknown, if there are no schemas, or if the walk has used up its steps. If several
+// variants allow the JSON type of t, it checks only the names of fields.
 func (w *walker) refuses(path string, schemas all, t *schema.Type) []string {
 	if t == nil || t.Kind == schema.Any || len(schemas) == 0 || w.exhausted() {
 		return nil
@@ -80,6 +83,9 @@ func unknownFields(path string, candidates []variant, t *schema.Type) (reasons [
 	return reasons
 }
 
+// variantRefuses checks t against v, the only variant that allows its JSON type: the scale of a
+// decimal, the elements of a list or a map, and the fields of a record. The keys of a map are
+// unknown, so its values are checked only if v declares no properties.
 func (w *walker) variantRefuses(path string, v variant, t *schema.Type) (reasons []string) {
 	switch t.Kind {
 	case schema.Decimal:

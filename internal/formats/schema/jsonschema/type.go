@@ -22,7 +22,8 @@ const (
 
 func anyType() *schema.Type { return &schema.Type{Kind: schema.Any, Nullable: true} }
 
-// typeOf returns the type of the values that satisfy schemas.
+// typeOf returns the type of the values that satisfy schemas, which is the union of the types of
+// all variants. It is Any where a schema recurs, and beyond the limits of the walk.
 func (w *walker) typeOf(schemas all, depth int) *schema.Type {
 	key := schemas.key()
 	if len(schemas) == 0 || w.open[key] || w.exhausted() || depth >= schema.MaxDepth {
@@ -34,6 +35,7 @@ func (w *walker) typeOf(schemas all, depth int) *schema.Type {
 	nullable := false
 	for _, v := range w.variants(schemas) {
 		types := v.types()
+		// A variant that restricts no type says nothing about null.
 		nullable = nullable || types&nulls != 0 && types != anyTypes
 		if types != nulls {
 			t = union(t, w.variantType(v, depth))
@@ -51,6 +53,8 @@ func withNullable(t *schema.Type, nullable bool) *schema.Type {
 	return &changed
 }
 
+// variantType returns the type of the values of v, apart from null. It is Any if v allows several
+// JSON types.
 func (w *walker) variantType(v variant, depth int) *schema.Type {
 	types := v.types()
 	// Many schemas list properties and do not say that the value is an object.
@@ -117,6 +121,8 @@ func digitCount(value []byte) int {
 	return 0
 }
 
+// objectType returns a Map for an open object without declared properties, and otherwise a Record.
+// A property that is not required is nullable.
 func (w *walker) objectType(v variant, depth int) *schema.Type {
 	names, required := w.names(v), v.required()
 	if len(names) == 0 && !v.closed() {

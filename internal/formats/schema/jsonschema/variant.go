@@ -46,7 +46,8 @@ var typesByName = map[string]jsonTypes{
 	"object": objects,
 }
 
-// String returns the names of the types.
+// String returns the names of the types. It says "number" if the set has fractions, and "integer"
+// only if it has integers without fractions.
 func (t jsonTypes) String() string {
 	var names []string
 	for _, name := range slices.Sorted(maps.Keys(typesByName)) {
@@ -63,6 +64,7 @@ func (t jsonTypes) String() string {
 // all is a list of schemas that a value must all satisfy.
 type all []*validator.Schema
 
+// key identifies the list by the locations of its schemas.
 func (a all) key() string {
 	var key strings.Builder
 	for _, s := range a {
@@ -80,7 +82,8 @@ type variant []*validator.Schema
 type walker struct {
 	texts texts
 	steps int
-	// open holds the keys of the schemas around the current one.
+	// open holds the keys of the schemas around the current one. A key that is met again shows a
+	// recursive schema.
 	open map[string]bool
 }
 
@@ -97,6 +100,8 @@ func (w *walker) variants(schemas all) []variant {
 	return slices.DeleteFunc(variants, func(v variant) bool { return v.types() == 0 })
 }
 
+// extend adds s and its subschemas to each variant, which may split it into several. A variant that
+// has s already stays as it is, which ends a cycle of $ref.
 func (w *walker) extend(variants []variant, s *validator.Schema) (extended []variant) {
 	for _, v := range variants {
 		if s == nil || slices.Contains(v, s) {
@@ -108,7 +113,8 @@ func (w *walker) extend(variants []variant, s *validator.Schema) (extended []var
 	return extended
 }
 
-// spellOut adds the subschemas of s to v.
+// spellOut adds the subschemas of s to v, and returns one variant for each combination of the
+// choices in oneOf and anyOf.
 func (w *walker) spellOut(v variant, s *validator.Schema) []variant {
 	variants := []variant{v}
 	w.steps += len(v)
@@ -131,6 +137,8 @@ func (w *walker) spellOut(v variant, s *validator.Schema) []variant {
 	return variants
 }
 
+// types returns the JSON types that all schemas of v allow, by their type, const and enum. The
+// schema false allows none.
 func (v variant) types() jsonTypes {
 	types := anyTypes
 	for _, s := range v {
@@ -158,6 +166,8 @@ func typesNamed(names []string) (types jsonTypes) {
 	return types
 }
 
+// typeOfValue returns the JSON type of a value of an enum or a const. As in JSON Schema, 1.0 is an
+// integer.
 func typeOfValue(value any) jsonTypes {
 	switch value := value.(type) {
 	case nil:
@@ -177,7 +187,8 @@ func typeOfValue(value any) jsonTypes {
 	return objects
 }
 
-// values returns the values of const or enum, or false if v has neither.
+// values returns the values of const or enum, or false if v has neither. Of several enums it
+// returns the shortest, and not their intersection.
 func (v variant) values() (values []any, ok bool) {
 	for _, s := range v {
 		if s.Const != nil {
@@ -247,7 +258,8 @@ func ownSchemas(s *validator.Schema, name string) (own all) {
 	return own
 }
 
-// closed reports whether v allows only the members that it declares.
+// closed reports whether v allows only the members that it declares. That takes
+// additionalProperties: false without patternProperties, or unevaluatedProperties: false.
 func (v variant) closed() bool {
 	return slices.ContainsFunc(v, func(s *validator.Schema) bool {
 		rest := s.UnevaluatedProperties

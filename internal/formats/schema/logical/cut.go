@@ -9,8 +9,10 @@ import (
 	"github.com/weirstream/weir/internal/formats/schema"
 )
 
-// CutTimes overwrites with zeros the digits of a second that the timestamps in t cannot keep. value is
-// JSON without surrounding space. CutTimes reports whether it has changed a digit.
+// CutTimes truncates the timestamps within value to the scales that t gives them, so that an
+// encoder does not refuse them. It overwrites the surplus digits with zeros, in place, and always
+// keeps milliseconds. value is JSON without surrounding space. CutTimes reports whether it has
+// changed a digit.
 func CutTimes(value []byte, t *schema.Type) (changed bool) {
 	visit := func(name, part []byte) error { //nolint:unparam // lazyjson.Members needs this signature
 		inner := t.Element
@@ -34,6 +36,8 @@ func CutTimes(value []byte, t *schema.Type) (changed bool) {
 	return changed
 }
 
+// cutFraction zeroes the digits after the first scale ones in a quoted timestamp. It ignores a
+// value that has no point directly after the seconds.
 func cutFraction(quoted []byte, scale int) (changed bool) {
 	const point = len(`"` + time.DateTime)
 	if quoted[0] != '"' || bytes.IndexByte(quoted, '.') != point {

@@ -30,6 +30,7 @@ func AppendDecimal(dst, unscaled []byte, scale int) ([]byte, error) {
 	return appendPointed(dst, negative, m.digits(&buf), scale)
 }
 
+// shortMagnitude returns the absolute value of a number of at most eight bytes in two's complement.
 func shortMagnitude(unscaled []byte, negative bool) (abs uint64) {
 	if negative {
 		abs = ^abs
@@ -43,6 +44,9 @@ func shortMagnitude(unscaled []byte, negative bool) (abs uint64) {
 	return abs
 }
 
+// appendPointed appends the digits of an unscaled number with the point in its place. The digits
+// 125 give 1.25 with the scale 2, 0.0125 with 4, and 1250 with -1. Zero gets no further zeros from
+// a negative scale.
 func appendPointed(dst []byte, negative bool, digits []byte, scale int) ([]byte, error) {
 	if scale < 0 && digits[0] == '0' {
 		scale = 0
@@ -98,6 +102,7 @@ func Scale(value []byte) (int, error) {
 	return int(min(max(n.scale, 0), MaxDigits)), err
 }
 
+// parseDecimal reads a number, or a string that holds one, and checks it against MaxDigits.
 func parseDecimal(value []byte) (number, error) {
 	text, quoted := unquote(value)
 	if !quoted {
@@ -117,7 +122,8 @@ const (
 	// magnitudeWords is the number of words that hold 2*MaxDigits digits.
 	magnitudeWords = 11
 	// wordDigits is the number of digits that always fit into one word.
-	wordDigits      = 19
+	wordDigits = 19
+	// magnitudeDigits is the size of a buffer for the digits of any magnitude.
 	magnitudeDigits = (magnitudeWords + 1) * wordDigits
 )
 
@@ -147,6 +153,7 @@ func magnitudeOf(unscaled []byte, negative bool) (m magnitude, ok bool) {
 	}
 	m.size = (len(unscaled) + 7) / 8
 	if negative {
+		// The loop has inverted the bits, and adding 1 completes the negation.
 		m.multiplyAdd(1, 1)
 	}
 	return m, true
@@ -154,6 +161,7 @@ func magnitudeOf(unscaled []byte, negative bool) (m magnitude, ok bool) {
 
 func (m *magnitude) appendDigit(digit byte) { m.multiplyAdd(10, uint64(digit)) }
 
+// multiplyAdd sets m to m*factor + carry.
 func (m *magnitude) multiplyAdd(factor, carry uint64) {
 	for i, word := range m.words[:m.size] {
 		high, low := bits.Mul64(word, factor)
@@ -198,6 +206,7 @@ func (m *magnitude) appendTwosComplement(dst []byte, negative bool) []byte {
 			m.words[i], borrow = bits.Sub64(m.words[i], borrow, 0)
 		}
 	}
+	// length is the number of significant bits. The bytes hold at least one more, for the sign.
 	length := (m.size-1)*64 + bits.Len64(m.words[m.size-1])
 	for place := length / 8; place >= 0; place-- {
 		dst = append(dst, byte(m.words[place/8]>>(place%8*8))^sign)

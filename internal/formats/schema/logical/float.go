@@ -16,7 +16,7 @@ func AppendFloat(dst []byte, f float64, size int) []byte {
 		return append(dst, `"Infinity"`...)
 	case math.IsInf(f, -1):
 		return append(dst, `"-Infinity"`...)
-	case abs != 0 && (abs < 1e-6 || abs >= 1e21):
+	case abs != 0 && (abs < 1e-6 || abs >= 1e21): // the limits at which encoding/json uses an exponent
 		return strconv.AppendFloat(dst, f, 'e', -1, size)
 	}
 	return strconv.AppendFloat(dst, f, 'f', -1, size)

@@ -9,13 +9,15 @@ const (
 	NegativeInfinity = "-infinity"
 )
 
-// infinities holds the counts that Debezium writes for Infinity and NegativeInfinity.
+// infinities holds the numbers that Debezium writes for Infinity and NegativeInfinity, in that
+// order.
 type infinities [2]int64
 
 var (
 	infiniteMillis = infinities{9223372036825200, -9223372036832400}
 	infiniteMicros = infinities{9223372036825200000, -9223372036832400000}
-	// The days have overflowed in Debezium, and differently in a snapshot.
+	// For a date, Debezium's count of days overflows an int32. It gives other numbers in the
+	// connector's snapshot than in later changes.
 	infiniteDays         = infinities{-2147472692, -2147472691}
 	infiniteSnapshotDays = infinities{-622191234, -625821272}
 
@@ -45,7 +47,8 @@ func (n *infinities) json(count int64) string {
 	return ""
 }
 
-// count is the inverse of json.
+// count returns the number for the JSON of an infinity. ok is false for any other value, and if n
+// is nil.
 func (n *infinities) count(value []byte) (count int64, ok bool) {
 	for i, text := range infinityJSON {
 		if n != nil && string(value) == text {

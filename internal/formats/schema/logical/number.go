@@ -32,6 +32,8 @@ func parseNumber(text []byte) (n number, ok bool) {
 	return n, ok
 }
 
+// trimZeros removes trailing zeros, which go into the exponent, and then leading zeros. The digits
+// of whole and fraction count as one sequence. Zero ends up without digits, sign and exponent.
 func (n *number) trimZeros() {
 	for len(n.fraction) > 0 && n.fraction[len(n.fraction)-1] == '0' {
 		n.fraction, n.exponent = n.fraction[:len(n.fraction)-1], n.exponent+1
@@ -76,7 +78,7 @@ func ParseInt(value []byte, size int) (int64, error) {
 	switch {
 	case err != nil:
 		return 0, err
-	case abs > limit || abs == limit && !negative:
+	case abs > limit || abs == limit && !negative: // the negative range is larger by one
 		return 0, fmt.Errorf("%s does not fit into an int of %d bits", Show(value), size)
 	case negative:
 		return -int64(abs), nil
@@ -93,6 +95,8 @@ func ParseUint(value []byte, size int) (uint64, error) {
 	return abs, err
 }
 
+// parseWhole returns the absolute value and the sign of a whole number. It fails if the absolute
+// value needs more than 64 bits.
 func parseWhole(value []byte) (abs uint64, negative bool, err error) {
 	const maxUintDigits = 20
 	n, ok := parseNumber(value)

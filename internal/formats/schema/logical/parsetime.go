@@ -54,6 +54,7 @@ func ParseLocalTimestamp(value []byte, scale int) (int64, error) {
 	}
 	s := scanTime(value)
 	seconds, nanos := s.dateTime()
+	// Any text after the time must be an offset of zero.
 	if len(s.text) > 0 && s.offset() != 0 || !s.done() {
 		return 0, Mismatch(wantLocal, value)
 	}
@@ -96,12 +97,15 @@ func ParseTime(value []byte, scale int) (int64, error) {
 		return 0, Mismatch("a time such as 13:45:00", value)
 	}
 	if negative {
+		// countOf needs nanos that are not negative: -1.25 s is -2 s and 0.75 s.
 		borrowed, rest := floorDivide(-nanos, 1e9)
 		seconds, nanos = borrowed-seconds, rest
 	}
 	return countOf(value, seconds, nanos, scale)
 }
 
+// countOf converts seconds and nanos to a count in the unit of scale. It fails if that loses a
+// digit or overflows. value is only for the error.
 func countOf(value []byte, seconds, nanos int64, scale int) (int64, error) {
 	unit, nanosPerUnit := unitsPerSecond[scale], unitsPerSecond[9-scale]
 	if nanos%nanosPerUnit != 0 {
@@ -161,6 +165,8 @@ func (s *timeScanner) pair(separator string, limit int64) int64 {
 	return n
 }
 
+// date consumes a date, and returns the days since 1970. A year of more than four digits needs a
+// sign.
 func (s *timeScanner) date() (days int64) {
 	const maxYearDigits = 12
 	var year int64
@@ -175,11 +181,14 @@ func (s *timeScanner) date() (days int64) {
 	month := s.pair("-", 12)
 	day := s.pair("-", 31)
 	days = daysOf(year, month, day)
+	// A date that does not exist, such as February 30, converts back to another one.
 	_, gotMonth, gotDay := dateOf(days)
 	s.require(gotMonth == month && gotDay == day)
 	return days
 }
 
+// clock consumes HH:MM:SS and an optional fraction. The hours have 2 to maxHourDigits digits, and
+// the caller checks their range. Digits beyond nanoseconds must be 0.
 func (s *timeScanner) clock(maxHourDigits int) (seconds, nanos int64) {
 	seconds = s.number(2, maxHourDigits) * 3600
 	seconds += s.pair(":", 59) * 60
@@ -200,6 +209,8 @@ func (s *timeScanner) clock(maxHourDigits int) (seconds, nanos int64) {
 	return seconds, nanos
 }
 
+// dateTime consumes a date and a time of day, but no offset. It returns the time since 1970 as if
+// the text were in UTC.
 func (s *timeScanner) dateTime() (seconds, nanos int64) {
 	// The margin leaves room for the time of day and an offset.
 	const maxDays = math.MaxInt64/secondsPerDay - 2

@@ -4,6 +4,9 @@
 // Append functions append JSON text, with its quotes. Parse functions take one valid JSON value
 // without surrounding space. Only errors and strings with escape sequences allocate. An error
 // describes the value, and the caller adds the name of the field.
+//
+// The scale is the number of digits after the point, of a decimal or of a second. The count of a
+// time is its binary form, a number of units of that scale: milliseconds for the scale 3.
 package logical
 
 import (
@@ -56,6 +59,8 @@ func AppendString(dst, text []byte) ([]byte, error) {
 // isPlain reports whether text is ASCII that needs no escape sequence.
 func isPlain(text []byte) bool {
 	for _, c := range text {
+		// The subtraction wraps around for a control character, so one comparison checks both
+		// bounds.
 		if c-' ' >= utf8.RuneSelf-' ' || c == '"' || c == '\\' {
 			return false
 		}
@@ -117,6 +122,7 @@ func ParseUUID(value []byte) (id [16]byte, err error) {
 	ok = ok && len(text) == 36
 	for i := 0; ok && i < len(uuidGroups)-1; i++ {
 		from, to := uuidGroups[i], uuidGroups[i+1]
+		// A byte has two digits, and i hyphens precede group i.
 		_, err := hex.Decode(id[from:to], text[2*from+i:2*to+i])
 		ok = err == nil && (i == 0 || text[2*from+i-1] == '-')
 	}

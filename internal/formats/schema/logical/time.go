@@ -43,6 +43,8 @@ func AppendTime(dst []byte, count int64, scale int) []byte {
 	return append(appendClock(dst, abs/unit, abs%unit, scale), '"')
 }
 
+// appendDateTime appends an opening quote, the date and the time. The caller adds any Z and the
+// closing quote.
 func appendDateTime(dst []byte, seconds, fraction int64, scale int) []byte {
 	days, seconds := floorDivide(seconds, secondsPerDay)
 	dst = append(appendDate(append(dst, '"'), days), 'T')
@@ -103,6 +105,11 @@ const (
 	epochDay = 719468
 )
 
+// dateOf returns the date that is days after 1970-01-01.
+//
+// The divisions by 1460, 36524 and daysPerEra-1 apply the leap rules of 4, 100 and 400 years.
+// Months count from March as 0 until the last line, so month/10 is 1 for January and February,
+// which belong to the next calendar year.
 func dateOf(days int64) (year, month, day int64) {
 	era, day := floorDivide(days+epochDay, daysPerEra)
 	year = (day - day/1460 + day/36524 - day/(daysPerEra-1)) / 365
@@ -111,6 +118,7 @@ func dateOf(days int64) (year, month, day int64) {
 	return era*400 + year + month/10, (month+2)%12 + 1, day - daysBeforeMonth(month) + 1
 }
 
+// daysOf is the inverse of dateOf. It does not check that the date exists.
 func daysOf(year, month, day int64) int64 {
 	month = (month + 9) % 12
 	era, year := floorDivide(year-month/10, 400)
@@ -119,4 +127,6 @@ func daysOf(year, month, day int64) int64 {
 
 func daysBeforeYear(yearOfEra int64) int64 { return yearOfEra*365 + yearOfEra/4 - yearOfEra/100 }
 
+// daysBeforeMonth uses the fact that, from March on, the lengths of months repeat after five months
+// of 153 days.
 func daysBeforeMonth(sinceMarch int64) int64 { return (153*sinceMarch + 2) / 5 }
