@@ -11,6 +11,8 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
+// This file detects stored positions that no longer fit their topics, and handles --accept-loss.
+//
 // An administrator may accept data loss in a source. Its invalid positions are then discarded as
 // far as needed to continue, and each is logged. No other record is skipped or read again.
 
@@ -61,7 +63,7 @@ func unusable(p record.Position, s Source, id record.TopicID, partitions int) er
 
 // Renamed returns a *RenamedError if a source reads another topic than in the checkpoint, and a
 // *RenamedSourceError if a topic's source has a new name. Either is probably a mistake, and could
-// make the job read the whole topic.
+// make the job read the whole topic. A source that accepts a loss is exempt.
 func Renamed(sources []Source, positions []record.Position) error {
 	before := map[string]string{}
 	for _, p := range positions {
@@ -106,7 +108,7 @@ func (c *Consumer) leaveBehind() {
 }
 
 // skip moves a partition past a gap and notifies its subtask, if the loss is accepted. Otherwise it
-// returns the error of lost.
+// returns the gap as an error; see partition.lost.
 func (c *Consumer) skip(p *partition, gap *GapError) error {
 	if !c.opts.Sources[p.at.Source].AcceptLoss {
 		return p.lost(gap)
@@ -114,6 +116,8 @@ func (c *Consumer) skip(p *partition, gap *GapError) error {
 	c.opts.Logger.Warn("skipping a gap in the input because of --accept-loss", "source", p.source, "topic", p.topic,
 		"partition", p.at.Partition,
 		"from", gap.Wanted, "to", gap.resume(), "because", gap)
+	// The leader epoch at the new offset is unknown. A fetch without records tells the subtask the
+	// new position.
 	p.next, p.epoch = gap.resume(), -1
 	p.push(&fetched{partition: p})
 	return nil
@@ -138,6 +142,8 @@ func (c *Consumer) findMissing(ctx context.Context, at *site) error {
 			since = time.Now()
 			at.missingSince[s.Topic] = since
 		}
+		// If a pattern selected the topic, a plain error lets the next attempt go on without the
+		// topic.
 		if gone := time.Since(since) > c.opts.MissingAfter; gone && s.Discovered {
 			return fmt.Errorf("source %s: topic %s has been gone since %s", s.Name, s.Topic, since.Format(time.TimeOnly))
 		} else if gone {

@@ -16,6 +16,8 @@ type bound struct {
 	end int64
 }
 
+// boundOf returns the bound of a partition. A source without a list in Options.Ends has no end. A
+// partition beyond its source's list ends at offset 0, so nothing of it is read.
 func (c *Consumer) boundOf(at record.SourcePartition) bound {
 	if int(at.Source) >= len(c.opts.Sources) {
 		return bound{}
@@ -60,7 +62,8 @@ func (b bound) trim(records []record.Record) []record.Record {
 func (p *partition) exhausted() bool { return p.bound.excludes(p.stats.polled.Load()) }
 
 // caughtUpWithBound returns the current time if a partition that is read up to a fixed offset has
-// reached it, and zero otherwise. Unlike in CaughtUp, no fetch is needed as proof.
+// reached it, and zero otherwise. Unlike in CaughtUp, no fetch is needed as proof. A lane that has
+// met an undecodable record never counts as caught up.
 func (l *Lane) caughtUpWithBound(p *partition) time.Time {
 	if p.exhausted() && !l.damaged {
 		return time.Now()

@@ -29,10 +29,13 @@ type Consumer struct {
 	shared map[string]bool
 	mu     struct {
 		sync.Mutex
-		parts    []*partition
-		byAt     map[record.SourcePartition]*partition
+		// parts has the partitions that this instance reads, and byAt is their index.
+		parts []*partition
+		byAt  map[record.SourcePartition]*partition
+		// fetchers is keyed by the name of the cluster, a slash and the address of the broker.
 		fetchers map[string]*fetcher
 	}
+	// errors counts the failed fetches; see Errors.
 	errors errorCounts
 	// sites are the clusters that the sources are in. The map is constant after New.
 	sites map[*kafka.Cluster]*site
@@ -44,7 +47,8 @@ type Consumer struct {
 	noFollower seldom.Log
 	// noLeaderEnd reports failures of askLeaders.
 	noLeaderEnd seldom.Log
-	tables      tableEnds
+	// tables is the state of the requests for the end offsets of lookup tables; see table_ends.go.
+	tables tableEnds
 	// barrier is when the next barrier is due, or nil before ExpectBarrier.
 	barrier atomic.Pointer[time.Time]
 }
@@ -53,8 +57,11 @@ type Consumer struct {
 type partition struct {
 	// polledFrom is the producer of the last polled record. It belongs to the goroutine of the lane.
 	polledFrom wire.Producer
-	// held and distrustedUntil belong to that goroutine too. The latter is a Kafka timestamp; see dating.go.
-	held            heldFetches
+	// held has the fetches of a stream that wait for the tables of its lookups; see hold.go. It
+	// belongs to the goroutine of the lane.
+	held heldFetches
+	// distrustedUntil is the time, in Unix milliseconds, until which no timestamp of the partition
+	// is trusted; see dating.go. It belongs to the goroutine of the lane.
 	distrustedUntil int64
 	// goal is the offset up to which a table must be read before the waiting records of a stream
 	// are looked up in it; see table_ends.go.
@@ -64,8 +71,9 @@ type partition struct {
 	topic  string
 	source string
 	lane   *Lane
-	start  record.Position
-	bound  bound
+	// start is the position at which this attempt began to read the partition.
+	start record.Position
+	bound bound
 	// skipped has the offsets of the records to leave out.
 	skipped []int64
 	// progress and flow are shared between the holder and the subtask.
@@ -79,7 +87,8 @@ type partition struct {
 	maxBytes int32
 	// largestBatch is the size of the largest record batch since the last call of fitLimits.
 	largestBatch int
-	filter       wire.CommittedFilter
+	// filter leaves out transaction markers and the batches of aborted transactions.
+	filter wire.CommittedFilter
 	// wait lengthens the fetches that read from tiered storage.
 	wait fetchwait.Partition
 	// readable is the end of the readable records when a fetch last reached it.
@@ -106,11 +115,14 @@ type partition struct {
 	stats       partitionStats
 }
 
+// partitionStats holds the values of a partition that any goroutine may read.
 type partitionStats struct {
+	// These are the fields of the same names in PartitionStatus.
 	records, bytes, fetched, highWatermark, lastStable atomic.Int64
 	// polled is the offset after the last batch that the subtask has taken.
 	polled atomic.Int64
-	stall  atomic.Pointer[Stall]
+	// stall is why the partition yields no records, or nil; see stall.go.
+	stall atomic.Pointer[Stall]
 	// due is when the wait of the current fetch ends. It is nil between fetches.
 	due atomic.Pointer[time.Time]
 }
@@ -143,7 +155,7 @@ func New(ctx context.Context, cluster *kafka.Cluster, o Options) (*Consumer, err
 	return c, nil
 }
 
-// twice are the names that a list has more than once.
+// twice returns the set of names that occur more than once.
 func twice(names []string) map[string]bool {
 	seen, again := map[string]bool{}, map[string]bool{}
 	for _, n := range names {
@@ -289,7 +301,8 @@ type PartitionStatus struct {
 	// Records counts the records passed to the subtask since the start. Bytes counts the bytes
 	// decoded for them.
 	Records, Bytes int64
-	Stall          Stall
+	// Stall is why the partition yields no records, or the zero value.
+	Stall Stall
 	// Overdue is true while the response to a fetch is late.
 	Overdue bool
 }
@@ -342,6 +355,9 @@ const askTimeout = 10 * time.Second
 
 // gap handles OFFSET_OUT_OF_RANGE. Either the topic was recreated or records were deleted. If the
 // log does contain the offset, as may happen just after a leader change, the fetch is retried.
+//
+// The class tells the fetcher what to do: fetch again (Retry), give the partition up (Refresh), or
+// end the consumer with the error (Stop).
 func (c *Consumer) gap(ctx context.Context, p *partition) (kafka.Class, error) {
 	ctx, cancel := context.WithTimeout(ctx, askTimeout)
 	defer cancel()
@@ -382,7 +398,8 @@ func (c *Consumer) gap(ctx context.Context, p *partition) (kafka.Class, error) {
 	return kafka.Retry, nil
 }
 
-// sameTopic looks whether the topic of a partition is still the one that its position belongs to.
+// sameTopic refreshes the metadata, and returns a *RecreatedError if the topic of p has another ID
+// than the one that its position belongs to.
 func (c *Consumer) sameTopic(ctx context.Context, p *partition) error {
 	if err := c.cluster.Refresh(ctx, p.topic); err != nil {
 		return fmt.Errorf("offset %d of %s-%d is out of range; looking for the topic: %w",

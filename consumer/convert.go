@@ -81,7 +81,9 @@ func (p *partition) resume(d *wire.Decompressor) error {
 }
 
 // split parses the record batches in all. Decompression can expand them a hundredfold, so those
-// that exceed the lane's capacity stay compressed in p.rest.
+// that exceed the lane's capacity stay compressed in p.rest. It returns the batches that are to be
+// delivered, and advances p.next past all batches that it has handled, including aborted ones and
+// transaction markers.
 func (p *partition) split(all []byte, d *wire.Decompressor) (f *fetched, err error) {
 	p.rest, f = nil, &fetched{partition: p, from: p.next, fromEpoch: p.epoch, proven: p.provenPeriod()}
 	for data := all; len(data) > 0 && !p.bound.excludes(p.next); {
@@ -90,8 +92,8 @@ func (p *partition) split(all []byte, d *wire.Decompressor) (f *fetched, err err
 			break
 		}
 		p.largestBatch = max(p.largestBatch, len(before)-len(data))
-		// A batch that failed to decode before is not deferred, or its error would never be
-		// reported.
+		// If the first batch has failed to decode before, it is not deferred, or its error would
+		// never be reported.
 		waits := f.bytes > 0 || p.undecodable == 0
 		if b.Compressed() && waits && p.lane.bytes.Load()+f.bytes > p.lane.limit {
 			p.rest = before
@@ -141,8 +143,8 @@ func (p *partition) push(f *fetched) {
 	p.lane.push(f)
 }
 
-// read fills out with the next records, and reports whether more are left. After an error out has
-// those before the damage.
+// read fills out with the next records, and reports whether more are left. After a decoding error,
+// out holds the records that precede the damage.
 func (f *fetched) read(out *record.Batch) (more bool, err error) {
 	p := f.partition
 	out.At = p.at
@@ -159,7 +161,8 @@ func (f *fetched) read(out *record.Batch) (more bool, err error) {
 	return more, err
 }
 
-// isFull reports whether b has enough records to be handed on.
+// isFull reports whether b is large enough to be handed on. That is so at the limit of records. A
+// batch of large records is full sooner, so that it stays in the processor's cache; see wideRecord.
 func (l *Lane) isFull(b *record.Batch) bool {
 	return len(b.Records) >= l.batchLimit() || b.Bytes >= max(wideBatch, wideRecord*len(b.Records))
 }
@@ -195,8 +198,8 @@ func (f *fetched) readSome(out *record.Batch) (err error) {
 	return nil
 }
 
-// dropRead removes already delivered records, starting at index at. A broker returns a whole batch
-// even if the fetch offset is inside it.
+// dropRead removes the records below the offset f.from from out.Records[at:]. They were delivered
+// before: a broker returns a whole batch even if the fetch offset is inside it.
 func (f *fetched) dropRead(out *record.Batch, at int) {
 	first := at
 	for first < len(out.Records) && out.Records[first].Offset < f.from {

@@ -7,9 +7,10 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
-// A lookup compares the Kafka timestamps of two topics, but a producer can set any timestamp. The fetches
-// tell when a record really became readable: after the last fetch that found the end of the partition,
-// and before the response that brought it. A record whose timestamp agrees with that is record.Record.Dated.
+// A lookup compares the Kafka timestamps of two topics, but a producer can set any timestamp. The
+// fetches tell when a record really became readable: after the last fetch that found the end of the
+// partition, and before the response that brought it. If the timestamp of a record lies in that
+// period, the consumer sets record.Record.Dated, and a lookup may trust the timestamp.
 
 const (
 	// datingSlack is how far a timestamp may precede the last fetch that found the end of the
@@ -18,7 +19,8 @@ const (
 	// clockSlack is how far a timestamp may follow the response that brought its record.
 	// Synchronized clocks differ by less.
 	clockSlack = 20 * time.Millisecond
-	// distrust is for how long no timestamp of a table's partition counts after one from the future.
+	// distrust is how long no timestamp in a table's partition is trusted after the partition has
+	// delivered a timestamp from the future.
 	distrust = time.Minute
 	// oldestDated is the greatest age of a record at its fetch. A broker responds as soon as it has a record,
 	// so only the pause between two fetches can delay one.
@@ -36,6 +38,7 @@ type period struct{ after, before int64 }
 // maxWait is how long the broker could wait, and took is the time until the response. A broker
 // without records looks once more at the end of its wait, so that later time counts.
 func (p *partition) noteReadable(got *wire.Fetched, sent time.Time, maxWait, took time.Duration) {
+	// The response lacks the partition, does not tell its end, or has not reached that end.
 	if got == nil || got.LastStable < 0 || p.next < got.LastStable {
 		return
 	}
@@ -74,6 +77,7 @@ func (p *partition) date(records []record.Record, proven period) {
 		if isTable && r.Timestamp >= proven.before {
 			p.noteClockAhead(r, proven)
 		}
+		// The last term is false while the partition is distrusted; see noteClockAhead.
 		r.Dated = proven.after < r.Timestamp && r.Timestamp < proven.before && p.distrustedUntil < proven.before
 	}
 }
@@ -83,6 +87,7 @@ func (p *partition) date(records []record.Record, proven period) {
 // that waits longer for its fetch, so no timestamp of the partition is trusted for a while.
 func (p *partition) noteClockAhead(r *record.Record, proven period) {
 	c := p.lane.consumer
+	// Warn only the first time for each partition.
 	if p.distrustedUntil == 0 {
 		ahead := time.Duration(r.Timestamp-proven.before)*time.Millisecond + clockSlack
 		c.tables.ahead.Warn(c.opts.Logger, "the timestamps of a table are ahead of this instance's clock, so a lookup "+

@@ -12,18 +12,23 @@
 // subtask: only then are records decoded, as views into the response. The subtask gives each batch
 // back, and the last one of a response frees its capacity. Its memory then serves a later fetch.
 //
+// In this package a lane is always that queue of one subtask, and not the glossary's lane of calls
+// to a service. A site is one of the Kafka clusters that the sources are in (site.go).
+//
 // # Ownership
 //
-// A partition is held by one fetcher at a time. Only the holder changes its offset, and only the
-// holder gives it up, when a broker says that it does not lead, or a connection fails. The manager
-// goroutine (Run) then refreshes the metadata and gives the partition to the fetcher of its leader.
-// So there is no moment at which two fetchers read the same partition, whatever the metadata says.
+// A partition is held by one fetcher at a time, which is called its holder. Only the holder changes
+// its offset, and only the holder gives it up, when a broker says that it does not lead, or a
+// connection fails. The manager goroutine (manage.go) then refreshes the metadata and gives the
+// partition to the fetcher of its leader. So there is no moment at which two fetchers read the same
+// partition, whatever the metadata says.
 //
 // # Event time
 //
-// A Lane implements task.ClockedSource. CaughtUp, Seen and End read atomics that the holder writes
-// after and before it pushes a response. Pause sets fetched records aside up to a limit. Beyond the
-// limit the subtask discards them and asks the holder to rewind the partition.
+// A Lane implements task.ClockedSource. The holder publishes the value for End before it pushes a
+// response into the lane, and the values for CaughtUp and Seen afterward (progress.go). Pause sets
+// fetched records aside up to a limit. Beyond the limit the subtask discards them and asks the holder
+// to rewind the partition, that is, to fetch them again (pause.go).
 //
 // # Lookups
 //
@@ -31,6 +36,10 @@
 // have a limit of their own, which equals that of the lane. One goroutine asks the leaders how far the
 // tables must be read before that (table_ends.go). The fetchers mark the records whose Kafka timestamps
 // a lookup may trust (dating.go).
+//
+// # Bounds
+//
+// A bounded run or a repair reads a partition only up to a fixed offset, its bound (bound.go).
 //
 // # Fatal errors
 //

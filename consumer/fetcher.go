@@ -19,14 +19,18 @@ import (
 // owns the partitions that it holds.
 type fetcher struct {
 	consumer *Consumer
-	// cluster and lost are those of the broker's site.
+	// cluster is the Kafka cluster that the broker belongs to.
 	cluster *kafka.Cluster
-	lost    chan<- struct{}
-	addr    string
-	wake    chan struct{}
+	// lost tells the manager of that cluster that a partition needs a new holder.
+	lost chan<- struct{}
+	addr string
+	// wake ends the wait of a fetcher that had no partition to fetch.
+	wake chan struct{}
 	// hurry ends the delay between two fetches if a lookup waits for records of a table; see
 	// table_ends.go.
-	hurry  chan struct{}
+	hurry chan struct{}
+	// fails rate-limits the warnings about failed requests, and unread those about partitions that
+	// the broker cannot read.
 	fails  seldom.Log
 	unread seldom.Log
 	// The following belong to the fetcher's goroutine.
@@ -117,8 +121,9 @@ func (f *fetcher) run(ctx context.Context) error {
 	return context.Cause(ctx)
 }
 
-// resume queues deferred data for lanes that have capacity again. A damaged batch is fetched again,
-// which reports its error.
+// resume carries out the rewinds that subtasks have requested (see pause.go). It then queues the
+// data that had stayed compressed in partition.rest, if the lane has capacity again and the
+// partition is not paused. A damaged batch is fetched again, which reports its error.
 func (f *fetcher) resume() {
 	for _, p := range f.holding() {
 		p.applyRewind()
@@ -149,9 +154,12 @@ func (f *fetcher) wanted() (parts []*partition, paused bool) {
 	held := f.holding()
 	slices.SortStableFunc(held, func(a, b *partition) int { return a.served.Compare(b.served) })
 	for _, p := range held {
+		// The partition is fetched up to its bound, and no rewind is pending.
 		if p.bound.excludes(p.next) && p.flow.rewind.Load() == nil {
 			continue
 		}
+		// Backpressure, data of the last response that is not queued yet, or a pause by the
+		// subtask.
 		if p.lacksRoom() || p.rest != nil || p.flow.stopped() {
 			p.notePause()
 			paused = true
@@ -175,6 +183,7 @@ func inTurns(parts []*partition, shared map[string]bool) []*partition {
 			continue
 		}
 		tp := kafka.TopicPartition{Topic: p.topic, Partition: p.at.Partition}
+		// The source that was requested least recently goes first. The lower index breaks a tie.
 		if other := turn[tp]; other == nil || p.asked.Before(other.asked) ||
 			p.asked.Equal(other.asked) && p.at.Source < other.at.Source {
 			turn[tp] = p
@@ -239,6 +248,8 @@ func (f *fetcher) fetch(ctx context.Context, parts []*partition, maxWait time.Du
 		return sleep.For(ctx, retryPause)
 	}
 
+	// After a small response, let records gather before the next fetch. Keep that delay short if a
+	// partition may have records waiting already.
 	linger := f.consumer.linger(bytes)
 	if linger > 0 && slices.ContainsFunc(f.holding(), (*partition).mayLag) {
 		linger = min(linger, f.consumer.opts.PausedWait)
@@ -252,7 +263,8 @@ const batchSlack = 16
 
 // fitLimits raises the next limit of all partitions of a topic that has returned a record batch
 // above FetchBytes. A broker exceeds the limit only for the first partition of a response, so each
-// such batch would take a round trip.
+// such batch would take a round trip. A partition keeps its limit if the batch is larger than its
+// whole lane.
 func (f *fetcher) fitLimits(parts []*partition) {
 	largest := map[string]int{}
 	for _, p := range parts {
@@ -285,6 +297,7 @@ func room(parts []*partition) int32 {
 	return int32(min(max(sum, most), maxFetchBytes)) //nolint:gosec // bounded
 }
 
+// request sends one fetch request for parts, and waits for the response.
 func (f *fetcher) request(ctx context.Context, parts []*partition, maxWait time.Duration) (*wire.FetchResponse, error) {
 	req := &wire.FetchRequest{
 		MaxWait: int32(maxWait / time.Millisecond), MaxBytes: room(parts), Rack: f.consumer.rack(parts),

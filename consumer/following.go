@@ -16,7 +16,9 @@ func (l *Lane) Following() iter.Seq[*record.Record] {
 	}
 }
 
-// peek yields the unread records before the bound. It ends at a damaged one, which read reports.
+// peek yields the unread records of f without consuming them, except those that Options.Omits
+// leaves out. It stops at the partition's bound. It also stops silently at a damaged record,
+// because fetched.read reports that error later.
 func (f *fetched) peek(yield func(*record.Record) bool) {
 	one := make([]record.Record, 1)
 	template := record.Record{Source: f.partition.at.Source, Partition: f.partition.at.Partition}

@@ -13,9 +13,10 @@ import (
 // (NoteStreams), reads the tables to their present ends (TablesRead), and only then takes the noted
 // records (ReleaseNoted). This file holds the fetches of the streams back meanwhile.
 
-// hold keeps the fetches of streams unread until the tables of their lookups are current. It lies
-// between the queue of a lane and Lane.admit. Its fields and the methods in this file belong to the
-// goroutine of the subtask, unless they say otherwise.
+// hold keeps the fetches of streams unread until the tables of their lookups are current. A fetch
+// passes the hold after it leaves the lane's queue, and before Lane.admit checks whether its
+// partition is paused. The fields and the methods in this file belong to the goroutine of the
+// subtask, unless they say otherwise.
 type hold struct {
 	// streams is true for each source that waits. It is nil without lookups. Fetchers read it.
 	streams atomic.Pointer[[]bool]
@@ -30,16 +31,21 @@ type hold struct {
 
 // heldFetches is the part of a hold for one partition.
 type heldFetches struct {
+	// waiting has the fetches that are held back, oldest first.
 	waiting fifo.Queue[*fetched]
-	// noted is the end offset at the last NoteStreams. Records before allowed need not wait.
+	// noted is the end offset of the partition at the last NoteStreams. allowed is the offset below
+	// which records need not wait. ReleaseNoted copies noted to allowed.
 	noted, allowed int64
 }
 
+// covers reports whether p belongs to a stream whose records wait for tables.
 func (h *hold) covers(p *partition) bool {
 	streams := h.streams.Load()
 	return streams != nil && (*streams)[p.at.Source]
 }
 
+// allows reports whether f need not wait: the hold is lifted, f has no records to look up, or all
+// its records have been released.
 func (h *hold) allows(f *fetched) bool {
 	return h.lifted || len(f.batches) == 0 || f.next <= f.partition.held.allowed
 }
@@ -54,7 +60,8 @@ func (l *Lane) HoldStreams(streams, tables []bool) {
 // HoldsRecords reports whether Poll has met records that must wait.
 func (l *Lane) HoldsRecords() bool { return l.hold.bytes.Load() > 0 }
 
-// HoldsUnnoted reports whether some of those records came after the last NoteStreams.
+// HoldsUnnoted reports whether records are held back that came after the last NoteStreams. They
+// need another round.
 func (l *Lane) HoldsUnnoted() bool {
 	return slices.ContainsFunc(l.partitions(), func(p *partition) bool {
 		waiting := p.held.waiting.All()
@@ -62,8 +69,9 @@ func (l *Lane) HoldsUnnoted() bool {
 	})
 }
 
-// StreamsAhead reports whether released records of streams are queued for Poll. Those of tables may be
-// behind them. A fetch that Poll will only hold back delays no table.
+// StreamsAhead reports whether released records of streams are queued for Poll. Records of tables
+// may be behind them in the queue, and then cannot be polled first. Fetches of a paused partition
+// and fetches that Poll will only hold back do not count, because they delay no table.
 func (l *Lane) StreamsAhead() bool {
 	return slices.ContainsFunc(l.partitions(), func(p *partition) bool {
 		released := l.hold.lifted || p.stats.polled.Load() < p.held.allowed
@@ -99,6 +107,9 @@ func (l *Lane) ReleaseAll() {
 	l.releaseAllowed()
 }
 
+// releaseAllowed moves the fetches that need not wait any longer to hold.released, and counts their
+// memory against the lane again. If the hold was full, it wakes the fetchers, which may have
+// stopped fetching the streams.
 func (l *Lane) releaseAllowed() {
 	wasFull := l.full(l.hold.bytes.Load())
 	for _, p := range l.partitions() {
@@ -115,7 +126,8 @@ func (l *Lane) releaseAllowed() {
 	}
 }
 
-// nextUnheld returns the next fetch that need not wait, or nil.
+// nextUnheld returns the next fetch that need not wait, or nil. It moves the fetches that must wait
+// from the lane's queue into the hold, which frees their room in the lane.
 func (l *Lane) nextUnheld() *fetched {
 	if f, ok := l.hold.released.Pop(); ok {
 		return f
@@ -124,6 +136,7 @@ func (l *Lane) nextUnheld() *fetched {
 	for l.size.Load() > 0 {
 		f := l.pop()
 		p := f.partition
+		// Even an allowed fetch must not pass earlier fetches of its partition that still wait.
 		if !l.hold.covers(p) || p.held.waiting.Len() == 0 && l.hold.allows(f) {
 			return f
 		}

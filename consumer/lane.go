@@ -13,7 +13,8 @@ import (
 type Lane struct {
 	consumer *Consumer
 	subtask  int
-	limit    int64
+	// limit is Options.Prefetch, in bytes.
+	limit int64
 	// bytes is the memory of the fetches that are queued or not yet released.
 	bytes atomic.Int64
 	// size is the length of the queue.
@@ -21,8 +22,9 @@ type Lane struct {
 	// added counts the partitions of the lane.
 	added atomic.Int64
 	// The subtask's goroutine owns the following fields. reading is the fetch that Poll is
-	// decoding. spare is a released batch, kept for reuse. damaged stops all reading after a
-	// decoding error, because a later batch would skip records.
+	// decoding. out is the batch that Poll has returned and Release has not got back. spare is a
+	// released batch, kept for reuse. damaged stops all reading after a decoding error, because a
+	// later batch would skip records.
 	reading *fetched
 	out     outstanding
 	spare   *record.Batch
@@ -32,9 +34,11 @@ type Lane struct {
 	// known is the subtask's own index of the partitions, and listed has them in the order of their discovery.
 	known  map[record.SourcePartition]*partition
 	listed []*partition
-	hold   hold
-	// resumed holds fetches that were set aside and come before the queue. asideBytes is the size of
-	// those that are still set aside; bytes does not include it.
+	// hold keeps back the fetches of streams that wait for the tables of lookups; see hold.go.
+	hold hold
+	// resumed holds the fetches that were set aside during a pause of their partition, once the
+	// pause is over. They come before the queue. asideBytes is the size of the fetches that are
+	// still set aside, which bytes does not include. See pause.go.
 	resumed    fifo.Queue[*fetched]
 	asideBytes int64
 	mu         struct {
@@ -53,6 +57,9 @@ type outstanding struct {
 }
 
 // Poll returns the next batch, or nil where none is ready. It belongs to the goroutine of the lane's subtask.
+//
+// A record that cannot be decoded makes Consumer.Run fail. Poll still returns the records before
+// the damage, and nothing afterward.
 func (l *Lane) Poll() *record.Batch {
 	if l.reading == nil && !l.next() || l.damaged {
 		return nil

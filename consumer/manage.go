@@ -55,6 +55,8 @@ func (c *Consumer) manage(ctx context.Context, g *errgroup.Group, at *site) erro
 	discovery := time.NewTicker(c.opts.Discovery)
 	defer discovery.Stop()
 	for {
+		// Look again soon if a partition has no leader to fetch from or to ask for its start, or if
+		// the brokers have stopped responding.
 		again := c.assign(ctx, g, at) || at.unstarted || !at.unheardSince.IsZero()
 		var retry <-chan time.Time
 		if again {
@@ -90,8 +92,10 @@ func (c *Consumer) assign(ctx context.Context, g *errgroup.Group, at *site) (rem
 		}
 		addr, epoch, err := c.cluster.Leader(p.topic, p.at.Partition)
 		if held[p] {
-			// A leader that is partitioned from the cluster does not know that it was replaced, and
-			// keeps returning empty responses.
+			// Make the holder give the partition up if the leader epoch has changed, or if its
+			// follower is out of sync. The holder cannot always notice that itself: a leader that
+			// is cut off from the cluster does not know that it was replaced, and keeps returning
+			// empty responses.
 			p.deposed.Store(err == nil && epoch != p.leaderEpoch || c.followerOutOfSync(p))
 			continue
 		}
@@ -124,6 +128,7 @@ func (c *Consumer) refresh(ctx context.Context, at *site) error {
 		if kafka.Permanent(err) || errors.Is(err, sarama.ErrTopicAuthorizationFailed) {
 			return fmt.Errorf("metadata of the sources: %w", err)
 		}
+		// An error code is a response too, so a broker is reachable.
 		if answer := (*kafka.Error)(nil); errors.As(err, &answer) {
 			at.unheardSince = time.Time{}
 		}
@@ -145,7 +150,9 @@ func (c *Consumer) refresh(ctx context.Context, at *site) error {
 	return nil
 }
 
-// unheard returns an error if no broker of the job's own cluster has responded for UnheardAfter.
+// unheard handles err, the failure of a metadata request. It returns an error if no broker of the
+// job's own cluster has responded for UnheardAfter. For a remote cluster it only records the
+// outage.
 func (c *Consumer) unheard(at *site, err error) error {
 	switch limit := c.opts.UnheardAfter; {
 	case at.cluster != c.cluster: // a new attempt could not start, and the other sources can continue
@@ -188,6 +195,7 @@ func (c *Consumer) discover(ctx context.Context, source int32, s Source) error {
 	asking, cancel := context.WithTimeout(ctx, askTimeout)
 	defer cancel()
 	starts, err := c.starts(asking, s, added, kafka.Earliest)
+	// Only askTimeout has expired, and the consumer is still running. The next refresh asks again.
 	if err != nil && asking.Err() != nil && ctx.Err() == nil {
 		c.noLeader.Warn(c.opts.Logger, "new partitions have no leader yet, trying again", "source", s.Name,
 			"topic", s.Topic, "partitions", added)

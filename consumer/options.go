@@ -79,7 +79,8 @@ const (
 	// pausedWait is the MaxWait while some partition is left out because it is paused or its lane
 	// is full: afterwards it must not wait for the others' data.
 	pausedWait = 5 * time.Millisecond
-	// littleBytes is the response size from which the next fetch does not linger.
+	// littleBytes is the size from which a response is not small, so that Options.Linger does not
+	// delay the next fetch.
 	littleBytes = 64 << 10
 	// maxFetchBytes bounds one response over all partitions, and the growth for a record batch that does not fit.
 	maxFetchBytes = 64 << 20
@@ -89,8 +90,9 @@ const (
 	// batchRecords is the most records that are handed on at once: enough to spread the cost of a hand-over, few enough to
 	// stay in a core's cache on their way through the operators.
 	batchRecords = 2048
-	// Records of wideRecord bytes on average fill that cache sooner. Their batch takes no further record
-	// batch once it has wideBatch bytes.
+	// A batch of large records fills that cache before it has batchRecords. If its records average
+	// at least wideRecord bytes, it takes no further Kafka record batch once it has wideBatch
+	// bytes.
 	wideRecord, wideBatch = 768, 96 << 10
 )
 

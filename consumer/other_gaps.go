@@ -15,6 +15,10 @@ const maxListedGaps = 12
 
 // withOtherGaps adds to gap the other partitions of its source whose restored offsets are not in the
 // log. The administrator must know them, because a loss is accepted for the whole source.
+//
+// For example, retention has deleted unread records in partitions 0 and 3, and the fetch of
+// partition 0 fails first. The returned error wraps gap, and also lists the lost offsets of
+// partition 3.
 func (c *Consumer) withOtherGaps(ctx context.Context, gap *GapError) error {
 	offsets := c.unreadOffsets(gap.Source)
 	delete(offsets, gap.Partition)

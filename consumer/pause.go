@@ -67,7 +67,9 @@ func (l *Lane) Pause(at record.SourcePartition, paused bool) {
 	l.consumer.opts.Wake(l.subtask)
 }
 
-// withdraw sets aside the fetches of p that are ahead of the queue. next handles those in the queue.
+// withdraw handles the fetches of the newly paused partition p that are not in the lane's queue:
+// the one being read, and those in l.resumed. It passes them to admit, which sets them aside or
+// discards them. Lane.next does the same for the queued fetches when it reaches them.
 func (l *Lane) withdraw(p *partition) {
 	if f := l.reading; f != nil && f.partition == p {
 		l.reading = nil
@@ -82,7 +84,9 @@ func (l *Lane) withdraw(p *partition) {
 	}
 }
 
-// admit reports whether f may be read now. Otherwise it sets f aside or discards it.
+// admit reports whether f may be read now. Otherwise it sets f aside or discards it. A fetch of a
+// paused partition is set aside if it has no records, or fits within the lane's limit. If it does
+// not fit, admit requests a rewind to its first unread record.
 func (l *Lane) admit(f *fetched) bool {
 	p := f.partition
 	switch {
@@ -104,10 +108,11 @@ func (l *Lane) admit(f *fetched) bool {
 }
 
 // applyRewind moves the fetch offset back if the subtask has asked for it. The holder calls it
-// between two fetches.
+// between two fetches. The loop repeats if the subtask has requested another rewind meanwhile.
 func (p *partition) applyRewind() {
 	for to := p.flow.rewind.Load(); to != nil; to = p.flow.rewind.Load() {
-		if to.epoch != p.epoch { // the discarded fetches may have skipped a truncation
+		// The discarded fetches may have skipped a truncation, so check for one again (truncation.go).
+		if to.epoch != p.epoch {
 			p.proved = unproved
 		}
 		p.next, p.epoch, p.rest = to.offset, to.epoch, nil

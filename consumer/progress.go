@@ -38,11 +38,12 @@ type progress struct {
 	// blocked is the send time of the last request if it ended at an open transaction, or nil. It is
 	// stored and loaded in the same order as caughtUp.
 	blocked atomic.Pointer[time.Time]
-	// sight belongs to the holder, and seen is its total for the subtask.
+	// sight measures the time in sight, and belongs to the holder. seen publishes its total to the
+	// subtask, in nanoseconds.
 	sight sight.Meter
 	seen  atomic.Int64
-	// hidden is an end that a transaction has kept the holder from reaching, or nil. It belongs to
-	// the holder.
+	// hidden is a high watermark that the holder could not reach because a transaction was open
+	// before it, or nil. It belongs to the holder.
 	hidden *leaderEnd
 	// unpolled counts the fetches that are in the lane or set aside.
 	unpolled atomic.Int64
@@ -59,7 +60,8 @@ type progress struct {
 // proof is a request that found the end of a partition. It counts as recent until expires.
 type proof struct {
 	sent, expires time.Time
-	// overtaken is true if a later transaction was open by the time that end was reached.
+	// overtaken is true if the end was reached only by a later fetch, which found another
+	// transaction open. The partition then has records beyond that end.
 	overtaken bool
 }
 
@@ -83,6 +85,8 @@ func (l *Lane) CaughtUp(at record.SourcePartition) time.Time {
 	if !p.progress.watched.Load() {
 		p.progress.watched.Store(true)
 	}
+	// The last proof says nothing about the present if fetching has stopped, if the broker no
+	// longer serves the partition, or if records could not be decoded.
 	if p.flow.stopped() || p.deposed.Load() || l.damaged || l.Full() {
 		return time.Time{}
 	}
@@ -98,6 +102,8 @@ func (l *Lane) CaughtUp(at record.SourcePartition) time.Time {
 // goroutine of the lane's subtask.
 func (l *Lane) Blocked(at record.SourcePartition) time.Time {
 	p := l.partition(at)
+	// A bounded partition does not wait for records beyond its fixed end. In the other cases the
+	// last fetch says nothing about the present, as in CaughtUp.
 	if p == nil || p.bound.set || p.flow.stopped() || p.deposed.Load() || l.damaged {
 		return time.Time{}
 	}
@@ -140,6 +146,8 @@ func (c *Consumer) AtEnd() bool {
 	defer c.mu.Unlock()
 	return !slices.ContainsFunc(c.mu.parts, func(p *partition) bool {
 		last := p.progress.caughtUp.Load()
+		// The partition is not at its end if it is paused or rewinding, if no fetch has found its
+		// present end, or if its lane has records that are not polled or not released.
 		return p.flow.stopped() || last == nil || last.overtaken ||
 			p.progress.unpolled.Load() > 0 || p.lane.bytes.Load() > 0
 	})
@@ -176,6 +184,7 @@ func (l *Lane) index() {
 // noteEnd stores the last stable offset of a response, before its records are pushed. A follower
 // may be behind the leader that redirected to it, so its responses cannot lower the offset.
 func (p *partition) noteEnd(got *wire.Fetched) {
+	// The response lacks the partition, has an error for it, or does not tell the offset.
 	if got == nil || got.Code != 0 || got.LastStable < 0 {
 		return
 	}
@@ -185,11 +194,14 @@ func (p *partition) noteEnd(got *wire.Fetched) {
 	p.progress.endKnown.Store(true)
 }
 
-// noteProgress stores whether a response had a clear view of the partition and has reached its end,
-// after its records are pushed. An open transaction keeps the fetch offset below the high
-// watermark. sent is the time of the request. For a follower, the end and the time come from the
-// last request to the leader. The partition is out of sight if the response has an abort after an
-// open transaction has hidden the end.
+// noteProgress updates the proof and the time in sight from a response, after its records are
+// pushed. sent is the time of the request. For a partition at a follower, the end and the time come
+// from the last request to the leader instead.
+//
+// If the fetch has reached the high watermark, the partition is caught up. If it has stopped at an
+// open transaction, noteOpenTransaction decides. Otherwise records remain to be fetched, and the
+// partition is not caught up. It then counts as in sight, unless a transaction that is or was open
+// may turn out to be aborted.
 func (p *partition) noteProgress(got *wire.Fetched, sent time.Time) {
 	p.progress.atFollower.Store(p.replica.following)
 	p.progress.blocked.Store(nil)
@@ -198,6 +210,8 @@ func (p *partition) noteProgress(got *wire.Fetched, sent time.Time) {
 		return
 	}
 
+	// The transaction that hid the end may have been aborted. The time of an aborted transaction
+	// does not count toward idleness.
 	if p.progress.hidden != nil && len(got.Aborted) > 0 {
 		p.loseSight()
 	}
@@ -256,11 +270,13 @@ func (p *partition) noteCaughtUp(sent time.Time) {
 	}
 
 	now := time.Now()
+	// The next response is due after the deliberate delays, plus twice the time that this one took.
 	nextResponse := 2*now.Sub(sent) + p.progress.sight.Wait
 	p.publish(&proof{sent: sent, expires: now.Add(nextResponse + staleSlack)})
 }
 
-// publish gives the subtask a proof, and the time in sight up to it.
+// publish gives the subtask a proof, and the time in sight up to it. If there was no proof before,
+// it wakes a subtask that has asked for one.
 func (p *partition) publish(latest *proof) {
 	before := p.progress.caughtUp.Swap(latest)
 	p.progress.seen.Store(int64(p.progress.sight.Seen()))

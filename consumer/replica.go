@@ -44,7 +44,8 @@ func (r *readReplica) expired() bool { return r.following && time.Now().After(r.
 var errNotInSync = errors.New("the metadata does not list the broker as an in-sync replica")
 
 // route returns the address to fetch a partition from, given its current leader and leader epoch.
-// No fetcher holds the partition.
+// No fetcher holds the partition. It chooses the preferred follower only during the lease, and only
+// if the current leader has passed the truncation check (p.proved).
 func (c *Consumer) route(p *partition, leader string, epoch int32) string {
 	r := &p.replica
 	r.following = false
@@ -90,7 +91,9 @@ func (c *Consumer) rack(parts []*partition) string {
 	return rack
 }
 
-// reroute reports whether the response for a partition sends the partition to another broker.
+// reroute reports whether the response for a partition sends the partition to another broker. An
+// error at a follower sends it back to the leader. A leader that names a preferred replica sends it
+// to that follower, and the lease begins.
 func (f *fetcher) reroute(p *partition, got *wire.Fetched) bool {
 	switch {
 	case got == nil:
@@ -100,6 +103,8 @@ func (f *fetcher) reroute(p *partition, got *wire.Fetched) bool {
 		f.consumer.errors.count(err)
 		f.consumer.avoidFollower(p, err)
 		return true
+	// Only a leader redirects, with a response that names a replica and has no error and no
+	// records.
 	case p.replica.following || got.Code != 0 || got.PreferredReplica < 0 || len(got.Records) > 0:
 		return false
 	case f.consumer.rack([]*partition{p}) == "": // no replica was asked for

@@ -79,6 +79,9 @@ func (at *site) owns(p record.Position, s Source) error {
 	return at.sameCluster(s, p.ClusterID)
 }
 
+// sameCluster returns an *OtherClusterError if the brokers report another cluster ID than the
+// parameter before, which is the ID that the positions of s belong to. If either ID is unknown
+// (empty), there is nothing to compare.
 func (at *site) sameCluster(s Source, before string) error {
 	if now := at.cluster.ID(); before != "" && now != "" && now != before {
 		return &OtherClusterError{Source: s.Name, Cluster: at.cluster.Name(), Old: before, New: now}

@@ -7,7 +7,8 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
-// dropSkipped removes the records of Options.Skipped.
+// dropSkipped removes the records whose offsets Options.Skipped has named, and logs each. An
+// administrator names them with --seek. records must be sorted by offset.
 func (p *partition) dropSkipped(records []record.Record) []record.Record {
 	for _, offset := range p.skipped {
 		if len(records) == 0 || offset < records[0].Offset {
@@ -26,7 +27,7 @@ func (p *partition) dropSkipped(records []record.Record) []record.Record {
 	return records
 }
 
-// dropOmitted removes the records of Options.Omits.
+// dropOmitted removes, in place, the records for which Options.Omits returns true.
 func (p *partition) dropOmitted(records []record.Record) []record.Record {
 	omits := p.lane.consumer.opts.Omits
 	if omits == nil {

@@ -12,7 +12,8 @@ type Stall struct {
 	Since time.Time
 	// Err is the last failure to fetch. It is nil if the broker responds without the next record.
 	Err error
-	// Unserved is true if that record is committed. Otherwise an open transaction hides it.
+	// Unserved matters only if Err is nil. It is true if the next record is committed but the
+	// broker does not return it, and false if an open transaction hides the record.
 	Unserved bool
 }
 
@@ -32,6 +33,7 @@ func (p *partition) noteFailure(err error) {
 func (p *partition) noteResponse(got *wire.Fetched, moved bool) {
 	hidden := !moved && 0 <= got.LastStable && got.LastStable <= p.next && p.next < got.HighWatermark
 	unserved := !moved && p.next < got.LastStable
+	// A stall keeps its start time for as long as its cause stays the same.
 	if !hidden && !unserved {
 		p.stats.stall.Store(nil)
 	} else if before := p.stats.stall.Load(); before == nil || before.Err != nil || before.Unserved != unserved {
@@ -39,9 +41,10 @@ func (p *partition) noteResponse(got *wire.Fetched, moved bool) {
 	}
 }
 
-// notePause updates the stall of a partition that is left out of a fetch. No response would end a
-// stall, so notePause ends it. Only the wait for a transaction outlasts backpressure, because a busy
-// job pauses all the time and would never report that wait.
+// notePause ends the stall of a partition that is left out of a fetch, because no response will
+// come that could end it. The exception is a wait for an open transaction while only backpressure
+// leaves the partition out. A busy job is under backpressure all the time, and would otherwise
+// never report that wait.
 func (p *partition) notePause() {
 	s := p.stats.stall.Load()
 	if s != nil && (s.Err != nil || s.Unserved || p.flow.stopped()) {
@@ -66,7 +69,8 @@ func noteDue(parts []*partition, due *time.Time) {
 	}
 }
 
-// stall returns the current stall. Any goroutine may call it.
+// stall returns the current stall. A partition that is fetched up to its bound has none. Any
+// goroutine may call it.
 func (p *partition) stall() Stall {
 	s := p.stats.stall.Load()
 	switch {

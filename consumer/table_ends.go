@@ -18,16 +18,20 @@ import (
 // tableEnds finds the offsets to which a round must read the tables of lookups. One request serves all
 // lanes. The end in the last fetch response would not do, because it may be older than the stream's record.
 type tableEnds struct {
-	// sources is the list of tables from HoldStreams.
+	// sources is true at the index of each source that is a table of a lookup. HoldStreams sets it.
 	sources atomic.Pointer[[]bool]
 	// wanted is the last round that a lane has asked for. found is the one that partition.goal is set for.
 	wanted, found atomic.Int64
-	wake          chan struct{}
-	fails, ahead  seldom.Log
+	// wake tells findTableEnds that a new round is wanted.
+	wake chan struct{}
+	// fails rate-limits the warnings about failed requests, and ahead those about a producer's
+	// clock that is ahead (see dating.go).
+	fails, ahead seldom.Log
 }
 
-// TablesRead reports whether the lane's partitions of tables are polled up to the last stable offsets
-// that they had after the consumer's first call for a round. The subtask is woken once those are known.
+// TablesRead reports whether the lane has polled its partitions of tables up to their goals for a
+// round. The first call for a round, by any lane, starts the request for the last stable offsets,
+// which become the goals. The result is false until they are known, and the subtask is then woken.
 // A round must not begin before all lanes have finished the previous one.
 func (l *Lane) TablesRead(round int64) bool {
 	ends := &l.consumer.tables
@@ -73,7 +77,9 @@ func (c *Consumer) findTableEnds(ctx context.Context) error {
 	}
 }
 
-// setGoals asks the leaders for the ends of the tables, and reports whether all have answered.
+// setGoals asks the leaders for the ends of the tables, and reports whether all have answered. It
+// stores each end as the goal of its partition. If a goal is not fetched yet, it tells the holder
+// to fetch without lingering.
 func (c *Consumer) setGoals(ctx context.Context) bool {
 	isTable := *c.tables.sources.Load()
 	parts := c.partitionsWhere(func(p *partition) bool {

@@ -78,6 +78,9 @@ func (f *fetcher) prove(ctx context.Context, parts []*partition) ([]*partition, 
 }
 
 // compare checks the OffsetForLeaderEpoch response for one partition, and returns its error class.
+// If the last epoch that was read ends below the fetch offset in the leader's log, records that the
+// job has read were truncated. That stops the consumer unless the loss is accepted. A negative end
+// means that the leader does not know the epoch, and passes the check.
 func (f *fetcher) compare(p *partition, e wire.EpochEnd) (kafka.Class, error) {
 	if code := sarama.KError(e.Code); code != sarama.ErrNoError {
 		err := &kafka.Error{Op: "ask where the records of earlier leaders end", Code: code}

@@ -14,14 +14,16 @@ import (
 // it responds, and how long the fetcher lingers before its next request, so that more records
 // gather.
 
-// An idle job skips checkpoints. Once a barrier is overdue by idleAfter, an empty fetch may take idleWait.
-// A broker still answers as soon as a record arrives. idleWait is below sight.Jitter, so it is no outage.
+// An idle job skips checkpoints, so a barrier that is overdue by idleAfter shows that the job is
+// idle. A broker may then hold an empty fetch for idleWait, and still answers as soon as a record
+// arrives. idleWait is below sight.Jitter, so the longer wait is not mistaken for an outage.
 const (
 	idleAfter = time.Second
 	idleWait  = 250 * time.Millisecond
 )
 
-// maxWait returns how long the broker may wait for records.
+// maxWait returns how long the broker may wait for records. Only the default grows while the job is
+// idle. Any other value of Options.MaxWait is used as it is.
 func (c *Consumer) maxWait(now time.Time) time.Duration {
 	if c.opts.MaxWait != DefaultMaxWait {
 		return c.opts.MaxWait
@@ -32,7 +34,9 @@ func (c *Consumer) maxWait(now time.Time) time.Duration {
 	return c.opts.MaxWait
 }
 
-// adjustWait lets the response for a partition decide the wait of its next fetch.
+// adjustWait lets the response for a partition decide the wait of its next fetch. Reads from tiered
+// storage need a longer wait; see package fetchwait. It warns if even that wait has brought no
+// records.
 func (f *fetcher) adjustWait(p *partition, got *wire.Fetched, took time.Duration) {
 	if got == nil {
 		return
@@ -46,8 +50,9 @@ func (f *fetcher) adjustWait(p *partition, got *wire.Fetched, took time.Duration
 	}
 }
 
-// mayLag reports whether records may be waiting for the next fetch. The responses of a backlog can be
-// small too, as with good compression.
+// mayLag reports whether records may be waiting for the next fetch: the partition is paused,
+// rewinding or under backpressure, or is not fetched to its known end. The size of a response does
+// not tell that, because a well compressed backlog also yields small responses.
 func (p *partition) mayLag() bool {
 	return p.flow.stopped() || p.flow.rewind.Load() != nil || p.lacksRoom() || p.next < p.progress.end.Load()
 }
@@ -55,6 +60,9 @@ func (p *partition) mayLag() bool {
 // linger returns the delay before the next fetch, after a response of the given size. Only small
 // responses cause a delay. For an empty one the broker has already waited, and half of FetchBytes
 // does not count as small.
+//
+// The delay is shortened so that it ends at least Options.Linger before the next barrier is due;
+// see ExpectBarrier.
 func (c *Consumer) linger(bytes int) time.Duration {
 	o := &c.opts
 	if bytes == 0 || bytes >= min(littleBytes, int(o.FetchBytes)/2) {

@@ -40,6 +40,7 @@ func main() {
 	status := weir.Run(ctx, []string{
 		"playground", "examples/live-orders/orders.sql", "--rate=0", "--port", *brokerPort, "--web-port", *weirPort,
 	}, os.Stdout, os.Stderr)
+	// Only a failure of the shop cancels ctx.
 	if ctx.Err() != nil {
 		status = 1
 	}
