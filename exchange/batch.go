@@ -9,6 +9,8 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
+// This file encodes and decodes records as the body of a frame, for links and for checkpoint files.
+//
 // A link splits a batch into frames of about frameSize, and the receiver decodes each frame as a
 // batch. A large batch therefore neither delays the link's other channels nor enlarges a buffer. A
 // decoded frame takes at most a small multiple of its size in memory.
@@ -40,11 +42,14 @@ const (
 	hasHeaders
 	// sameSource says that the record has the source and the partition of the one before.
 	sameSource
-	// hasSide, hasStamp and hasWritten occur only in plans with event time or joins.
+	// hasSide, hasStamp and hasWritten occur only in plans with event time or joins. They announce
+	// these fields of record.Record: Side, the input of a join; Stamp, the due time and origin; and
+	// Written, the Kafka timestamp that is kept beside an event time.
 	hasSide
 	hasStamp
 	hasWritten
-	// isDated occurs only on links after Link.SendDated, and never in a file.
+	// isDated is record.Record.Dated, which lets a lookup trust the Kafka timestamp. It occurs only
+	// on links after Link.SendDated, and never in a file.
 	isDated
 )
 
@@ -58,7 +63,8 @@ const (
 )
 
 // cut returns the number of records that go into the next frame, their number of headers, and an
-// upper bound on their encoded size.
+// upper bound on their encoded size. The first record is always taken, even if it exceeds
+// frameSize.
 func cut(records []record.Record) (n, headers, size int) {
 	size = 2 * binary.MaxVarintLen32
 	for i := range records {
@@ -107,6 +113,8 @@ func appendBatch(to []byte, records []record.Record, headers int, omit byte) []b
 	return to
 }
 
+// appendRecord encodes r: a byte of flags, the timestamp, offset and key group as deltas from the
+// previous record last, and then the fields that the flags announce.
 func appendRecord(to []byte, r, last *record.Record, omit byte) []byte {
 	flags := flagsOf(r, last) &^ omit
 	to = append(to, flags)
@@ -142,6 +150,7 @@ func appendRecord(to []byte, r, last *record.Record, omit byte) []byte {
 	return to
 }
 
+// flagsOf returns the flags of r. last is the previous record in the frame.
 func flagsOf(r, last *record.Record) (flags byte) {
 	if r.Side != 0 {
 		flags |= hasSide
@@ -189,6 +198,7 @@ var errBody = fmt.Errorf("%w: a body that does not hold what it says", ErrProtoc
 func decodeBatch(body []byte, take func(n int) *record.Batch) (*record.Batch, error) {
 	d := decoder{body: body}
 	count, headers := d.count(leastRecord), d.count(leastHeader)
+	// A sender exceeds frameSize only for a single large record.
 	if d.failed || len(body) > frameSize && count > 1 {
 		return nil, errBody
 	}
@@ -203,6 +213,7 @@ func decodeBatch(body []byte, take func(n int) *record.Batch) (*record.Batch, er
 		d.record(r, last)
 		last = r
 	}
+	// The body must have no bytes left over, and as many headers as it announced.
 	if d.failed || d.at < len(body) || len(d.headers) < headers {
 		return nil, errBody
 	}
@@ -229,8 +240,10 @@ func (k known) check(records []record.Record) error {
 // decoder reads a frame body. It sets failed if the body is truncated or malformed, and the
 // returned values are then meaningless.
 type decoder struct {
-	body    []byte
-	at      int
+	body []byte
+	// at is the read position in body.
+	at int
+	// headers has room for the headers of all records in the frame, which take slices of it.
 	headers []record.Header
 	stamps  record.Stamps
 	failed  bool
@@ -268,6 +281,8 @@ func (d *decoder) record(r, last *record.Record) {
 	}
 }
 
+// headersOf reads the headers of a record whose flags announce some. It fails if there are none, or
+// more than are left of the frame's total.
 func (d *decoder) headersOf() []record.Header {
 	at, n := len(d.headers), d.uvarint()
 	if n == 0 || n > uint64(cap(d.headers)-at) { //nolint:gosec // a capacity is not negative
@@ -314,7 +329,7 @@ func (d *decoder) varint() int64 {
 	return int64(v>>1) ^ -int64(v&1) //nolint:gosec // the zigzag of encoding/binary
 }
 
-// int32 reads a delta and adds it to last.
+// int32 reads a delta and adds it to last. It fails if the sum does not fit an int32.
 func (d *decoder) int32(last int32) int32 {
 	v := d.varint()
 	sum := int64(last) + v
@@ -345,6 +360,7 @@ func (d *decoder) bytes(n uint64) []byte {
 	return d.body[at:d.at:d.at]
 }
 
+// optional reads the encoding of appendOptional: 0 for nil, or the length plus one and the bytes.
 func (d *decoder) optional() []byte {
 	n := d.uvarint()
 	if n == 0 {

@@ -24,11 +24,13 @@ type Message struct {
 // Channel is an ordered queue of messages from one subtask to another. Send and Full belong to the sender's goroutine,
 // Receive and Empty to the receiver's.
 type Channel struct {
+	// limit is the largest window, in bytes.
 	limit        int
 	wakeSender   func()
 	wakeReceiver func()
-	// The window is the number of queued bytes at which the channel is full. now is nil if it is
-	// always the limit. window and full change only under mu; see window.go.
+	// window is the number of queued bytes at which the channel is full. The clock in the field now
+	// lets the window follow the receiver's pace. If that field is nil, the window is always limit.
+	// window and full change only under mu; see window.go.
 	now    func() time.Time
 	window atomic.Int64
 	full   atomic.Bool
@@ -53,7 +55,8 @@ type Channel struct {
 		sync.Mutex
 		queue fifo.Queue[Message]
 		// sent is the number of records of the first batch that the link has already taken.
-		sent  int
+		sent int
+		// taken sums the bytes that the receiver has taken lately, which sets the window.
 		taken lately.Sum
 	}
 }
@@ -145,6 +148,7 @@ func (c *Channel) pop() (m Message, opened bool) {
 
 // popped notifies the sender, if necessary, that m was removed. The caller must not hold c.mu.
 func (c *Channel) popped(m Message, opened bool) {
+	// Backpressure has ended, or a barrier has left for another instance, which changes Passed.
 	if opened || c.leaves && m.Batch == nil {
 		c.wakeSender()
 	}
@@ -153,7 +157,8 @@ func (c *Channel) popped(m Message, opened bool) {
 	}
 }
 
-// weight is at least one byte for a batch, so that a channel with a small limit still fills up.
+// weight returns the bytes that m counts toward the window. Barriers and watermarks count nothing.
+// A batch counts at least one byte, so that a channel with a small limit still fills up.
 func weight(m Message) int64 {
 	if m.Batch == nil || m.onlyWatermark {
 		return 0

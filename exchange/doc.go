@@ -14,6 +14,11 @@
 // about frameSize. It serves the channels round-robin, with credit-based flow control for each, so
 // that no channel blocks another.
 //
+// A link's view of one end of such a channel is called a half (half.go). Credit is the number of
+// bytes that the receiver has allowed the sender to send. The window of a channel is the number of
+// queued bytes at which it is full (window.go). A barrier overtakes when it moves ahead of queued
+// records, as in Flink's unaligned checkpoints (overtake.go).
+//
 // Input from a peer is validated before use. There are limits on the frame size, on queued
 // barriers, on credit, and on the length of a stall within a frame.
 package exchange

@@ -6,12 +6,16 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
+// An unaligned checkpoint stores the in-flight records that its barrier has overtaken. This file
+// encodes them for the checkpoint's files, in the same frames that a link uses.
+
 // FileFormat is the version of the format that AppendRecords writes. Checkpoints store it, so a
 // change to the encoding of records needs a new version, and ReadRecords must still read the old
 // ones.
 const FileFormat = 1
 
-// StampedFileFormat is the version that adds the side and the stamp of each record.
+// StampedFileFormat is the version that adds a record's Side (its input at a join) and Stamp (its
+// due time and origin).
 const StampedFileFormat = 2
 
 // InternalFileFormat is the version whose records may have Weir's internal headers. The frames are

@@ -55,6 +55,8 @@ type header struct {
 	number uint32
 }
 
+// parseHeader decodes a frame header, and rejects a body size that is too large for the frame's
+// kind.
 func parseHeader(b *[frameHeader]byte) (header, error) {
 	size := binary.BigEndian.Uint32(b[:])
 	h := header{int(size), binary.BigEndian.Uint32(b[4:]), b[8], binary.BigEndian.Uint32(b[9:])}
@@ -76,7 +78,7 @@ func (h header) check(b *[frameHeader]byte, body []byte) error {
 	return nil
 }
 
-// The flags of a barrier.
+// The flags of a barrier. They encode record.Barrier.Final and record.Barrier.Unsettled.
 const finalFlag, unsettledFlag = 1, 2
 
 // appendBarrier appends a barrier.
@@ -101,6 +103,8 @@ func maxBarrier(b record.Barrier) int {
 	return 1 + 5*binary.MaxVarintLen64 + len(b.Next.TransactionalID)
 }
 
+// decodeBarrier reads the output of appendBarrier. It rejects a body that is truncated, has bytes
+// left over, has unknown flags, or has a producer epoch beyond 16 bits.
 func decodeBarrier(body []byte) (b record.Barrier, err error) {
 	d := decoder{body: body}
 	b.Checkpoint, b.Attempt = record.CheckpointID(d.varint()), record.Attempt(d.varint())
@@ -119,6 +123,7 @@ func decodeBarrier(body []byte) (b record.Barrier, err error) {
 // maxCredit bounds what a sender may be granted, far above any limit of a channel.
 const maxCredit = 1 << 40
 
+// decodeCredit returns the number of bytes that a credit frame grants.
 func decodeCredit(body []byte) (int64, error) {
 	d := decoder{body: body}
 	n := d.uvarint()

@@ -47,7 +47,9 @@ const (
 	maxBarriers = 64
 )
 
-// free notes that a message was taken out.
+// free returns credit for a message that the receiving subtask has taken out of the channel. It
+// tops the outstanding credit up to the channel's current window, so it grants less, or nothing, if
+// the window has shrunk. The link's writer is told only once enough is owed; see grantShare.
 func (h *half) free(m Message) {
 	if m.Batch == nil {
 		return

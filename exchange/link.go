@@ -22,11 +22,13 @@ type Link struct {
 	stats  LinkStats
 	// heard is true once any data has arrived from the peer.
 	heard atomic.Bool
-	// leads is true if watermarks are sent with their leads.
+	// leads is true if watermarks are sent with record.Watermark.Leads, through which subtasks tell
+	// each other how far their sources have read.
 	leads bool
 	// internal is true if records are sent with their internal headers.
 	internal bool
-	// omit has the flags of records that the peer does not know.
+	// omit has the record flags (see batch.go) that are not sent, because the peer may not know
+	// them.
 	omit byte
 }
 

@@ -24,7 +24,9 @@ type MeshOptions struct {
 	// Limit is the capacity of one channel in bytes. A channel to another instance has that
 	// capacity at each end.
 	Limit int
-	// Now lets a channel hold less than Limit while its receiver is slow. It may be nil.
+	// Now is the clock with which a channel measures its receiver's pace, so that it holds less
+	// than Limit while the receiver is slow; see window.go. If Now is nil, the capacity is always
+	// Limit.
 	Now func() time.Time
 	// Silence is the heartbeat timeout of a link, or 0 for none. Each side sends heartbeats at a
 	// shorter interval.
@@ -38,14 +40,19 @@ type MeshOptions struct {
 // Mesh holds this process's ends of the channels between the subtasks of a job, by edge of the plan.
 type Mesh struct {
 	subtasks int
-	edges    [][]*Channel
+	// edges has the channels of each edge, at the index from*subtasks+to.
+	edges [][]*Channel
 	// halves holds the link's state for each channel to or from another instance, by the channel
 	// number used in frames.
-	halves   map[uint32]*half
+	halves map[uint32]*half
+	// outboxes has, for each peer, the queue of halves that have something to write.
 	outboxes []*outbox
-	silence  time.Duration
-	spare    spares
-	known    known
+	// silence is MeshOptions.Silence.
+	silence time.Duration
+	// spare pools used batches.
+	spare spares
+	// known has the ranges against which records from peers are checked.
+	known known
 }
 
 // NewMesh creates the channels. An edge is all-to-all, except that a Forward edge connects each
@@ -73,7 +80,9 @@ func NewMesh(o MeshOptions) *Mesh {
 	return m
 }
 
-// channel makes this process's end of a channel, nil where it has none.
+// channel makes this process's end of a channel, nil where it has none. If the receiver is on
+// another instance, the link's writer takes its place and is woken for new messages. If the sender
+// is on another instance, this end starts out owing it one window of credit.
 func (m *Mesh) channel(o MeshOptions, number uint32, from, to int) *Channel {
 	source, target := o.Peer(from), o.Peer(to)
 	switch {

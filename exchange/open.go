@@ -22,8 +22,9 @@ func (c *Channel) Append(m *Mesh, r *record.Record) {
 	b.Keep(r)
 }
 
-// Linger flushes the open batch if that fills a frame or the channel. An open batch thus stays within
-// the limit of the channel. Linger reports whether a batch is still open.
+// Linger leaves the open batch open for more records, unless it fills a frame or the channel. In
+// that case Linger flushes it, so an open batch stays within the limit of the channel. Linger
+// reports whether a batch is still open.
 func (c *Channel) Linger() bool {
 	b := c.open.Batch
 	if b == nil {

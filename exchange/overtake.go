@@ -25,6 +25,7 @@ func (c *Channel) Overtake(n record.CheckpointID) (records []record.Record, foun
 	return records, found
 }
 
+// overtake does the work of Overtake. The caller holds c.mu.
 func (c *Channel) overtake(n record.CheckpointID) (records []record.Record, found bool) {
 	queue := c.mu.queue.All()
 	at := slices.IndexFunc(queue, func(m Message) bool { return m.Batch == nil && m.Barrier.Checkpoint == n })
@@ -35,13 +36,17 @@ func (c *Channel) overtake(n record.CheckpointID) (records []record.Record, foun
 	if first < 0 {
 		return nil, true
 	}
+	// The link may have sent the beginning of the first batch already. The barrier does not
+	// overtake those records.
 	sent, own := c.mu.sent, record.Batch{}
 	for _, m := range queue[first:at] {
 		own.KeepAll(m.Batch.Records[sent:])
 		sent = 0
 	}
 	barrier := queue[at]
-	barrier.Barrier.Unsettled = true // a receiver on another instance cannot tell otherwise
+	// Results of earlier records will follow the barrier, so its checkpoint is not settled. Without
+	// the flag, a receiver on another instance could not tell that the barrier has overtaken any.
+	barrier.Barrier.Unsettled = true
 	copy(queue[first+1:at+1], queue[first:at])
 	queue[first] = barrier
 	return own.Records, true

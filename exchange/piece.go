@@ -2,7 +2,9 @@ package exchange
 
 import "github.com/weirstream/weir/record"
 
-// piece is what goes into one frame: a barrier, or records of one batch.
+// piece is what the link's writer takes from a channel at a time: a barrier, a watermark, or as
+// many records of one batch as fit into a frame. The last records of a batch may come with a
+// watermark.
 type piece struct {
 	// batch is true if the piece holds records. headers then counts their headers, and size is an
 	// upper bound on their encoded size.
@@ -21,6 +23,9 @@ type piece struct {
 // piece removes the next piece from a channel to another instance, for the link's writer. Only
 // records need credit. The batch is split under the lock, because the sender may concurrently let a
 // barrier overtake the rest of it.
+//
+// credit says whether the sender has credit left. ok is false if the channel is empty, or if
+// records are next and there is no credit.
 func (c *Channel) piece(credit bool) (p piece, ok bool) {
 	c.mu.Lock()
 	m, ok := c.mu.queue.First()
@@ -36,6 +41,7 @@ func (c *Channel) piece(credit bool) (p piece, ok bool) {
 		var n int
 		n, p.headers, p.size = cut(rest)
 		p.records = rest[:n:n]
+		// The batch stays at the head of the queue until its last piece is taken.
 		if n < len(rest) {
 			c.mu.sent += n
 			c.mu.Unlock()

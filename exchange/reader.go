@@ -14,7 +14,11 @@ import (
 	"github.com/weirstream/weir/internal/formats/duration"
 )
 
+// This file is the goroutine that reads a link's connection. It validates each frame, and passes it
+// to this process's end of the channel that the frame names.
+
 const (
+	// readSize is the size of the connection's read buffer, in bytes.
 	readSize = 64 << 10
 	// readPiece is the largest number of bytes that must arrive within one stalledAfter.
 	readPiece = 256 << 10
@@ -39,8 +43,10 @@ func (l *Link) read() error {
 type linkReader struct {
 	link   *Link
 	frames frames
-	raw    [frameHeader]byte
-	small  [256]byte
+	// raw is the header of the current frame. small is a reused buffer for short bodies other than
+	// batches.
+	raw   [frameHeader]byte
+	small [256]byte
 }
 
 // next reads and dispatches one frame.
@@ -60,6 +66,8 @@ func (r *linkReader) next() error {
 		return err
 	}
 	to := r.link.mesh.halves[h.number]
+	// The channel must exist and lead to this peer. Its sending end receives only credit, and its
+	// receiving end receives everything else.
 	if to == nil || to.outbox != r.link.outbox || to.sends != (h.kind == frameCredit) {
 		return fmt.Errorf("%w: a frame of kind %d for channel %d, which is none of this connection's",
 			ErrProtocol, h.kind, h.number)
@@ -119,6 +127,8 @@ func enlarged(body []byte, size int) []byte {
 	return more
 }
 
+// batch decodes and checks a frame of records, charges it to the credit, and queues it. The batch
+// takes ownership of body.
 func (r *linkReader) batch(to *half, body []byte) error {
 	b, err := decodeBatch(body, r.link.mesh.spare.sized)
 	if err != nil {
@@ -146,6 +156,7 @@ func (r *linkReader) barrier(to *half, body []byte) error {
 	return nil
 }
 
+// credit adds a grant to a sending half, and tells the link's writer that the half may continue.
 func (r *linkReader) credit(to *half, body []byte) error {
 	n, err := decodeCredit(body)
 	if err != nil {

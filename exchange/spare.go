@@ -21,6 +21,9 @@ func (s *spares) put(b *record.Batch) {
 }
 
 // sized returns an empty batch with capacity for more than n and at most about 4n records.
+//
+// 1<<c is the smallest power of two above n, and class c+1 holds the capacities from 1<<c up to
+// twice that.
 func (s *spares) sized(n int) *record.Batch {
 	c := bits.Len(uint(n))
 	if c+1 < len(s) {

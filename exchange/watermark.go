@@ -26,10 +26,13 @@ func (c *Channel) SendWatermark(w record.Watermark) {
 	c.wakeReceiver()
 }
 
-// maxWatermark is the most bytes that a watermark takes in a frame, without its leads.
+// maxWatermark is the most bytes that a watermark takes in a frame, without its Leads: one byte of
+// flags and ten numbers.
 const maxWatermark = 1 + 10*binary.MaxVarintLen64
 
-// The flags of a watermark. Plan version 2 has only loadingFlag.
+// The flags of a watermark. loadingFlag encodes Watermark.Loading, and roundsLoadingFlag encodes
+// Rounds.Loading. roundsFlag says that the two numbers of Rounds are present. Plan version 2 has
+// only loadingFlag.
 const (
 	loadingFlag = 1 << iota
 	roundsFlag
@@ -37,6 +40,10 @@ const (
 	firstUnknownFlag
 )
 
+// appendWatermark encodes w: the flags, the two times of w itself, the six times of its Front, then
+// its Rounds and its Leads if it has any. Package record defines them. Front tells how far the
+// records in Kafka have been read. Rounds tells how far the tables of lookups have been read. Leads
+// tell other subtasks how far the sources of this one are.
 func appendWatermark(to []byte, w record.Watermark) []byte {
 	var flags byte
 	if w.Loading {
@@ -67,6 +74,8 @@ func appendWatermark(to []byte, w record.Watermark) []byte {
 	return to
 }
 
+// decodeWatermark reads the output of appendWatermark. It rejects a truncated body and unknown
+// flags.
 func decodeWatermark(body []byte) (record.Watermark, error) {
 	d := decoder{body: body}
 	flags := d.byte()

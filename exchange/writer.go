@@ -30,7 +30,8 @@ const (
 // may already be configured with a shorter timeout.
 func SignsOfLife(silence time.Duration) time.Duration { return min(silence, time.Second) / 4 }
 
-// write sends the pending frames of the link's halves, round-robin.
+// write sends the pending frames of the link's halves, round-robin. It flushes when no half has
+// anything left, and sends the heartbeats. It returns only with an error.
 func (l *Link) write(ctx context.Context) error {
 	l.grantAll()
 	w := linkWriter{link: l}
@@ -139,6 +140,7 @@ func (w *linkWriter) send(h *half) error {
 
 // records writes a frame of records.
 func (w *linkWriter) records(h *half, p piece) error {
+	// An older peer would write Weir's internal headers to topics, so remove them.
 	if p.headers > 0 && !w.link.internal {
 		p.records = record.WithPublicHeaders(p.records)
 		_, p.headers, p.size = cut(p.records) // they have not grown, so all still fit
