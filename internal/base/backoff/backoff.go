@@ -15,7 +15,8 @@ type Delay struct {
 	// Jitter spreads each delay from half to one and a half times its length, so that clients that
 	// failed together do not retry together.
 	Jitter bool
-	last   time.Duration
+	// last is the previous delay before jitter, or 0.
+	last time.Duration
 }
 
 // Next returns the next delay.

@@ -1,6 +1,5 @@
-// Package fifo is a first-in, first-out queue over one slice, for the hand-over of batches from one
-// goroutine to another. It has no lock: both its users hold one anyway, which guards more than the
-// queue.
+// Package fifo is a first-in, first-out queue over one slice. It has no lock. A caller that shares
+// a queue between goroutines must guard it.
 package fifo
 
 // Queue holds elements in the order of Push. The zero value is an empty queue. Its capacity never

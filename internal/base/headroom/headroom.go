@@ -1,7 +1,8 @@
 // Package headroom keeps work on large values within the memory limit of the Go runtime.
 //
-// That limit is soft. The runtime slows an allocation by the pointers that it must scan, and Weir's heap
-// has few. A subtask that copies rows of several megabytes can thus outrun a collection.
+// That limit is soft. During a collection, the runtime slows allocating goroutines in proportion to
+// the pointers that it must scan, and Weir's heap has few. A subtask that copies rows of several
+// megabytes can thus allocate faster than a collection frees.
 package headroom
 
 import (
@@ -12,7 +13,9 @@ import (
 const (
 	// large is the size from which an allocation costs far more than the check in Await.
 	large = 256 << 10
-	// leastGarbage keeps a process whose live heap exceeds the limit from collecting all the time.
+	// leastGarbage is by how many bytes the heap must have grown since the last collection before
+	// Await forces another. It keeps a process whose live heap exceeds the limit from collecting
+	// all the time.
 	leastGarbage = 4 << 20
 	// maxScratch is the greatest buffer that Scratch keeps.
 	maxScratch = 1 << 20
@@ -26,6 +29,10 @@ func Await(n int) {
 	}
 }
 
+// isExhausted reports whether n more bytes would exceed the memory limit, and a collection could
+// help. The memory in use is all that the runtime has mapped, less the heap that is free or
+// returned to the operating system. Garbage is estimated as the heap objects beyond those that the
+// last collection found live.
 func isExhausted(n uint64) bool {
 	samples := [...]metrics.Sample{
 		{Name: "/gc/gomemlimit:bytes"},
@@ -59,6 +66,8 @@ func Grow(scratch []byte, n int) []byte {
 	return allocate(n)
 }
 
+// allocate returns an empty buffer for n bytes. It leaves room to double, as far as that stays
+// within maxScratch.
 func allocate(n int) []byte {
 	Await(n)
 	return make([]byte, 0, max(n, min(2*n, maxScratch)))

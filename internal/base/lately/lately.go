@@ -1,6 +1,8 @@
-// Package lately measures how much work was done in about the last half second. A buffer of that size
-// is soon empty, however slow its reader is. While the reader keeps up, the size doubles with each
-// filling.
+// Package lately measures how much work was done in about the last half second.
+//
+// Callers use the result as the size of a buffer. A buffer that holds only as much as its reader
+// has lately taken is soon empty, however slow that reader is. While the reader keeps up, the size
+// doubles each time the buffer is filled and emptied.
 package lately
 
 import "time"
@@ -10,7 +12,9 @@ const Period = 500 * time.Millisecond
 
 // Sum adds up work. The zero value is ready for use.
 type Sum struct {
-	began             time.Time
+	// began is the start of the current period.
+	began time.Time
+	// current and previous are the sums of the current period and of the one before it.
 	current, previous int64
 }
 

@@ -11,8 +11,8 @@ func At[T any](p *T) { at(unsafe.Pointer(p)) } //nolint:gosec // nothing is read
 //go:noescape
 func at(p unsafe.Pointer)
 
-// All asks for every 64th byte of b. The processor has only a few dozen requests under way, so b
-// should be short.
+// All prefetches b, with one request for each cache line of 64 bytes. The processor can have only a
+// few dozen requests under way, so b should be short.
 //
 //go:noescape
 func All(b []byte)

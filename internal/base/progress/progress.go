@@ -44,6 +44,8 @@ func PauseUntil(ctx context.Context, t time.Time) {
 	}
 }
 
+// extend moves the deadline later. It never shortens the timeout, and does not revive one that has
+// fired or was canceled.
 func (w *watch) extend(deadline time.Time) {
 	w.mu.Lock()
 	defer w.mu.Unlock()

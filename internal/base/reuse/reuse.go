@@ -14,19 +14,22 @@ import (
 	"github.com/weirstream/weir/internal/base/headroom"
 )
 
-// Sizes go from least to most bytes, with 1<<stepBits steps between two powers of two: so an eighth
-// is wasted at most, as by Go's allocator.
+// Pooled buffers have from least (64) to most (16 Mi) bytes. There are 1<<stepBits sizes from one
+// power of two to the next, such as 64, 72, 80 ... 120. So at most an eighth is wasted, as with
+// Go's allocator.
 const (
 	leastBits, mostBits = 6, 24
 	least, most         = 1 << leastBits, 1 << mostBits
 	stepBits            = 3
 )
 
-// unused has a pool for each size. They hold pointers to the first byte, for to put a slice there would allocate.
+// unused has a pool for each size. The pools hold pointers to the first byte of a buffer, because
+// putting a slice into a sync.Pool would allocate.
 var unused [(mostBits-leastBits)<<stepBits + 1]sync.Pool
 
 // sizeClass returns the least size that holds n bytes, and the index of its pool. n is between least and most.
 func sizeClass(n int) (size, class int) {
+	// 1<<shift is the step between the sizes around n, and steps is n in that unit, rounded up.
 	shift := bits.Len(uint(n)) - 1 - stepBits //nolint:gosec // not negative
 	steps := (n + 1<<shift - 1) >> shift
 	return steps << shift, (shift+stepBits-leastBits-1)<<stepBits + steps
@@ -66,6 +69,7 @@ func GiveBack(b []byte) {
 	if len(b) < least || len(b) > most {
 		return
 	}
+	// Take infers the capacity from the pool, so only a buffer of exactly that size may enter it.
 	if size, class := sizeClass(len(b)); size == len(b) {
 		unused[class].Put(&b[0])
 	}

@@ -10,6 +10,7 @@ func Append(dst, field []byte) []byte {
 
 // Cut splits off a field that Append wrote. It reports false if b is too short.
 func Cut(b []byte) (field, rest []byte, ok bool) {
+	// Fast path: a length below 0x80 takes one byte, and b has the whole field.
 	if len(b) > 0 && int(b[0]) < min(len(b), 0x80) {
 		end := 1 + int(b[0])
 		return b[1:end:end], b[end:], true

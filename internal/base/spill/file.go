@@ -14,6 +14,7 @@ type File struct {
 
 	file *os.File
 	size int64
+	// left counts the blocks that have not been taken yet.
 	left atomic.Int64
 }
 

@@ -13,9 +13,11 @@ const runBytes, blockBytes = 8 << 20, 32 << 10
 // Item is an element of a Sorter.
 type Item struct{ Key, Value []byte }
 
+// size returns the memory of an item in bytes. Its two slice headers take 48.
 func (i Item) size() int { return len(i.Key) + len(i.Value) + 48 }
 
-// Sorter sorts items by their keys. Equal keys have no order.
+// Sorter sorts items by their keys, with an external merge sort if they exceed runBytes. Equal keys
+// have no order.
 type Sorter struct {
 	file File
 	runs []*run
@@ -24,7 +26,8 @@ type Sorter struct {
 	size     int
 }
 
-// run is a sorted list of items, of which those in head come first.
+// run is a sorted list of items. head has the first ones in memory, and rest has the others on
+// disk.
 type run struct {
 	head []Item
 	rest []*Block
@@ -33,7 +36,8 @@ type run struct {
 // NewSorter returns a Sorter with the given File.Dir.
 func NewSorter(dir string) *Sorter { return &Sorter{file: File{Dir: dir}} }
 
-// Add takes an item and its memory.
+// Add adds an item, and keeps its slices, which the caller must not change afterward. Once runBytes
+// have gathered, it sorts them and writes them to the file as a run.
 func (s *Sorter) Add(item Item) error {
 	s.unsorted = append(s.unsorted, item)
 	s.size += item.size()
@@ -51,6 +55,7 @@ func (s *Sorter) Add(item Item) error {
 	return nil
 }
 
+// endRun sorts the unsorted items into a new run, which is still wholly in memory.
 func (s *Sorter) endRun() *run {
 	slices.SortFunc(s.unsorted, func(a, b Item) int { return bytes.Compare(a.Key, b.Key) })
 	r := &run{head: s.unsorted}
@@ -113,7 +118,8 @@ func (s *Sorter) Drain(visit func(Item) error) (err error) {
 	return err
 }
 
-// insertRun adds r to runs that are sorted by their first keys, unless it has ended.
+// insertRun inserts r into runs, which is sorted by the first key of each run. It reads the next
+// block of r if necessary, and leaves r out if it has no items left.
 func insertRun(runs []*run, r *run) ([]*run, error) {
 	if err := r.refill(); err != nil || len(r.head) == 0 {
 		return runs, err

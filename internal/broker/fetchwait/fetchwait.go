@@ -53,15 +53,20 @@ func (p *Partition) Wait(offset int64, usual time.Duration) time.Duration {
 	return max(usual, Long+p.extra)
 }
 
-// Note takes a response in, and reports whether it is the end of a long wait in vain.
+// Note updates the state from a response, and reports whether a long wait has ended without
+// records.
 func (p *Partition) Note(r Response) (inVain bool) {
 	switch {
+	// The end is reached, or records come without a long wait.
 	case r.Next >= r.End, !r.Empty && p.slowEnd == 0:
 		*p = Partition{}
+	// Records have come from a slow partition. Keep the long wait until its end is reached.
 	case !r.Empty:
 		*p = Partition{slowEnd: r.End, extra: p.extra}
+	// The response is empty, but has not had the long wait yet.
 	case r.Took < (Long+p.extra)*9/10: // the broker's timer may be early
 		p.slowEnd = r.End
+	// A whole long wait has brought nothing. Pause, and wait twice as long the next time.
 	default:
 		pause := min(max(2*p.pause, Long), longestPause)
 		extra := min(2*(Long+p.extra), longest) - Long

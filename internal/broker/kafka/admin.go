@@ -11,6 +11,9 @@ import (
 	"github.com/IBM/sarama"
 )
 
+// This file has the administrative requests: reading the settings of topics and brokers, listing
+// and creating topics, and asking what this user is authorized to do.
+
 // Settings are configuration values by name. What a broker does not report has no entry.
 type Settings map[string]string
 
@@ -91,7 +94,8 @@ func (c *Cluster) BrokerSettings(ctx context.Context, id int32, names ...string)
 	return all[name], err
 }
 
-// settingsOf sorts an answer by resource.
+// settingsOf returns the settings in a response by resource name, and the joined errors of the
+// resources that failed. kind is "topic " or "broker ", for those errors.
 func settingsOf(resp *sarama.DescribeConfigsResponse, kind string) (map[string]Settings, error) {
 	all := map[string]Settings{}
 	var errs []error
@@ -117,6 +121,7 @@ func (c *Cluster) TopicNames(ctx context.Context) (names []string, _ error) {
 		return nil, fmt.Errorf("list the topics: %w", err)
 	}
 	for _, t := range resp.Topics {
+		// A topic without a leader, such as one that was just created, exists all the same.
 		if !t.IsInternal && (t.Err == sarama.ErrNoError || t.Err == sarama.ErrLeaderNotAvailable) {
 			names = append(names, t.Name)
 		}
@@ -161,6 +166,7 @@ func (c *Cluster) CreateTopic(ctx context.Context, t NewTopic) error {
 	return err
 }
 
+// createVia sends req to the broker with the given ID. An error includes the broker's own message.
 func (c *Cluster) createVia(ctx context.Context, id int32, topic string, req *sarama.CreateTopicsRequest) error {
 	op := "create topic " + topic
 	resp, err := onBroker(ctx, c, id,
@@ -220,7 +226,9 @@ func (r Right) String() string {
 // Rights is the set of operations that this user is authorized for on a topic. The zero value is
 // empty.
 type Rights struct {
-	bits    int32
+	// bits has bit n set if the operation with the number n is authorized.
+	bits int32
+	// unknown is true if the broker did not report the operations.
 	unknown bool
 }
 
@@ -248,6 +256,8 @@ func (c *Cluster) Rights(ctx context.Context, topics ...string) (map[string]Righ
 	})
 }
 
+// rights is Rights for topics of this cluster alone. Without topics it sends nothing, because the
+// request would ask for all of them.
 func (c *Cluster) rights(ctx context.Context, topics []string) (map[string]Rights, error) {
 	if len(topics) == 0 {
 		return nil, nil

@@ -8,6 +8,9 @@ import (
 	"github.com/weirstream/weir/internal/broker/wire"
 )
 
+// This file lists the request types of Kafka's protocol that a Cluster sends, with the versions
+// that it needs. negotiate.go and session.go compare them with what a broker supports.
+
 // API is the key of a request type in Kafka's protocol.
 type API int16
 
@@ -62,7 +65,8 @@ type apiInfo struct {
 	throttle int16
 }
 
-// apis gives a reason for each oldest version that is not simply the first usable one.
+// apis describes each API, in the order of apiInfo's fields: name, oldest, release, flexible and
+// throttle. If the oldest version is not simply the first usable one, a comment says what it adds.
 var apis = map[API]apiInfo{ //nolint:gochecknoglobals // a constant that the language cannot write
 	APIProduce:              {"Produce", wire.OldestProduce, "0.11", 9, never},
 	APIFetch:                {"Fetch", wire.OldestFetch, "0.11", 12, 1},

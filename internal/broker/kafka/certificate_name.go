@@ -22,6 +22,8 @@ func checkOnlyChain(config *tls.Config) {
 	}
 }
 
+// describeWrongName returns the message for a broker's certificate that does not match its host
+// name. A certificate with only a common name gets its own advice, because Go ignores that field.
 func describeWrongName(e x509.HostnameError) string {
 	if c := e.Certificate; c.Subject.CommonName != "" && len(c.DNSNames)+len(c.IPAddresses) == 0 {
 		return fmt.Sprintf("the broker's certificate has only the common name %q, which does not count as a host name; "+

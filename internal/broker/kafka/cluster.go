@@ -15,6 +15,9 @@ import (
 	"golang.org/x/sync/errgroup"
 )
 
+// This file has Cluster and its cache of metadata: the brokers, the topics and their leaders.
+// refresh.go lets concurrent callers share one metadata request.
+
 // Partition is what the metadata says of one partition.
 type Partition struct {
 	ID int32
@@ -39,13 +42,18 @@ type Cluster struct {
 	opts  Options
 	conns connections
 	// name is the key of a remote cluster in Options.Remotes, and empty for the job's own.
-	name    string
+	name string
+	// remotes has a client for each entry of Options.Remotes.
 	remotes map[string]*Cluster
 	mu      struct {
 		sync.Mutex
-		id         string
-		brokers    map[int32]string
-		topics     map[string]*Topic
+		id string
+		// brokers has the address of each broker, by its ID.
+		brokers map[int32]string
+		// topics has the topics that callers want. A nil entry has been asked for but not loaded
+		// yet.
+		topics map[string]*Topic
+		// refreshed is when the last metadata request ended. refreshing is the running one, or nil.
 		refreshed  time.Time
 		refreshing *refresh
 	}
@@ -284,6 +292,9 @@ func (c *Cluster) loadBrokersByMetadata(ctx context.Context) error {
 	return c.store(resp)
 }
 
+// store replaces the known brokers with those of a response, and updates the wanted topics. A topic
+// with an error is removed, so that later refreshes leave it out until a caller names it again. The
+// errors of such topics are returned as a perTopicError.
 func (c *Cluster) store(r *sarama.MetadataResponse) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -6,6 +6,9 @@ import (
 	"github.com/IBM/sarama"
 )
 
+// This file decides what a caller can do about an error. The same error code can have different
+// classes for different requests. Class, in errors.go, lists the possible reactions.
+
 // Request is a kind of request, for the classification of its errors.
 type Request uint8
 
@@ -63,6 +66,7 @@ func classes(r Request) map[sarama.KError]Class {
 			sarama.ErrProducerFenced: Fenced, sarama.ErrInvalidProducerEpoch: Fenced, sarama.ErrInvalidProducerIDMapping: Fenced,
 		})
 	case EndTxn:
+		// These codes do not tell whether an earlier try has committed the transaction.
 		return with(coordinator(), map[sarama.KError]Class{
 			sarama.ErrProducerFenced: Witness, sarama.ErrInvalidProducerEpoch: Witness,
 			sarama.ErrInvalidProducerIDMapping: Witness,

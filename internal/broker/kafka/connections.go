@@ -14,6 +14,9 @@ import (
 	"github.com/weirstream/weir/internal/base/tcp"
 )
 
+// This file keeps one connection for each broker and purpose, and has Call and CallConn, which make
+// a request on one and replace it after a failure.
+
 // Purpose selects one of the connections to a broker. A synchronous sarama request occupies its
 // connection for the round trip, so requests that must not block each other use separate ones.
 type Purpose uint8
@@ -30,7 +33,7 @@ const (
 	Produce
 	// Ledger is for the witness record and for reading it back.
 	Ledger
-	// Ends is for the end offsets that records wait for.
+	// Ends is for the end offsets of the tables that the records of a lookup wait for.
 	Ends
 	// Probe is for KnownBroker.Probe.
 	Probe
@@ -48,6 +51,7 @@ type connKey struct {
 
 // connections are the open connections of a cluster.
 type connections struct {
+	// dial is the timeout for opening a connection.
 	dial time.Duration
 	// answer is how long a broker may take for its first answer.
 	answer  time.Duration
@@ -55,12 +59,14 @@ type connections struct {
 	sasl    SASL
 	network tcp.Network
 	history *History
+	// configs has sarama's configuration for each Purpose.
 	configs [Probe + 1]*sarama.Config
 	mu      struct {
 		sync.Mutex
 		open   map[connKey]*Conn
 		closed bool
 	}
+	// closing counts the goroutines of release.
 	closing   sync.WaitGroup
 	throttles throttles
 }
@@ -89,9 +95,11 @@ type Conn struct {
 	key    connKey
 	sock   *socket
 	config *sarama.Config
+	// stream carries the requests in Weir's own encoding; see stream.go.
 	stream stream
 	// session is shared with the socket.
-	session  *session
+	session *session
+	// activity tracks requests and responses, for suspect.
 	activity activity
 	// turn is full during a request through sarama.
 	turn chan struct{}
@@ -109,8 +117,9 @@ func (c *Conn) takeTurn() (done func()) {
 // including a callback of the connection.
 func (c *Conn) Cut() { c.sock.cut() }
 
-// Conn returns the connection to a broker for one purpose, opening it where there is none. It does not wait for the
-// connection to be established; the first request does.
+// Conn returns the connection to a broker for one purpose, opening it where there is none. It does
+// not wait for the connection to be established; the first request does. An open connection is
+// replaced if it was silent when another one timed out; see history.go.
 func (c *Cluster) Conn(p Purpose, addr string) (*Conn, error) {
 	cs, key := &c.conns, connKey{p, addr}
 	cs.mu.Lock()
@@ -136,6 +145,7 @@ func (c *Cluster) Conn(p Purpose, addr string) (*Conn, error) {
 		activity: activity{history: cs.history, timeout: cfg.Net.ReadTimeout},
 	}
 	conn.sock.network, conn.sock.logins = cs.network, &cs.history.logins
+	// sarama's proxy setting is the hook through which Weir's socket does the dialing.
 	cfg.Net.Proxy.Enable, cfg.Net.Proxy.Dialer = true, conn.sock
 	if err := conn.Open(&cfg); err != nil {
 		return nil, fmt.Errorf("connection to %s: %w", addr, err)
@@ -162,6 +172,7 @@ func (c *Cluster) Drop(conn *Conn) {
 func (cs *connections) release(conn *Conn) {
 	cs.closing.Go(func() {
 		_ = conn.Close() // already cut, so the error adds nothing
+		// Keep a stream that never started from starting, or else wait for its reader to end.
 		conn.stream.start.Do(func() { conn.stream.failed = net.ErrClosed })
 		if conn.stream.failed == nil {
 			<-conn.stream.ended
@@ -208,6 +219,8 @@ func CallConn[T any](
 	return outlastRefusals(ctx, func() (T, error) { return callOnce(ctx, c, p, addr, request) })
 }
 
+// callOnce makes one try of CallConn. It waits out a throttle, and then makes the request, cutting
+// the connection if ctx ends meanwhile. Errors of the connection are returned as a *brokerError.
 func callOnce[T any](
 	ctx context.Context, c *Cluster, p Purpose, addr string, request func(*Conn) (T, error),
 ) (T, error) {
@@ -228,6 +241,8 @@ func callOnce[T any](
 	resp, err := request(conn)
 	err = conn.judge(err)
 	conn.activity.end(err)
+	// Drop the connection if the end of ctx has cut it, or if the request has failed. It stays
+	// usable only if the request was never sent because the broker lacks its version.
 	if cut := !stop(); cut || err != nil && !conn.refusedLocally(err) {
 		c.Drop(conn)
 	}

@@ -17,6 +17,9 @@ import (
 	"golang.org/x/oauth2"
 )
 
+// This file interprets the errors of connections: whether a retry can help (Permanent, MayPass),
+// and how to explain them to a person (Describe).
+
 // brokerError is an error of the connection to one broker.
 type brokerError struct {
 	addr string
@@ -64,6 +67,10 @@ func MayPass(err error) bool {
 
 // refusingAlerts lists the TLS alerts that reject the peer's identity or parameters (RFC 8446, 6.2).
 // Other alerts, such as for a corrupt record, affect only one connection.
+//
+// In order, they are handshake_failure, bad_certificate, unsupported_certificate,
+// certificate_revoked, certificate_expired, certificate_unknown, unknown_ca, access_denied,
+// protocol_version, insufficient_security, unrecognized_name and certificate_required.
 //
 //nolint:gochecknoglobals // a constant that the language cannot write
 var refusingAlerts = []uint64{40, 42, 43, 44, 45, 46, 48, 49, 70, 71, 112, 116}
@@ -141,6 +148,7 @@ func brokerErrors(err error) []*brokerError {
 // OfBroker says that an error is that of a connection to a broker.
 func OfBroker(err error) bool { return len(brokerErrors(err)) > 0 }
 
+// describe returns the one-line explanation of a single error, or else the error's own text.
 func describe(err error) string {
 	for _, d := range []func(error) string{describeLogin, describeTLS, describeNetwork} {
 		if line := d(err); line != "" {
@@ -150,6 +158,8 @@ func describe(err error) string {
 	return strings.ReplaceAll(err.Error(), "\n", "; ")
 }
 
+// describeLogin explains a failure of SASL or of the OAuth token endpoint. It returns "" for any
+// other error.
 func describeLogin(err error) string {
 	var token *oauth2.RetrieveError
 	var endpoint *url.Error
@@ -178,6 +188,7 @@ func brokersWords(err error) string {
 	return ""
 }
 
+// describeTLS explains a failed TLS handshake. It returns "" for any other error.
 func describeTLS(err error) string {
 	var unknown x509.UnknownAuthorityError
 	var host x509.HostnameError
@@ -193,12 +204,14 @@ func describeTLS(err error) string {
 		return "the broker's certificate is not valid: " + verify.Err.Error()
 	case isAlert(err):
 		return "the broker refused this side's certificate, or wants one (kafka.tls.cert and key): " + err.Error()
+	// A plaintext listener answers the handshake with something that is not TLS, or hangs up.
 	case errors.As(err, &header), errors.As(err, &handshake) && IsClosed(err):
 		return "the broker does not speak TLS on this port; take kafka.tls out or use another port (kafka.brokers)"
 	}
 	return ""
 }
 
+// describeNetwork explains a failure of DNS or TCP. It returns "" for any other error.
 func describeNetwork(err error) string {
 	var dns *net.DNSError
 	var timeout net.Error

@@ -10,6 +10,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 )
 
+// This file has the error for a Kafka error code, with its name, meaning and remedy, and the
+// classes into which codes.go sorts errors.
+
 // ErrNoLeader says that the metadata names no leader for a partition at the moment.
 var ErrNoLeader = errors.New("no leader is known")
 
@@ -62,6 +65,7 @@ func CodeName(code sarama.KError) string {
 }
 
 // lookUpCode returns the entry of a code in kerr's table, or nil. sarama has no names for codes.
+// kerr returns UNKNOWN_SERVER_ERROR for a code that it does not know, so the number is compared.
 func lookUpCode(code sarama.KError) *kerr.Error {
 	if known := kerr.TypedErrorForCode(int16(code)); known != nil && known.Code == int16(code) {
 		return known
@@ -101,7 +105,8 @@ func remedy(code sarama.KError) string {
 // Class is what a caller can do about an error.
 type Class uint8
 
-// The classes, from the harmless to the final.
+// The classes, from the harmless to the final. Callers compare them: a class below Fenced permits a
+// retry.
 const (
 	// OK is no error.
 	OK Class = iota

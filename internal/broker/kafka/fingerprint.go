@@ -7,6 +7,9 @@ import (
 	"github.com/IBM/sarama"
 )
 
+// Kafka's protocol does not tell a broker's product or release. This file infers from the APIs that
+// a broker advertises whether it verifies transactional writes.
+
 // Verification says whether a broker checks that a transactional write belongs to an open
 // transaction (KIP-890, part 1). Without the check, a write that arrives after its transaction has
 // ended becomes part of the next transaction, or hangs.
@@ -78,6 +81,9 @@ func (a advertised) has(keys ...int16) bool {
 	return true
 }
 
+// fingerprintOf interprets an ApiVersions response. Either of two signs shows KIP-890: the
+// verifying version of AddPartitionsToTxn, or a metadata.version of Kafka 3.6 or later. Without
+// them, verification counts as absent only for a recognized old Apache Kafka, and else as unknown.
 func fingerprintOf(resp *sarama.ApiVersionsResponse) Fingerprint {
 	var f Fingerprint
 	for _, feature := range resp.SupportedFeatures {

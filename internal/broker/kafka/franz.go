@@ -33,6 +33,9 @@ func (o Options) Franz() []kgo.Opt {
 	return opts
 }
 
+// dial opens a connection for franz-go. With SASL or TLS, the broker may refuse the login, so the
+// rules of logins.go apply: the dial is delayed after a recent refusal, and the connection is
+// wrapped in a franzConn, which notices further refusals.
 func (o Options) dial(ctx context.Context, network, addr string) (net.Conn, error) {
 	if o.SASL.Mechanism == "" && !o.TLS.Enable {
 		return o.connect(ctx, network, addr)
@@ -49,6 +52,7 @@ func (o Options) dial(ctx context.Context, network, addr string) (net.Conn, erro
 	return &franzConn{Conn: conn, addr: addr, logins: l}, nil
 }
 
+// connect dials addr and performs the TLS handshake, if TLS is enabled, within the dial timeout.
 func (o Options) connect(ctx context.Context, network, addr string) (net.Conn, error) {
 	ctx, cancel := context.WithTimeout(ctx, or(o.DialTimeout, defaultDialTimeout))
 	defer cancel()
@@ -63,6 +67,8 @@ func (o Options) connect(ctx context.Context, network, addr string) (net.Conn, e
 	return secured, nil
 }
 
+// franz returns the franz-go mechanism for s. It reads the password at each login, so that a
+// changed password file takes effect.
 func (s SASL) franz(l *logins) sasl.Mechanism {
 	scramAuth := func(context.Context) (scram.Auth, error) {
 		return scram.Auth{User: s.Username, Pass: s.password()}, nil

@@ -28,6 +28,7 @@ func (c *franzConn) Write(frame []byte) (int, error) {
 	if h := headerOf(frame); h != nil {
 		c.last.Store(h)
 		isLogin := h.api == APIVersions || h.api == APISaslHandshake || h.api == APISaslAuthenticate
+		// The first request after the login exchange shows that the broker has accepted the login.
 		if !isLogin && !c.loggedIn.Swap(true) {
 			c.logins.accept(c.addr)
 		}
@@ -37,6 +38,7 @@ func (c *franzConn) Write(frame []byte) (int, error) {
 
 // Read implements net.Conn.
 func (c *franzConn) Read(p []byte) (int, error) {
+	// Inspect each SaslAuthenticate response once, before franz-go gets its first byte.
 	if h := c.last.Load(); h != nil && h != c.inspected && h.api == APISaslAuthenticate {
 		c.inspected = h
 		if err := c.inspect(h.version); err != nil {

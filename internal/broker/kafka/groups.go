@@ -10,6 +10,8 @@ import (
 	"github.com/IBM/sarama"
 )
 
+// This file reads a consumer group: whether it has members, and which offsets it has committed.
+
 // ErrGroupDenied is the error code for a user without an ACL on a consumer group.
 const ErrGroupDenied = sarama.ErrGroupAuthorizationFailed
 
@@ -35,6 +37,7 @@ func ReadMembership(b *sarama.Broker, group string) (Membership, sarama.KError, 
 		return Membership{}, 0, errGroupNotDescribed
 	}
 	described := resp.Groups[0]
+	// Brokers report a group that DescribeGroups does not know in either of these two ways.
 	if described.Err == sarama.ErrGroupIDNotFound || described.Err == sarama.ErrNoError && described.State == "Dead" {
 		return listedMembership(b, group)
 	}
@@ -100,6 +103,7 @@ func (c *Cluster) Group(ctx context.Context, name string, parts []TopicPartition
 	return g, err
 }
 
+// readTopics sets g.Topics, from a request for all offsets of the group. A missing group has none.
 func (g *Group) readTopics(b *sarama.Broker, name string) (sarama.KError, error) {
 	resp, err := b.FetchOffset(&sarama.OffsetFetchRequest{Version: stableOffsets().Version, ConsumerGroup: name})
 	if err != nil || resp.Err == sarama.ErrGroupIDNotFound {
@@ -109,8 +113,8 @@ func (g *Group) readTopics(b *sarama.Broker, name string) (sarama.KError, error)
 	return resp.Err, nil
 }
 
-// readOffsets names each partition. A request for all topics would miss a partition whose first
-// offset is still pending.
+// readOffsets sets g.Offsets and g.Pending for parts. The request names each partition, because a
+// request for all topics would miss a partition whose first offset is still pending.
 func (g *Group) readOffsets(b *sarama.Broker, name string, parts []TopicPartition) (sarama.KError, error) {
 	req := &sarama.OffsetFetchRequest{Version: stableOffsets().Version, ConsumerGroup: name, RequireStable: true}
 	for _, p := range parts {

@@ -21,6 +21,8 @@ func (c *Cluster) Learn(hint *wire.Produced, brokers map[int32]wire.Address) boo
 		c.mu.brokers[hint.Leader] = net.JoinHostPort(at.Host, strconv.Itoa(int(at.Port)))
 	}
 	old := c.mu.topics[hint.Topic]
+	// The hint is useless without the leader's address, or without cached metadata of the
+	// partition.
 	if _, known := c.mu.brokers[hint.Leader]; !known || old == nil || int(hint.Partition) >= len(old.Partitions) {
 		return false
 	}

@@ -15,7 +15,7 @@ import (
 // at that time is therefore replaced before its next request. Requests in flight keep their own
 // timeouts, because the broker may only be slow.
 
-// maxUsed limits the addresses in a History, which starts again beyond it.
+// maxUsed limits the addresses that a History remembers. At the limit, it forgets them all.
 const maxUsed = 4096
 
 var errSuspect = errors.New("the connection is replaced because another one has timed out")
@@ -23,7 +23,8 @@ var errSuspect = errors.New("the connection is replaced because another one has 
 // History holds what the clients of one process have learned about one cluster. Any goroutine
 // may use it, and its zero value is ready.
 type History struct {
-	// suspectBefore is nil until the first timeout. A connection needs a later response to stay in use.
+	// suspectBefore is nil until the first timeout. A connection whose last response came before
+	// this time is replaced; see Conn.suspect.
 	suspectBefore atomic.Pointer[time.Time]
 	logins        logins
 
@@ -46,6 +47,8 @@ func (o Options) WithNewHistory(logger *slog.Logger) Options {
 	return o
 }
 
+// noteUse remembers that the process has needed a particular broker, for KnownBroker.InUse. Control
+// requests and probes do not count, because they also go to brokers that the job does not need.
 func (h *History) noteUse(key connKey) {
 	if key.purpose == Control || key.purpose == Probe {
 		return
@@ -86,7 +89,9 @@ type activity struct {
 
 func (a *activity) begin() { a.inFlight.Add(1) }
 
-// end records the outcome of a request. The timeout of a new connection says nothing about old ones.
+// end records the outcome of a request. If a connection that has worked before times out, all
+// connections become suspect that have had no response in the second half of that timeout. The
+// timeout of a new connection says nothing about old ones.
 func (a *activity) end(err error) {
 	switch {
 	case err == nil:
@@ -105,5 +110,6 @@ func (c *Conn) suspect() bool {
 		return false
 	}
 	answered, limit := a.answered.Load(), a.history.suspectBefore.Load()
+	// A connection that has never had a response is new, and is not suspect.
 	return answered != nil && limit != nil && answered.Before(*limit)
 }

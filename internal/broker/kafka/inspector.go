@@ -29,7 +29,8 @@ type inspector struct {
 	session *session
 	// timeout bounds a write.
 	timeout time.Duration
-	last    atomic.Pointer[requestHeader]
+	// last is the type of the last request written, or nil.
+	last atomic.Pointer[requestHeader]
 	// head is the inspected part of the current response that sarama has not read yet. rest is the
 	// number of bytes after it. Both belong to the reading goroutine.
 	head []byte
@@ -42,7 +43,8 @@ type requestHeader struct {
 	version int16
 }
 
-// headerOf returns the type of a request, or nil if frame is too short to be one.
+// headerOf returns the type of a request, or nil if frame is too short to be one. A request starts
+// with its length (4 bytes), its API key (2) and its version (2).
 func headerOf(frame []byte) *requestHeader {
 	if len(frame) < 8 {
 		return nil
@@ -71,7 +73,8 @@ func readHead(conn io.Reader) (head []byte, rest int64, err error) {
 	return head, size - int64(len(head)-4), err
 }
 
-// Write implements net.Conn.
+// Write implements net.Conn. Before it passes a request on, it checks its version, waits out a
+// throttle, and renews the password if the request begins a login.
 func (in *inspector) Write(frame []byte) (int, error) {
 	h := headerOf(frame)
 	if h == nil {
@@ -125,7 +128,11 @@ func (in *inspector) nextResponse() error {
 	return nil
 }
 
-// inspect may change response, which starts after the correlation ID.
+// inspect stores in the session what a response tells: the API versions, a refused login, the
+// lifetime of the SASL session, or a throttle time. response starts after the correlation ID.
+//
+// It changes two fields before sarama reads them. The session lifetime becomes the time after which
+// Weir wants a renewal. The throttle time becomes zero, so that sarama does not wait too.
 func (in *inspector) inspect(h requestHeader, response []byte) {
 	switch h.api {
 	case APIVersions:
@@ -150,8 +157,8 @@ func (in *inspector) inspect(h requestHeader, response []byte) {
 	}
 }
 
-// throttleField returns the bytes of throttle_time_ms in a response, or nil. In that case sarama
-// still honors a throttle time that it finds.
+// throttleField returns the bytes of throttle_time_ms in a response, or nil if the response does
+// not begin with that field. After nil, sarama itself honors a throttle time that it finds.
 func throttleField(h requestHeader, response []byte) []byte {
 	info, known := apis[h.api]
 	if !known || h.version < info.throttle {

@@ -25,7 +25,8 @@ import (
 //   - Until then, it is such an error for loginPatience. Later it is Permanent.
 
 const (
-	// loginPatience is also how long one call repeats its request before it returns a refusal.
+	// loginPatience is how long refusals are retried while no login has ever been accepted. It is
+	// also how long one call repeats its request before it returns a refusal.
 	loginPatience = 3 * time.Second
 	// The delay before a new connection is half of the time that the refusals have lasted, within
 	// these limits. It does not depend on their number, because a process has many connections.
@@ -51,6 +52,7 @@ type logins struct {
 
 	mu struct {
 		sync.Mutex
+		// accepted is true once any broker has accepted a login.
 		accepted bool
 		// firstRefusal and lastRefusal are those of any broker.
 		firstRefusal, lastRefusal time.Time
@@ -95,6 +97,9 @@ func (l *logins) judge(addr string, err error, isRenewal bool) error {
 	}
 
 	accepted, refusedFor := l.record(addr, passing.reason)
+	// No login has ever worked. The refusal is then permanent once the patience is used up. It is
+	// permanent at once unless it is SASL_AUTHENTICATION_FAILED, the code that may mean a busy
+	// broker.
 	if !accepted && (refusedFor >= loginPatience || !errors.Is(err, sarama.ErrSASLAuthenticationFailed)) {
 		return err
 	}
@@ -126,7 +131,7 @@ func (l *logins) record(addr, reason string) (accepted bool, refusedFor time.Dur
 	return l.mu.accepted, now.Sub(l.mu.firstRefusal)
 }
 
-// forgetOld needs the lock.
+// forgetOld removes the brokers without a refusal within refusalMemory. The caller holds l.mu.
 func (l *logins) forgetOld() {
 	maps.DeleteFunc(l.mu.byBroker, func(_ string, r *refusals) bool { return time.Since(r.last) > refusalMemory })
 }

@@ -41,6 +41,8 @@ type AWS struct {
 	AccessKeyFile, SecretKeyFile, SessionTokenFile *secret.Text
 }
 
+// tokens returns a cache of MSK tokens that are signed with the credentials of a. Its errors are
+// reduced to plain text.
 func (a AWS) tokens(l *logins) *tokens {
 	return &tokens{source: "AWS IAM (kafka.sasl.aws)", logins: l, fetch: func() (*oauth2.Token, error) {
 		ctx, cancel := context.WithTimeout(context.Background(), tokenTimeout)
@@ -85,6 +87,7 @@ func (a AWS) sign(ctx context.Context) (*oauth2.Token, error) {
 func (a AWS) provider(ctx context.Context) (aws.CredentialsProvider, error) {
 	static := credentials.NewStaticCredentialsProvider(a.AccessKeyFile.Or(a.AccessKey), a.SecretKeyFile.Or(a.SecretKey),
 		a.SessionTokenFile.Or(a.SessionToken))
+	// Explicit keys without a role need nothing from the AWS configuration.
 	if a.AccessKey != "" && a.RoleARN == "" {
 		return static, nil
 	}

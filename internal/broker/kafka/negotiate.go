@@ -10,6 +10,9 @@ import (
 	"github.com/weirstream/weir/internal/broker/wire"
 )
 
+// This file tells whether a broker supports the API versions that Weir needs, and words the errors
+// for one that does not.
+
 // Need is the lowest version of an API that serves some purpose.
 type Need struct {
 	API     API
@@ -110,8 +113,10 @@ func (c *Conn) versions() (wire.Versions, error) {
 	return nil, errors.New("the broker refused the ApiVersions request")
 }
 
-// explain names the API in the bare error with which sarama refuses a request that the broker does
-// not advertise. The refused request is of api, or else belongs to the SASL exchange.
+// explain improves the error with which sarama refuses a request that the broker does not
+// advertise. That error does not name the API, so explain returns an *UnsupportedError that does.
+// The refused request is of the given api, or else belongs to the SASL exchange. Any other error is
+// returned unchanged, and so is one that names its API already.
 func (c *Conn) explain(err error, api API) error {
 	versions := c.session.versions.Load()
 	if !Unsupported(err) || versions == nil || errors.As(err, new(*UnsupportedError)) {

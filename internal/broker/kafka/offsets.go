@@ -11,6 +11,9 @@ import (
 	"github.com/IBM/sarama"
 )
 
+// This file asks the partition leaders for offsets with ListOffsets: the earliest, the latest, or
+// the first at a timestamp.
+
 // TopicPartition names one partition.
 type TopicPartition struct {
 	Topic     string
@@ -54,6 +57,9 @@ type offsetQuery struct {
 	purpose   Purpose
 }
 
+// listAll asks until it has the offset of every partition. It keeps the offsets that it has found
+// between tries, and refreshes the metadata when a leader has moved. It fails if ctx ends or if an
+// error permits no retry.
 func (c *Cluster) listAll(
 	ctx context.Context, parts []TopicPartition, q offsetQuery,
 ) (map[TopicPartition]int64, error) {
@@ -86,6 +92,7 @@ func (c *Cluster) listAll(
 func (c *Cluster) StartOffsets(
 	ctx context.Context, parts []TopicPartition, at int64,
 ) (map[TopicPartition]int64, error) {
+	// Earliest and Latest are negative, and timestamps are not.
 	if at < 0 {
 		return c.ListOffsets(ctx, parts, at, sarama.ReadCommitted)
 	}
@@ -164,6 +171,7 @@ func (c *Cluster) listOnce(
 	return worst
 }
 
+// collect adds the offsets in a response to found, and returns the errors of the other partitions.
 func collect(resp *sarama.OffsetResponse, found map[TopicPartition]int64) error {
 	var errs []error
 	for topic, blocks := range resp.Blocks {

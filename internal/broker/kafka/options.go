@@ -47,14 +47,15 @@ type TLS struct {
 	Enable bool
 	// CA, Cert and Key are files in PEM. Without CA the system's authorities count; Cert and Key are for mTLS.
 	CA, Cert, Key string
-	// Stores lets these files be Java's stores too. It may be nil.
+	// Stores has the passwords of Java's truststore and keystore, and lets the files above have
+	// those formats too. If it is nil, they must be PEM.
 	Stores *secret.Stores
 	// ServerName overrides the name that the broker's certificate must carry.
 	ServerName string
 	// SkipName accepts a certificate with any name. Its chain is still checked.
 	SkipName bool
 
-	// files is nil until Watched.
+	// files remembers the last good content of the files. It is nil until Watched is called.
 	files *secret.ClientTLS
 }
 
@@ -70,8 +71,9 @@ func (t TLS) Format(s fmt.State, _ rune) {
 	fmt.Fprintf(s, "%s", text)
 }
 
-// Watched returns t with a memory of its files, which its copies share. While a file is missing or
-// invalid, they use its last good content.
+// Watched returns a copy of t that remembers the content of its certificate and key files. All
+// further copies share that memory. While a file is missing or invalid, they use its last good
+// content.
 func (t TLS) Watched() TLS { return t.WatchedAs("kafka.tls") }
 
 // WatchedAs is Watched for files that messages attribute to the given section.

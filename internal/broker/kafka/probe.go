@@ -29,6 +29,7 @@ func (c *Cluster) KnownBrokers() (all []KnownBroker) {
 	defer c.mu.Unlock()
 	leads := map[int32]bool{}
 	for _, t := range c.mu.topics {
+		// The topic has been asked for, but is not loaded yet.
 		if t == nil {
 			continue
 		}

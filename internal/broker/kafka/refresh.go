@@ -9,6 +9,9 @@ import (
 	"github.com/weirstream/weir/internal/base/sleep"
 )
 
+// This file lets concurrent callers share one metadata request. The wanted topics are the keys of
+// Cluster.mu.topics: those that callers have named. Each request asks for all of them.
+
 // refresh is one request for metadata, which concurrent callers share.
 type refresh struct {
 	// done is closed when the other fields are final.
@@ -30,7 +33,9 @@ func (r *refresh) answers(topics []string) bool {
 	return !r.abandoned
 }
 
-// ask returns the outcome of a request that includes topics. It sends one unless one is running.
+// ask returns the outcome of a metadata request that includes topics. If no request is running, it
+// sends one, at least gap after the previous one. Otherwise it waits for the running request, and
+// tries again if that did not include the topics or was abandoned by its sender.
 func (c *Cluster) ask(ctx context.Context, gap time.Duration, topics []string) error {
 	for {
 		r, isNew := c.joinRefresh(topics)

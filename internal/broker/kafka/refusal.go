@@ -11,6 +11,9 @@ import (
 	"github.com/weirstream/weir/internal/report/printable"
 )
 
+// This file recognizes a refused login, and has its errors. logins.go decides whether a refusal is
+// worth a retry.
+
 // refusalError is a SaslAuthenticate response with an error code.
 type refusalError struct {
 	code sarama.KError
@@ -39,7 +42,9 @@ func (e *refusalError) Error() string {
 
 func (e *refusalError) Unwrap() error { return e.code }
 
-// refusesLogin reports whether a broker or the token endpoint has rejected this client's identity.
+// refusesLogin reports whether this client's identity was rejected: by a broker in the SASL
+// exchange, by a broker in the TLS handshake, or by the token endpoint with a permanent HTTP
+// status.
 func refusesLogin(err error) bool {
 	var token *oauth2.RetrieveError
 	return errors.Is(err, sarama.ErrSASLAuthenticationFailed) || errors.Is(err, sarama.ErrUnsupportedSASLMechanism) ||

@@ -12,6 +12,10 @@ import (
 	"github.com/weirstream/weir/internal/broker/subscription"
 )
 
+// A job may read topics of other Kafka clusters, its remotes. Such a topic has the qualified name
+// CLUSTER:TOPIC in Weir, and the bare name TOPIC in its own cluster. This file routes a call on the
+// job's Cluster to the right remote, and qualifies the names in the result.
+
 // Remote is another cluster that a job reads.
 type Remote struct {
 	Options
@@ -65,6 +69,7 @@ func (c *Cluster) RemoteIDs() map[string]string {
 	return ids
 }
 
+// qualify returns the name by which the job knows a topic of c.
 func (c *Cluster) qualify(topic string) string { return subscription.InCluster(c.name, topic) }
 
 // each calls do for each cluster that has some of the topics, with their names there. It calls do
@@ -123,6 +128,7 @@ func (c *Cluster) qualifyOffsets(to, from map[TopicPartition]int64) {
 	}
 }
 
+// remoteTopic is Topic for a remote cluster c. The result has the qualified name.
 func (c *Cluster) remoteTopic(ctx context.Context, bare string) (*Topic, error) {
 	t, err := c.Topic(ctx, bare)
 	if err != nil {
@@ -131,6 +137,7 @@ func (c *Cluster) remoteTopic(ctx context.Context, bare string) (*Topic, error) 
 	return &Topic{Name: c.qualify(bare), ID: t.ID, Partitions: t.Partitions}, nil
 }
 
+// remoteGroup is Group for a remote cluster c. parts has bare names, and the result qualified ones.
 func (c *Cluster) remoteGroup(ctx context.Context, name string, parts []TopicPartition) (Group, error) {
 	g, err := c.Group(ctx, name, parts)
 	offsets := map[TopicPartition]int64{}

@@ -106,6 +106,8 @@ func (r *Remover) Writers(ctx context.Context, topic *Topic) ([]Writer, error) {
 	return writers, failureOf("list the transactions", resp.ErrorCode)
 }
 
+// producers returns the producers that each partition of a topic remembers, without their
+// transactional IDs. A producer appears once for each partition that it has written to.
 func (r *Remover) producers(ctx context.Context, topic *Topic) (writers []Writer, _ error) {
 	asked := kmsg.DescribeProducersRequestTopic{Topic: topic.Name}
 	for _, p := range topic.Partitions {

@@ -17,14 +17,15 @@ const leastRequestBytes = 4 << 10
 // ID. Most of it is for the transactional ID and the name of the topic.
 const requestFields = 1024
 
-// RequestRoom returns how many bytes of record batches one produce request may have. Unless isStrict
-// is true, a single record that exceeds the room is still sent, in a request of its own.
+// RequestRoom returns how many bytes of record batches one produce request may have. Unless
+// isStrict is true, a single record that exceeds the room is still sent, in a request of its own.
+// isStrict is true if the user has set the limit.
 func (o Options) RequestRoom() (bytes int, isStrict bool) {
 	limit := max(cmp.Or(o.MaxRequestBytes, DefaultMaxRequestBytes), leastRequestBytes)
 	return max(limit-requestFields-len(o.ClientID), 1), o.MaxRequestBytes > 0
 }
 
-// RequestRoom is that of the cluster's options. A nil cluster has the default.
+// RequestRoom returns Options.RequestRoom for the cluster's options. A nil cluster has the default.
 func (c *Cluster) RequestRoom() (bytes int, isStrict bool) {
 	if c == nil {
 		return Options{}.RequestRoom()

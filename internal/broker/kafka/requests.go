@@ -12,6 +12,9 @@ import (
 	"github.com/IBM/sarama"
 )
 
+// This file sends the requests that do not go to a partition leader: those for the coordinator of a
+// transaction or a group, and those that any broker can answer.
+
 // Coordinator finds and caches the coordinator of one transactional ID or consumer group.
 type Coordinator struct {
 	cluster *Cluster
@@ -59,6 +62,8 @@ func (co *Coordinator) Do(ctx context.Context, r Request, op string, tried func(
 	})
 }
 
+// once makes one try of Do: it finds the coordinator and sends the request. It returns an error
+// code as an *Error.
 func (co *Coordinator) once(
 	ctx context.Context, r Request, op string, request func(*sarama.Broker) (sarama.KError, error),
 ) error {
@@ -122,6 +127,9 @@ func anyConn[T any](ctx context.Context, c *Cluster, request func(*Conn) (T, err
 	return outlastRefusals(ctx, func() (T, error) { return tryEachBroker(ctx, c, request) })
 }
 
+// tryEachBroker returns the first successful response, or the errors of all brokers that it has
+// tried. It tries the brokers of the metadata in random order, and then the bootstrap addresses.
+// Brokers that refuse logins come last.
 func tryEachBroker[T any](ctx context.Context, c *Cluster, request func(*Conn) (T, error)) (T, error) {
 	known := c.Brokers()
 	rand.Shuffle(len(known), func(i, j int) { known[i], known[j] = known[j], known[i] })

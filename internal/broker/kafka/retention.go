@@ -12,6 +12,9 @@ import (
 	"github.com/IBM/sarama"
 )
 
+// This file tells which offsets the log of a partition still holds, and how long a topic keeps its
+// records.
+
 // Extent is what the log of a partition holds: the offsets from First up to, but not including, End.
 type Extent struct{ First, End int64 }
 
@@ -87,8 +90,8 @@ const maxAge = int64(1<<63-1) / int64(time.Millisecond)
 // maxBytes is beyond any disk. Users write larger values to mean no limit.
 const maxBytes = 1 << 56
 
-// limit reads a bound of retention. It returns 0 for none, which is a negative value or one above most.
-// A bound of 0 therefore becomes 1.
+// limit parses a retention setting. It returns 0 for no limit, which is a value that is negative,
+// above most, or not a number. Since 0 has that meaning, a setting of 0 is returned as 1.
 func limit(text string, most int64) int64 {
 	n, err := strconv.ParseInt(text, 10, 64)
 	if err != nil || n < 0 || n > most {

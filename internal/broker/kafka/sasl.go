@@ -16,10 +16,14 @@ import (
 	"github.com/weirstream/weir/internal/remote/oauthtoken"
 )
 
+// This file configures sarama's SASL login, and caches the tokens of OAUTHBEARER.
+
 // saslSettings puts a login into the settings of connections. All connections share it, and so the
 // token of OAUTHBEARER.
 type saslSettings func(*sarama.Config)
 
+// settings returns the function that configures the login of s. For the two mechanisms with tokens,
+// it creates the one token cache that all connections share.
 func (s SASL) settings(l *logins) saslSettings {
 	if s.Mechanism == "" {
 		return func(*sarama.Config) {}
@@ -77,8 +81,9 @@ type tokens struct {
 	fetch      func() (*oauth2.Token, error)
 	// logins, unless it is nil, tells whether a broker has refused the token.
 	logins *logins
-	asked  singleflight.Group
-	mu     struct {
+	// asked lets concurrent callers share one fetch.
+	asked singleflight.Group
+	mu    struct {
 		sync.Mutex
 		token *oauth2.Token
 		// asked is when the last fetch ended.
@@ -127,6 +132,7 @@ func (t *tokens) current() (*oauth2.Token, error) {
 	t.mu.Lock()
 	token, until, asked := t.mu.token, t.mu.until, t.mu.asked
 	t.mu.Unlock()
+	// A refusal within tokenRetry of the last fetch does not cause another one.
 	refused := t.logins != nil && t.logins.refusedAfter(asked.Add(tokenRetry))
 	if token != nil && time.Now().Before(until) && !refused {
 		return token, nil

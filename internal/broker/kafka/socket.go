@@ -21,6 +21,7 @@ import (
 // certificate is reported as such. Without TLS, such a broker would cost three request timeouts,
 // two of them for sarama's own requests; see silence.
 type socket struct {
+	// timeout bounds the dial with its TLS handshake. answer bounds the wait for the first response.
 	timeout, answer time.Duration
 	tls             TLS
 	network         tcp.Network
@@ -46,7 +47,9 @@ func newSocket(timeout, answer time.Duration, t TLS, state *session) *socket {
 	return s
 }
 
-// Dial implements proxy.Dialer. sarama calls it once, on a goroutine of its own.
+// Dial implements proxy.Dialer. sarama calls it once, on a goroutine of its own. It waits first if
+// the broker has just refused a login. The connection that sarama gets is wrapped in a silence,
+// which bounds the wait for the first response, and in an inspector.
 func (s *socket) Dial(network, addr string) (net.Conn, error) {
 	defer close(s.dialed)
 	if err := s.logins.awaitTurn(s.ctx, addr); err != nil {
@@ -83,7 +86,9 @@ func (s *socket) Dial(network, addr string) (net.Conn, error) {
 // read deadline.
 type silence struct {
 	net.Conn
-	ends           *time.Timer
+	// ends cuts the connection after socket.answer. The first byte of a response stops it.
+	ends *time.Timer
+	// answered is true once a byte has arrived. late is true if the first response came too late.
 	answered, late atomic.Bool
 }
 
@@ -94,6 +99,7 @@ func (w *silence) Read(b []byte) (int, error) {
 		w.answered.Store(true)
 		w.ends.Stop()
 	}
+	// sarama's read deadline has passed, and the broker has never sent a byte.
 	if err != nil && !w.answered.Load() && errors.Is(err, os.ErrDeadlineExceeded) {
 		w.late.Store(true)
 		_ = w.Conn.Close() // sarama would ask once more, and wait as long
@@ -150,6 +156,7 @@ func (t TLS) handshake(ctx context.Context, conn net.Conn, addr string) (net.Con
 	return secured, secured.HandshakeContext(ctx)
 }
 
+// cut interrupts a dial in progress, and closes the connection if there is one.
 func (s *socket) cut() {
 	s.cancel()
 	s.mu.Lock()

@@ -23,7 +23,9 @@ import (
 type stream struct {
 	start sync.Once
 	// failed is why the stream could not start.
-	failed  error
+	failed error
+	// conn is used for deadlines, and data for reading and writing the same connection. Responses
+	// are read through src, which buffers in.
 	conn    net.Conn
 	data    socketio.Conn
 	in      steady
@@ -39,6 +41,7 @@ type stream struct {
 	// writing is the state of the write deadline, which the reader extends when the broker throttles.
 	writing struct {
 		sync.Mutex
+		// active is true while a request is being written.
 		active bool
 		// resumes is when the broker reads requests again.
 		resumes time.Time
@@ -46,7 +49,8 @@ type stream struct {
 	mu struct {
 		sync.Mutex
 		// dead is why no request can be made any more.
-		dead        error
+		dead error
+		// correlation is the correlation ID of the last request. scratch is reused to encode requests.
 		correlation int32
 		scratch     []byte
 	}
@@ -96,10 +100,12 @@ type awaited struct {
 type exchange struct {
 	api API
 	// waits is how long the request allows the broker to wait before it responds.
-	waits  time.Duration
+	waits time.Duration
+	// encode returns the request, whose first buffer may reuse scratch.
 	encode func(scratch []byte, version int16, h wire.Header) net.Buffers
 	// read decodes the response and returns its throttle time.
 	read func(src *bufio.Reader, size int, version int16) (time.Duration, error)
+	// done gets the outcome of a request that was sent, on the goroutine that reads the responses.
 	done func(error)
 }
 
@@ -183,7 +189,9 @@ func (c *Conn) ProduceAndWait(q *wire.ProduceRequest) (resp *wire.ProduceRespons
 	return resp, err
 }
 
-// send writes a request in the newest version that both sides support, once admit allows it.
+// send writes a request in the newest version that both sides support, once admit allows it. The
+// first call starts the stream. send does not wait for the response, but blocks while MaxRequests
+// are in flight. If it returns an error, x.done is not called.
 func (c *Conn) send(x exchange) error {
 	if c.suspect() {
 		return errSuspect
@@ -230,6 +238,7 @@ func (c *Conn) admit() error {
 		return nil
 	}
 	s := &c.stream
+	// Each response frees a slot, so holding all slots means that no request is in flight.
 	for range MaxRequests - 1 {
 		s.slots <- struct{}{}
 	}
@@ -364,7 +373,8 @@ func (c *Conn) end(err error) {
 	}
 }
 
-// read reads the answer to one request.
+// read reads the response to one request, and records its throttle time. A response starts with its
+// size (4 bytes) and its correlation ID (4 bytes). The size counts that ID, but not itself.
 func (s *stream) read(a awaited, state *session) error {
 	if err := s.in.await(a.deadline, a.waits); err != nil {
 		return err

@@ -11,6 +11,9 @@ import (
 	"github.com/weirstream/weir/internal/report/seldom"
 )
 
+// A broker throttles a client that exceeds a quota, by naming a time in its response for which the
+// client must hold back requests. This file sums those times up for status and logs.
+
 // Throttle sums up the throttle times (KIP-219) of one kind of request.
 type Throttle struct {
 	// Request is "produce", "fetch" or "other".
@@ -50,6 +53,8 @@ func throttleKind(api API) (kind int, request, quota string) {
 	}
 }
 
+// record adds a throttle time d to the totals for its kind of request, and logs a warning at a
+// limited rate.
 func (ts *throttles) record(broker string, api API, d time.Duration) {
 	kind, request, quota := throttleKind(api)
 	ts.mu.Lock()

@@ -25,9 +25,12 @@ func Settings() kafka.Settings {
 	}
 }
 
-// Create creates the ledger. If the cluster refuses the settings, as managed services do, it removes
-// from t.Settings those that only keep the ledger small, and then min.insync.replicas too. refusal is
-// the cluster's first response in that case.
+// Create creates the ledger. Managed services may refuse some topic settings. Create then tries
+// again with only cleanup.policy and min.insync.replicas, and at last with cleanup.policy alone. It
+// removes the other settings from t.Settings.
+//
+// refusal is the cluster's first response if the settings were refused, and nil otherwise. err is
+// the outcome of the last try.
 func Create(ctx context.Context, cluster *kafka.Cluster, t kafka.NewTopic) (refusal, err error) {
 	refusal = cluster.CreateTopic(ctx, t)
 	if !kafka.RefusesSettings(refusal) {

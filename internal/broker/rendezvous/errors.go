@@ -36,6 +36,8 @@ func (g *Group) refusal(err error) error {
 	case errors.Is(err, kerr.GroupAuthorizationFailed):
 		reason = "GROUP_AUTHORIZATION_FAILED (30); grant this user the Read ACL on the group, " +
 			"or set cluster.group to a group that it may read"
+	// A join gets INCONSISTENT_GROUP_PROTOCOL if the members use another protocol, and
+	// GROUP_ID_NOT_FOUND if the group is of a type that a classic member cannot join.
 	case errors.Is(err, errForeign), errors.Is(err, kerr.InconsistentGroupProtocol), errors.Is(err, kerr.GroupIDNotFound):
 		reason = "another application or another job uses the group; set cluster.group to an unused name"
 	case errors.Is(err, kerr.InvalidSessionTimeout):

@@ -123,6 +123,8 @@ func (g *Group) Run(ctx context.Context) error {
 		if errors.Is(err, kerr.UnknownMemberID) {
 			m.id = ""
 		}
+		// An ordinary rebalance keeps the member connected. Any other error does not, and neither
+		// does the loss of the member ID.
 		lost := err != nil && !needsRejoin(err) || m.id == ""
 		g.update(func(v *View) { v.Stable, v.Connected = false, v.Connected && !lost })
 		if err == nil || ctx.Err() != nil {
@@ -146,6 +148,7 @@ func (g *Group) Run(ctx context.Context) error {
 // generation joins the group and stays in one generation. It returns nil if the metadata has
 // changed.
 func (g *Group) generation(ctx context.Context, m *member) error {
+	// A new member reads the others first, because its join may wait long for the rebalance.
 	if m.id == "" {
 		members, err := m.describe(ctx)
 		if err == nil {

@@ -49,6 +49,8 @@ func (m *member) join(ctx context.Context, metadata []byte) error {
 	if err == nil {
 		err = kerr.ErrorForCode(resp.ErrorCode)
 	}
+	// A broker answers a first join with MEMBER_ID_REQUIRED and the ID to join again with
+	// (KIP-394).
 	if err == nil || errors.Is(err, kerr.MemberIDRequired) {
 		m.id = resp.MemberID
 	}
@@ -112,6 +114,10 @@ func (m *member) describe(ctx context.Context) ([][]byte, error) {
 	return metadataOf(resp.Groups[0].Members, m.leader), nil
 }
 
+// checkDescribed returns nil if g is a stable group of this job. It returns errForeign if the group
+// belongs to another application or job. It returns REBALANCE_IN_PROGRESS, which makes the caller
+// join, if the group is rebalancing, empty or unused. A group without a protocol type is missing or
+// has never had a classic member, and checkVacant decides whether it is unused.
 func (m *member) checkDescribed(ctx context.Context, g *kmsg.DescribeGroupsResponseGroup) error {
 	switch err := kerr.ErrorForCode(g.ErrorCode); {
 	case err != nil && !errors.Is(err, kerr.GroupIDNotFound):

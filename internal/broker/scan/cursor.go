@@ -31,18 +31,21 @@ const (
 // Cursor reads spans of one topic with read_committed. It holds one fetch per broker in memory.
 // It skips the records that retention deletes before they are read.
 type Cursor struct {
-	// Known are producers whose records the cursor may pass without decoding them. Gaps then misses their gaps.
+	// Known has the IDs of producers whose record batches the caller does not need. The cursor may
+	// skip them without decoding, and Gaps then does not report gaps among them.
 	Known []int64
 	// Uncommitted adds the records of open and aborted transactions.
 	Uncommitted bool
 
 	client *Client
 	topic  *Topic
-	// fetcher is connected to the cluster of the topic, which calls it bare.
+	// fetcher is connected to the cluster of the topic. bare is the topic's name in that cluster,
+	// without the prefix CLUSTER: of a remote one.
 	fetcher *kgo.Client
 	bare    string
 	// left has the unread span of each partition.
 	left []Span
+	// gaps has the missing offsets that the cursor has passed in each partition.
 	gaps []Gaps
 	// progress is nil unless the cursor serves Client.Poll.
 	progress []Progress
@@ -78,11 +81,14 @@ func (c *Cursor) Next(ctx context.Context) (records []*Record, err error) {
 	try := func() (err error) {
 		records, err = c.fetchAll(ctx)
 		switch {
+		// Some partition has advanced. Its records must be returned, even if another one has
+		// failed.
 		case !slices.Equal(before, c.left):
 			if err != nil {
 				_ = c.refresh(ctx) // an error that lasts is returned when nothing else is left to read
 			}
 			return nil
+		// An empty fetch is normal when following a partition, but not below a fixed end.
 		case err == nil && !follows && !c.Done():
 			return errNoProgress
 		case retriable(err) && c.refresh(ctx):
@@ -102,6 +108,8 @@ type requestError struct{ error }
 // Unwrap returns the cause.
 func (e requestError) Unwrap() error { return e.error }
 
+// retriable reports whether a fetch may succeed later: Kafka calls the error code retriable, the
+// fetch made no progress, or the request failed for a reason that is not permanent.
 func retriable(err error) bool {
 	if code, ok := errors.AsType[*kerr.Error](err); ok {
 		return code.Retriable
@@ -132,6 +140,7 @@ func (c *Cursor) fetchAll(ctx context.Context) (records []*Record, err error) {
 	for leader, partitions := range byLeader {
 		got, failure := c.fetch(ctx, leader, c.request(partitions, c.wait(partitions, len(byLeader))))
 		records = append(records, got...)
+		// Keep an error that ends the scan in preference to one that is retried.
 		if failure != nil && (err == nil || retriable(err)) {
 			err = failure
 		}
@@ -139,6 +148,7 @@ func (c *Cursor) fetchAll(ctx context.Context) (records []*Record, err error) {
 	return records, err
 }
 
+// request builds the fetch for some partitions of one leader, from their unread offsets on.
 func (c *Cursor) request(partitions []int32, wait time.Duration) *kmsg.FetchRequest {
 	topic := kmsg.NewFetchRequestTopic()
 	topic.Topic, topic.TopicID = c.bare, c.topic.ID
@@ -153,6 +163,8 @@ func (c *Cursor) request(partitions []int32, wait time.Duration) *kmsg.FetchRequ
 		topic.Partitions = append(topic.Partitions, part)
 	}
 	req := kmsg.NewPtrFetchRequest()
+	// The replica ID -1 is that of a consumer. Isolation level 1 is read_committed, and 0 is
+	// read_uncommitted.
 	req.ReplicaID, req.IsolationLevel, req.Topics = -1, 1, []kmsg.FetchRequestTopic{topic}
 	//nolint:gosec // at most fetchwait.Long
 	req.MinBytes, req.MaxBytes, req.MaxWaitMillis = 1, fetchBytes, int32(wait.Milliseconds())
@@ -162,6 +174,8 @@ func (c *Cursor) request(partitions []int32, wait time.Duration) *kmsg.FetchRequ
 	return req
 }
 
+// fetch sends req to a leader, and moves the cursor past the response. If some partitions fail, it
+// returns the records of the others with the error of the last that failed.
 func (c *Cursor) fetch(ctx context.Context, leader int32, req *kmsg.FetchRequest) (records []*Record, err error) {
 	if leader < 0 {
 		return nil, kerr.LeaderNotAvailable
@@ -185,7 +199,9 @@ func (c *Cursor) fetch(ctx context.Context, leader int32, req *kmsg.FetchRequest
 	return records, err
 }
 
-// take returns the records in the response for one partition, and moves past them.
+// take returns the records in the response for one partition, and moves past them. It also notes
+// the gaps in their offsets, and adjusts the wait of the next fetch by took, the duration of this
+// one. Records beyond the end of the span are left out.
 func (c *Cursor) take(
 	ctx context.Context, part *kmsg.FetchResponseTopicPartition, took time.Duration,
 ) ([]*Record, error) {
@@ -213,7 +229,9 @@ func (c *Cursor) take(
 	return slices.DeleteFunc(got.Records, func(r *Record) bool { return r.Offset >= left.To }), nil
 }
 
-// skipDeleted moves a partition to its log start offset.
+// skipDeleted handles OFFSET_OUT_OF_RANGE. If retention has deleted the offset, it moves the
+// partition to its log start offset. Otherwise the offset is beyond the end of a truncated log,
+// which is an error.
 func (c *Cursor) skipDeleted(ctx context.Context, partition int32) error {
 	p := kafka.TopicPartition{Topic: c.topic.Name, Partition: partition}
 	starts, err := c.client.Cluster.ListOffsets(ctx, []kafka.TopicPartition{p}, kafka.Earliest, kafka.ReadCommitted)

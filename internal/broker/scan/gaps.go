@@ -62,7 +62,9 @@ const (
 // The bits of the byte at flagsAt.
 const transactionalFlag, controlFlag = 0x10, 0x20
 
-// note looks for missing offsets in the record batches that a fetch has returned for a span.
+// note looks for missing offsets in the record batches that a fetch has returned for a span. A
+// batch with fewer records than offsets has lost some. Otherwise there is a gap if a batch begins
+// after the expected offset.
 func (g *Gaps) note(batches []byte, read Span) {
 	field := func(at int) int64 { return int64(binary.BigEndian.Uint32(batches[at:])) }
 
@@ -83,6 +85,7 @@ func (g *Gaps) note(batches []byte, read Span) {
 	}
 }
 
+// add notes a gap. Gaps come in the order of their offsets.
 func (g *Gaps) add(gap Span, shape gapShape) {
 	if g.Compacted == 0 {
 		g.first = gap.From

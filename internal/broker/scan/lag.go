@@ -16,7 +16,8 @@ import (
 // LagSetting keeps the log cleaner from recent records.
 const LagSetting = "min.compaction.lag.ms"
 
-// lagMarginDivisor gives the share of a compaction lag that allows for the clocks of the brokers.
+// lagMarginDivisor makes Uncleaned rely on only nine tenths of a compaction lag. The last tenth
+// allows for a difference between this machine's clock and those of the brokers.
 const lagMarginDivisor = 10
 
 // CurrentLags returns the compaction lags of topics in milliseconds. It leaves out the topics whose
@@ -35,8 +36,8 @@ func CurrentLags(ctx context.Context, cluster *kafka.Cluster, topics ...string) 
 	return lags
 }
 
-// Lag is the compaction lag that a topic had at an earlier time. If the topic has a lower one now,
-// that one counts.
+// Lag is the compaction lag that a topic is known to have had at an earlier time. If the topic's
+// current setting is lower, the methods use the current one.
 type Lag struct {
 	Cluster *kafka.Cluster
 	Topic   string
@@ -94,6 +95,8 @@ func (l Lag) RuleOut(ctx context.Context, c *Cursor) {
 		}
 	}
 
+	// Apache Kafka leaves no unused offsets of these shapes, so on Kafka such gaps stay. Without a
+	// lag nothing is ruled out anyway, and the brokers need not be asked what they are.
 	needsOtherBroker := func(p int32) bool { return c.gaps[p].shape > beforeTransaction }
 	if l.Millis > 0 && slices.ContainsFunc(doubtful, needsOtherBroker) && !isOtherBroker(ctx, l.Cluster) {
 		doubtful = slices.DeleteFunc(doubtful, needsOtherBroker)

@@ -12,8 +12,9 @@ const MaxLast = 10_000
 // stamp is the offset and the timestamp of a record.
 type stamp struct{ offset, millis int64 }
 
-// Last returns the ends of spans that hold the last n committed records. Between partitions, the
-// timestamps decide.
+// Last returns, for each partition, the tail of its span, such that the tails together hold the
+// last n committed records. Within a partition the offsets decide which records are last, and
+// between partitions the timestamps do.
 func (c *Client) Last(ctx context.Context, t *Topic, spans []Span, n int) ([]Span, error) {
 	found, err := c.lastOfEach(ctx, t, spans, n)
 	if err != nil {
@@ -24,6 +25,8 @@ func (c *Client) Last(ctx context.Context, t *Topic, spans []Span, n int) ([]Spa
 		last[p] = Span{s.To, s.To}
 	}
 	for range n {
+		// Extend the tail of the partition whose last record not yet taken has the latest
+		// timestamp.
 		newest := -1
 		for p, stamps := range found {
 			if len(stamps) > 0 && (newest < 0 || stamps[0].millis > found[newest][0].millis) {
@@ -38,8 +41,9 @@ func (c *Client) Last(ctx context.Context, t *Topic, spans []Span, n int) ([]Spa
 	return last, nil
 }
 
-// lastOfEach returns the last n records of each partition, the highest offset first. Offsets are no
-// count of records, so it reads backwards in growing steps.
+// lastOfEach returns the last n records of each partition, the highest offset first. The last n
+// offsets may hold fewer records, because of transaction markers, aborted records and compaction.
+// So it reads backwards in growing steps until it has enough.
 func (c *Client) lastOfEach(ctx context.Context, t *Topic, spans []Span, n int) ([][]stamp, error) {
 	found, unread := make([][]stamp, len(spans)), slices.Clone(spans)
 	trim := func(p int) {

@@ -1,5 +1,6 @@
-// Package sight measures for how long a reader could see a partition. Only that time counts
-// towards idleness: what hides a partition from its reader usually holds up its producer too.
+// Package sight measures for how long a reader could see a partition, that is, would have noticed
+// new records in it. Only that time counts towards idleness: an outage that hides a partition from
+// its reader usually holds up its producer too.
 package sight
 
 import "time"
@@ -19,6 +20,7 @@ type Meter struct {
 	// Wait is how long the reader and the broker may delay a fetch on purpose.
 	Wait time.Duration
 
+	// seen is the total so far.
 	seen time.Duration
 	// last is the send time of the last clear fetch. unbroken is true until Lose is called.
 	last     time.Time

@@ -59,6 +59,7 @@ func (d *direct) WriteAll(buffers net.Buffers) error {
 		if err != nil {
 			return err
 		}
+		// The write may be partial. Drop the n bytes that it has taken.
 		for n > len(buffers[0]) {
 			n, buffers = n-len(buffers[0]), buffers[1:]
 		}
@@ -85,10 +86,12 @@ func (d *direct) finish(op string, c *call, waited error) (int, error) {
 
 // call is the arguments and the result of a readv or writev.
 type call struct {
+	// trap is the number of the system call.
 	trap    uintptr
 	vectors []syscall.Iovec
-	moved   uintptr
-	errno   syscall.Errno
+	// moved is the number of bytes that the call has read or written.
+	moved uintptr
+	errno syscall.Errno
 }
 
 // prepare points the call at the start of the buffers. It reports whether they have any bytes.

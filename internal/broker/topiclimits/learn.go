@@ -52,6 +52,11 @@ func (t *Topic) Learn(b RefusedBatch) bool {
 	return true
 }
 
+// learn applies a refusal to l, and reports whether the batch had records.
+//
+// If the broker has named the bad records, or the batch has only one, each of them is remembered
+// with its refusal. Otherwise all records are remembered as suspects. The next attempt sends each
+// suspect in a batch of its own, so that the next refusal identifies the bad one.
 func (l *Limits) learn(b RefusedBatch) (learned bool) {
 	if b.Reason == record.RefusedSize {
 		return l.learnSize(b)
@@ -73,6 +78,9 @@ func (l *Limits) learn(b RefusedBatch) (learned bool) {
 	return len(b.Records) > 0
 }
 
+// learnSize handles a batch that was too large. If it had several records, later batches are cut at
+// half its size. A single uncompressed record shows that the topic's limit is below its size. A
+// single compressed record is only remembered. It reports whether the batch had records.
 func (l *Limits) learnSize(b RefusedBatch) bool {
 	switch {
 	case len(b.Records) == 0:
@@ -104,6 +112,7 @@ func (l *Limits) learnRule(r *record.Record, reason record.RefusalReason, messag
 		return l.keyRefusal()
 	case reason == record.RefusedTimestamp:
 		return l.timestampRefusal(r)
+	// The broker gave no explanation. A missing key is then the likely cause, but no rule is kept.
 	case r.Key == nil && message == "":
 		reason, message = record.RefusedKey, "it has no key, which a compacted topic requires"
 	}
@@ -125,6 +134,7 @@ func (l *Limits) learnRange(timestamp int64, first, last string) {
 	}
 }
 
+// remember adds r to known. A nil refusal marks r as a suspect, which is to be sent alone.
 func (l *Limits) remember(r *record.Record, refusal *record.RefusedError) {
 	// Older snapshots share the arrays in known.
 	l.known[r.Timestamp] = append(slices.Clip(l.known[r.Timestamp]), knownRecord{fingerprint(r), refusal})

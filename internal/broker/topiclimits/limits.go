@@ -18,8 +18,10 @@ type Limits struct {
 	requestBytes int
 	// maxBytes and batchBytes are the learned limits of one record and of a batch; 0 is none.
 	maxBytes, batchBytes int
-	needsKey             bool
-	earliest, latest     bound
+	// needsKey is true if a refusal has shown that the topic takes no record without a key.
+	needsKey bool
+	// earliest and latest are the learned ends of the allowed range of timestamps.
+	earliest, latest bound
 	// known has the records of refused batches, by timestamp, which is cheap to look up.
 	known map[int64][]knownRecord
 	// size is the number of records in known.
@@ -34,8 +36,10 @@ type knownRecord struct {
 	refusal *record.RefusedError
 }
 
-// bound is an end of the range of timestamps that a broker has named. It moves on with time.
+// bound is an end of the range of timestamps that a broker has named. The range is relative to the
+// broker's clock, so the end advances by the time that has passed since.
 type bound struct {
+	// millis is the end as the broker named it, in Unix milliseconds.
 	millis int64
 	// at is when the broker named it, zero if it never did.
 	at time.Time
@@ -69,7 +73,8 @@ func (l *Limits) BatchBytes(compressed bool) int {
 	return smallest(max(size, 1), l.batchBytes)
 }
 
-// smallest returns the smaller of two limits, of which 0 means none.
+// smallest returns the smaller of two limits, of which 0 means none. It returns math.MaxInt32 if
+// both are 0.
 func smallest(a, b int) int {
 	least := math.MaxInt32
 	for _, n := range [...]int{a, b} {
@@ -102,6 +107,8 @@ func (l *Limits) Check(r *record.Record) (alone bool, refusal *record.RefusedErr
 	return false, &own
 }
 
+// outOfRange reports whether a timestamp is outside the learned range, as that range has advanced
+// until the present. In doubt it accepts the timestamp, and leaves the decision to the broker.
 func (l *Limits) outOfRange(timestamp int64) bool {
 	if timestamp == noTimestamp {
 		return false
@@ -125,7 +132,8 @@ func (l *Limits) find(r *record.Record) *knownRecord {
 		return nil
 	}
 	sum := fingerprint(r)
-	for i := len(candidates) - 1; i >= 0; i-- { // a verdict is newer than a suspicion
+	// The newest entry counts: a record may first be a suspect, and later get its refusal.
+	for i := len(candidates) - 1; i >= 0; i-- {
 		if candidates[i].fingerprint == sum {
 			return &candidates[i]
 		}
@@ -185,6 +193,7 @@ func (l *Limits) timestampRefusal(r *record.Record) *record.RefusedError {
 // Expired returns a warning if the topic's retention has passed for a timestamp, and "" otherwise.
 func (l *Limits) Expired(timestamp int64) string {
 	keep := l.config.retention
+	// The topic does not delete by timestamp, the record has none, or it is within the retention.
 	if keep == 0 || timestamp == noTimestamp || timestamp >= time.Now().Add(-keep).UnixMilli() {
 		return ""
 	}

@@ -80,12 +80,14 @@ func (t *Topic) FitRequests(bytes int) {
 	t.current.Store(&next)
 }
 
+// parseConfig extracts the limits from the settings of a topic. A missing setting means no limit.
 func parseConfig(settings map[string]string) (c config) {
 	c.maxBytes, _ = strconv.Atoi(settings["max.message.bytes"]) // 0 if the broker does not tell
 	policy := settings["cleanup.policy"]
 	c.compacted = strings.Contains(policy, "compact")
 	millis, _ := strconv.ParseInt(settings["retention.ms"], 10, 64)
 	byRecordTime := strings.Contains(policy, "delete") && settings["message.timestamp.type"] != "LogAppendTime"
+	// A retention of -1 is unlimited, and so is one that is too long for a time.Duration.
 	if byRecordTime && millis > 0 && millis < math.MaxInt64/int64(time.Millisecond) {
 		c.retention = time.Duration(millis) * time.Millisecond
 	}
