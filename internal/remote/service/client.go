@@ -151,8 +151,8 @@ func (c *Client) exchange(ctx context.Context, call *Call, traceparent []byte, e
 	if err := replyEncoding(resp, enc).decode(body, call, reply); err != nil {
 		return &Error{Kind: Failed, Cause: fmt.Errorf("invalid reply: %s", excerpt(err.Error(), req.secrets()))}
 	}
-	if len(reply.memory.rejections) > 0 {
-		reply.hideInRejections(req.secrets())
+	if reply.hasReasons() {
+		reply.hideInReasons(req.secrets())
 	}
 	return nil
 }

@@ -424,6 +424,18 @@ func TestErrorsHideEchoedSecrets(t *testing.T) {
 	}
 }
 
+func TestRetriesHideEchoedSecrets(t *testing.T) {
+	url := serve(t, answer(`{"keys":[{"retry":{"of":0,"error":"token-HUSH is over its quota"}}]}`))
+	call := callOf(1)
+	call.Retry = true
+	var reply Reply
+	must(t, connect(t, Endpoint{URL: url, Headers: map[string]string{"X-Key": "Bearer token-HUSH"}}).
+		Do(t.Context(), call, &reply))
+	if got := reply.Outcomes[0].Retry.Error; got != "*** is over its quota" {
+		t.Errorf("error = %q", got)
+	}
+}
+
 func TestRejectionsHideEchoedSecrets(t *testing.T) {
 	url := serve(t, answer(`{"keys":[{"reject":[{"of":0,"error":"shop refuses token-HUSH\nfor ann"}]}]}`))
 	var reply Reply

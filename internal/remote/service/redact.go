@@ -13,8 +13,8 @@ const (
 	secretWindow = 6
 	// minSecretBytes is the length below which a value, such as "1", matches too much to be hidden.
 	minSecretBytes = 3
-	// minTokenBytes is the higher limit that applies in the text of a rejection, which should stay
-	// as written.
+	// minTokenBytes is the higher limit that applies in the reason of a rejection or a retry, which
+	// should stay as written.
 	minTokenBytes = 8
 )
 
@@ -44,16 +44,37 @@ func excerpt(text string, secrets []string) string {
 	return b.String()
 }
 
-// hideInRejections replaces the whole words of secrets in the rejections, whose texts go to dead
-// letters, the log and the status.
-func (r *Reply) hideInRejections(secrets []string) {
-	for token := range strings.FieldsSeq(strings.Join(secrets, " ")) {
-		for i := 0; i < len(r.Outcomes) && len(token) >= minTokenBytes; i++ {
-			for j := range r.Outcomes[i].Rejections {
-				text := &r.Outcomes[i].Rejections[j].Error
-				*text = strings.ReplaceAll(*text, token, "***")
-			}
+// hasReasons reports whether the reply rejects or postpones an event. Most replies do neither, and
+// need no search for secrets.
+func (r *Reply) hasReasons() bool {
+	for i := range r.Outcomes {
+		if o := &r.Outcomes[i]; o.Retry != nil || len(o.Rejections) > 0 {
+			return true
 		}
+	}
+	return false
+}
+
+// hideInReasons hides the secrets in the reasons that the service gives for its rejections and
+// retries. Those texts go to dead letters, the log and the status.
+func (r *Reply) hideInReasons(secrets []string) {
+	for token := range strings.FieldsSeq(strings.Join(secrets, " ")) {
+		if len(token) < minTokenBytes {
+			continue
+		}
+		for i := range r.Outcomes {
+			r.Outcomes[i].hideInReasons(token)
+		}
+	}
+}
+
+// hideInReasons replaces one word of a secret with ***.
+func (o *Outcome) hideInReasons(token string) {
+	for i := range o.Rejections {
+		o.Rejections[i].Error = strings.ReplaceAll(o.Rejections[i].Error, token, "***")
+	}
+	if o.Retry != nil {
+		o.Retry.Error = strings.ReplaceAll(o.Retry.Error, token, "***")
 	}
 }
 
