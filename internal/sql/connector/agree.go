@@ -11,8 +11,9 @@ import (
 	"github.com/weirstream/weir/internal/sql/syntax"
 )
 
-// Flink has a client for each table, and a job of Weir has one. These settings may differ between
-// tables, because no choice changes results or weakens security.
+// Flink has a Kafka client for each table, and a job of Weir has one for all. These settings may
+// differ between tables, because no choice changes results or weakens security. The name of each
+// list tells which of the values the job takes.
 var (
 	longestApplies = withPrefix("kafka.properties.",
 		"request.timeout.ms socket.connection.setup.timeout.ms transaction.timeout.ms")
@@ -22,8 +23,9 @@ var (
 		"schema_registry.tls.truststore_password")
 )
 
-// Agree returns the settings of a job, with one value for each setting whose differences are harmless.
-// All other differences stay in the result.
+// Agree returns the settings of a job, with one value for each setting whose differences are
+// harmless. Two lists of brokers that share an address are merged. For any other difference, both
+// values stay in the result.
 func Agree(settings []Setting, report *syntax.Report) (agreed []Setting) {
 	places := map[string]int{}
 	for _, s := range settings {
@@ -61,7 +63,8 @@ func number(value string) int64 {
 	return n
 }
 
-// timeout returns 0 for a value that is not a number of milliseconds, or that stands for no limit.
+// timeout returns a value in milliseconds, to find the longest. It returns 0 for a value that is no
+// number. More than a day stands for no limit, and gives 0 too, so that a real limit wins.
 func timeout(value string) int64 {
 	n := number(value)
 	if n > (24 * time.Hour).Milliseconds() {

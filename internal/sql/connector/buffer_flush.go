@@ -2,8 +2,9 @@ package connector
 
 import "strings"
 
-// bufferFlush takes the options by which Flink merges the changes of a key. A checkpoint ends each
-// buffer, so only the difference between zero and other values counts.
+// bufferFlush takes the options by which Flink's upsert sink keeps only the last change of each
+// key. In Weir, each checkpoint ends that buffer, so its size and its interval do not matter. Any
+// value other than zero, and so any with a digit from 1 to 9, sets t.Buffers.
 func (t *Table) bufferFlush(o *options) {
 	if !t.Upsert {
 		return

@@ -8,8 +8,9 @@ import (
 	"github.com/weirstream/weir/internal/sql/syntax"
 )
 
-// clientTuning lists the properties of Kafka's clients that have no meaning here, or whose strictest
-// value always applies. Unknown properties stay errors, because one may be a misspelled security.protocol.
+// clientTuning lists the properties of Kafka's clients that are ignored, because they have no
+// meaning here, or because their strictest value always applies. An entry with a final dot is a
+// prefix. Unknown properties stay errors, because one may be a misspelled security.protocol.
 var clientTuning = withPrefix("properties.", `
 	acks allow.auto.create.topics auto.commit.interval.ms auto.create.topics.enable auto.offset.reset buffer.memory
 	check.crcs client.dns.lookup client.id.prefix commit.offsets.on.checkpoint compression.gzip. compression.lz4.
@@ -32,6 +33,7 @@ var topicSettings = withPrefix("properties.", `
 	preallocate remote.storage.enable replica. replication.factor retention. segment. transaction.max.timeout.ms
 	unclean.leader.election.enable`)
 
+// withPrefix splits names at white space, and returns each with prefix in front.
 func withPrefix(prefix, names string) (keys []string) {
 	for name := range strings.FieldsSeq(names) {
 		keys = append(keys, prefix+name)
@@ -39,7 +41,8 @@ func withPrefix(prefix, names string) (keys []string) {
 	return keys
 }
 
-// builtInClasses has pairs of a property and the Java class whose work Weir does itself.
+// builtInClasses has pairs of a property and the Java class whose work Weir does itself. A property
+// with that class is accepted, and one with any other class is an error.
 var builtInClasses = [][]string{
 	{"sasl.client.callback.handler.class", "IAMClientCallbackHandler"},
 	{"sasl.login.callback.handler.class", "OAuthBearerLoginCallbackHandler"},

@@ -1,5 +1,11 @@
-// Package connector translates the options of CREATE TABLE and SET into the keys of a pipeline file.
-// Its messages never quote the value of an option, which may be a secret.
+// Package connector translates the options of CREATE TABLE and SET into the keys of a pipeline
+// file. Its messages never quote the value of an option, which may be a secret.
+//
+// The options have Flink's names, and those that start with 'weir.' are Weir's own. To take an
+// option is to remove it from the list that remains to be handled, so that whatever is left at the
+// end is unknown; see options.go. The tuning lists have the options of Flink that are accepted and
+// ignored. A value may refer to environment variables, as in ${PASSWORD}; see variables.go. A
+// setting is "below" a key if its path is relative to that key of the pipeline file.
 package connector
 
 import (
@@ -30,7 +36,7 @@ const (
 
 // Table is what the options of a table mean. The zero value is a table without options.
 type Table struct {
-	// Trial is Blackhole, Print or empty.
+	// Trial is Blackhole or Print for those connectors, which write nothing, and otherwise empty.
 	Trial string
 	// Stream is the name in the pipeline file for the connector Pipeline, and otherwise empty.
 	Stream string
@@ -44,7 +50,8 @@ type Table struct {
 	Buffers bool
 	// Format is empty without options, and KeyFormat if the key has no columns.
 	Format, KeyFormat string
-	KeyFields         []string
+	// KeyFields has the columns that the option key.fields lists.
+	KeyFields []string
 	// KeyPrefix begins the names of the key's columns, and is not part of their names in the key.
 	KeyPrefix string
 	// Until is UntilEnd, a time in RFC 3339, or empty for an input that does not end.
@@ -67,13 +74,14 @@ type Table struct {
 	RequiresFields bool
 	// ISOKey and ISOValue are true if timestamps are written with a T.
 	ISOKey, ISOValue bool
-	// Source and Sink are below the source and the sink, and Job is at the top of the file.
+	// Source and Sink have the keys for the source that reads the table, and for the sink that
+	// writes it. Job has keys for the top level of the pipeline file, such as kafka.brokers.
 	Source, Sink, Job []Setting
 	// Destination is nil for a topic.
 	Destination *Destination
 	// Generator is nil unless the connector is Datagen.
 	Generator *Generator
-	// Dialect is below a source or a sink that has the format csv.
+	// Dialect has the keys for a source or a sink with the format csv, such as csv.separator.
 	Dialect []Setting
 }
 
@@ -184,7 +192,8 @@ var (
 	}
 )
 
-// ownKeys takes the options weir.KEY. Package config reports the unknown ones.
+// ownKeys takes the options weir.KEY, and passes each on to the source, the sink or both. It
+// refuses those that Weir derives itself. Package config reports the unknown ones.
 func (t *Table) ownKeys(o *options) {
 	t.viewRetention(o)
 	for _, own := range o.takePrefix("weir.") {
@@ -213,6 +222,8 @@ type TopicChoice struct {
 	List    []string
 }
 
+// topic takes either the option topic, which may be a list with semicolons, or topic-pattern. The
+// table must have exactly one of the two.
 func (t *Table) topic(o *options) {
 	topic, named := o.take("topic")
 	pattern, matched := o.take("topic-pattern")
@@ -233,6 +244,7 @@ func (t *Table) topic(o *options) {
 	}
 }
 
+// csv takes the separator and the text for null of the format csv, whose options start with prefix.
 func (t *Table) csv(o *options, prefix string) {
 	for _, names := range [][2]string{{"field-delimiter", "csv.separator"}, {"null-literal", "csv.null_text"}} {
 		if given, ok := o.take(prefix + names[0]); ok && peek(given) != "" {
@@ -274,6 +286,7 @@ func (t *Table) start(o *options) {
 // UntilEnd says that a topic is read up to the offsets at which it ends when the reading starts.
 const UntilEnd = "end"
 
+// end takes the options that tell where reading ends, and sets Until.
 func (t *Table) end(o *options) {
 	switch o.choose("scan.bounded.mode", "latest-offset", "timestamp", "unbounded") {
 	case "latest-offset":

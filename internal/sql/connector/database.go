@@ -19,11 +19,12 @@ func IsDatabase(key string) bool { return key == Postgres || key == MySQL }
 // databases has the section for each scheme of a URL.
 var databases = map[string]string{"postgresql": Postgres, "postgres": Postgres, "mysql": MySQL, "mariadb": MySQL}
 
-// urlScheme matches a URL up to its scheme. Its groups are the optional jdbc: and the scheme.
+// urlScheme matches a URL up to its scheme. Group 1 is the optional jdbc:, and group 2 the scheme.
 var urlScheme = regexp.MustCompile(`^\s*(jdbc:)?(\w+):`)
 
-// database returns the section for a jdbc table. The URL decides. A plan or a test may lack the
-// variable with the URL, and then goes by the other options.
+// database returns the section for a jdbc table, which is Postgres or MySQL. The scheme of the URL
+// decides. The URL may be in a variable that is not set, as in a plan or a test. The class of the
+// driver or an option weir.mysql.KEY then selects MySQL, and the default is Postgres.
 func (o *options) database(url syntax.Option) string {
 	if m := urlScheme.FindStringSubmatch(peek(url)); m != nil && databases[m[2]] != "" {
 		o.refuseOtherDatabases(databases[m[2]])
@@ -42,6 +43,8 @@ func (o *options) database(url syntax.Option) string {
 	return Postgres
 }
 
+// refuseOtherDatabases reports the options for another database than section, such as
+// weir.mysql.KEY with the URL of a PostgreSQL server.
 func (o *options) refuseOtherDatabases(section string) {
 	for _, other := range []string{Postgres, MySQL} {
 		if other == section {
@@ -62,6 +65,7 @@ func RequireKnownDatabase(def *syntax.CreateTable, report *syntax.Report) {
 			url = option
 		}
 	}
+	// Only a URL that starts with jdbc: is reported.
 	if m := urlScheme.FindStringSubmatch(peek(url)); m != nil && m[1] != "" && databases[m[2]] == "" {
 		report.Errorf(url.Pos, "Weir reaches only PostgreSQL, MySQL and MariaDB; %s", onTopic(def, false))
 	}

@@ -31,6 +31,7 @@ const (
 
 // Generator describes the rows of a table with the connector Datagen.
 type Generator struct {
+	// Rows is the number of rows, or Endless. PerSecond is their rate.
 	Rows, PerSecond int64
 	// Row has a part for each physical column.
 	Row Generated
@@ -44,14 +45,18 @@ type Generated struct {
 	Scale     int
 	Sequence  bool
 	// Length counts characters or elements. With Varies it is only their maximum.
-	Length   int64
-	Varies   bool
+	Length int64
+	Varies bool
+	// NullRate is the share of nulls, from 0 to 1.
 	NullRate float64
-	MaxPast  time.Duration
+	// MaxPast is how far a timestamp may lie before the time of its row.
+	MaxPast time.Duration
 	// Parts has the fields of a ROW, the element of an ARRAY, or the key and the value of a MAP.
 	Parts []Generated
 }
 
+// parseDatagen reads the options of a table with the connector Datagen. The defaults are an endless
+// table with 10,000 rows a second.
 func parseDatagen(def *syntax.CreateTable, o *options) Table {
 	g := &Generator{
 		Rows:      o.integer("number-of-rows", Endless, 0, Endless),
@@ -75,7 +80,8 @@ func parseDatagen(def *syntax.CreateTable, o *options) Table {
 	return t
 }
 
-// declaredLengths has the entries of syntax.ColumnDef.Lengths that no field has taken yet.
+// declaredLengths has the lengths that the type of a column states, as in VARCHAR(20), for its
+// string and binary fields in order. Each field removes its entry.
 type declaredLengths []int
 
 // next takes the default length of the next string or binary field.
@@ -91,7 +97,9 @@ func (d *declaredLengths) next() int64 {
 	return int64(length)
 }
 
-// field takes the options of m, whose keys begin with prefix and its name.
+// field takes the options of the column or nested field m, whose keys begin with prefix and its
+// name, as in fields.price.min. It returns the description of m with all its parts. A sequence also
+// lowers g.Rows to its length, because the table ends with its shortest sequence.
 func (g *Generator) field(o *options, prefix string, m types.Member, lengths *declaredLengths) Generated {
 	prefix += m.Name + "."
 	f := Generated{Member: m, Sequence: o.choose(prefix+"kind", "random", "sequence") == "sequence"}
@@ -143,13 +151,16 @@ func (f *Generated) sequence(o *options, prefix string) int64 {
 	return Endless
 }
 
-// bounds takes the range of a random number, and narrows it to the range of the type.
+// bounds takes the range of a random number, and narrows it to the range of the type. Without min,
+// the range starts at zero, or defaultSpan below a max that is not positive. Without max, it ends
+// defaultSpan above its start.
 func (f *Generated) bounds(o *options, prefix string) {
 	most := powerOfTen(f.Type.Precision)
 	f.Scale = f.Type.Scale
 	if f.Type.IsInteger() {
 		most.Lsh(big.NewInt(1), uint(f.Type.Bits()-1))
 	} else if f.Type.Kind == types.Double {
+		// The greatest DOUBLE is about 1.8e308.
 		most, f.Scale = powerOfTen(308), doubleScale
 	}
 	most.Sub(most, big.NewInt(1))
@@ -208,6 +219,8 @@ func (o *options) scaled(key string, scale int) *big.Int {
 	return nil
 }
 
+// integer takes an integer from least to most. It returns byDefault if the option is absent or
+// invalid.
 func (o *options) integer(key string, byDefault, least, most int64) int64 {
 	option, given := o.read(key)
 	n, err := strconv.ParseInt(option.Value, 10, 64)
@@ -221,6 +234,7 @@ func (o *options) integer(key string, byDefault, least, most int64) int64 {
 	return byDefault
 }
 
+// fraction takes a number from 0 to 1. It returns 0 if the option is absent.
 func (o *options) fraction(key string) float64 {
 	option, given := o.read(key)
 	n, err := strconv.ParseFloat(option.Value, 64)
@@ -230,6 +244,7 @@ func (o *options) fraction(key string) float64 {
 	return n
 }
 
+// span takes a duration. It returns 0 if the option is absent.
 func (o *options) span(key string) time.Duration {
 	option, given := o.take(key)
 	if !given {

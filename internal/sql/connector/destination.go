@@ -9,7 +9,8 @@ import (
 	"github.com/weirstream/weir/internal/sql/syntax"
 )
 
-// The connectors that are no topics. The rows written to them pass through a topic as JSON.
+// These are the connectors whose tables are not topics. The rows written to them pass through a
+// topic as JSON.
 const (
 	JDBC       = "jdbc"
 	Filesystem = "filesystem"
@@ -22,7 +23,8 @@ type Destination struct {
 	Database string
 	// Parquet and CSV tell the format of files.
 	Parquet, CSV bool
-	// Fill is below the key fill of a source that reads all rows.
+	// Fill has the keys below fill, with which a source copies all rows of the table to a topic in
+	// order to read them.
 	Fill []Setting
 	// Monitored is true if the table asks for the files that appear later.
 	Monitored bool
@@ -30,20 +32,22 @@ type Destination struct {
 	Unquoted bool
 	// Columns are those of PRIMARY KEY or of PARTITIONED BY. Package check gives them their declared case.
 	Columns []syntax.Name
-	// Lookup is below the verb lookup, for JDBC.
+	// Lookup has the keys for the operator that looks up rows in the database, for JDBC.
 	Lookup []Setting
 }
 
 // IsFiles reports whether the table has the connector Filesystem.
 func (t *Table) IsFiles() bool { return t.Destination != nil && t.Destination.Connector == Filesystem }
 
-// destinationTuning is like tuning.
+// destinationTuning lists the options of these connectors that are ignored. An entry with a final
+// dot is a prefix.
 var destinationTuning = []string{
 	"sink.parallelism", "driver", "connection.max-retry-timeout", "sink.max-retries", "sink.buffer-flush.",
 	"sink.rolling-policy.check-interval", "sink.rolling-policy.inactivity-interval", "sink.shuffle-by-partition.enable",
 	"auto-compaction", "compaction.", "parquet.",
 }
 
+// parseDestination reads the options of a table whose connector, name, is JDBC or Filesystem.
 func parseDestination(name string, def *syntax.CreateTable, o *options) Table {
 	t := Table{Format: JSON, Destination: &Destination{Connector: name}}
 	t.pass(o, "topic", "topic")
@@ -75,6 +79,8 @@ func (o *options) need(key, example string) syntax.Option {
 	return option
 }
 
+// jdbc takes the options of a table in a database. The same connection serves for writing the
+// table, for reading all its rows, and for lookups. With a PRIMARY KEY, writes are upserts.
 func (t *Table) jdbc(def *syntax.CreateTable, o *options) {
 	url := o.need("url", "jdbc:postgresql://HOST:5432/DATABASE")
 	url.Value = strings.TrimPrefix(url.Value, "jdbc:")
@@ -100,6 +106,8 @@ func (t *Table) jdbc(def *syntax.CreateTable, o *options) {
 // flinkSize matches a size with a unit. Flink's units are powers of 1,024.
 var flinkSize = regexp.MustCompile(`(?i)^\s*(\d+)\s*([kmg])b?\s*$`)
 
+// fileFormat takes the format of a table in files, and the options of that format. The options for
+// reading that belong to another format are ignored.
 func (t *Table) fileFormat(o *options) {
 	switch o.require("format", "parquet", JSON, CSV) {
 	case JSON:
@@ -146,6 +154,8 @@ func storeURL(path string) string {
 	return path
 }
 
+// filesystem takes the options of a table in files: the path, the format, when the sink starts a
+// new file, and whether it marks finished partitions.
 func (t *Table) filesystem(def *syntax.CreateTable, o *options) {
 	path := o.need("path", "s3://BUCKET/PREFIX")
 	t.Destination.Fill = []Setting{setting(path, "path")}

@@ -21,7 +21,9 @@ var pipelineFormats = map[string]string{
 	"json_schema": "json_schema", "json-registry": "json_schema",
 }
 
-// format takes the required option that names one of the supported formats.
+// format takes the required option that names one of the supported formats, and returns "" after an
+// error. For a format that only a pipeline file has, the error says so. The options of that format
+// are then taken too, so that they cause no further errors.
 func (o *options) format(key string, supported ...string) string {
 	for _, option := range o.rest {
 		name := pipelineFormats[strings.ToLower(peek(option))]
@@ -53,6 +55,8 @@ func (t *Table) keyFormat(o *options) {
 	t.KeyPrefix = prefix.Value
 	t.ExceptKey = o.choose("value.fields-include", "ALL", "EXCEPT_KEY") == "EXCEPT_KEY"
 	t.ISOKey = o.choose("key.json.timestamp-format.standard", "SQL", "ISO-8601") == "ISO-8601"
+	// The result of choose is unused here and elsewhere if the option only has to have a listed
+	// value.
 	o.choose("key.csv.field-delimiter", ",")
 	o.choose("key.json.fail-on-missing-field", "true", "false") // a key that is read needs all its members
 	if t.KeyFormat == "" {
@@ -81,6 +85,7 @@ func (t *Table) valueFormat(o *options) {
 		prefix = "value."
 	}
 	t.Format = o.format(prefix+"format", JSON, Raw, Debezium, Avro, CSV, plainAvro, DebeziumAvro, goldenGate)
+	// The table has both 'value.format' and 'format', which is allowed if they agree.
 	if o.has("format") && t.Format != "" {
 		if other, _ := o.read("format"); !strings.EqualFold(other.Value, t.Format) {
 			o.report.Errorf(other.Pos, "'format' and 'value.format' name different formats; keep one of them")
@@ -138,7 +143,8 @@ func (t *Table) unframedAvro(o *options, prefix, section string) {
 	t.setOnBoth(Setting{o.at, []string{section, "framing"}, "none"})
 }
 
-// NeedsSchema reports whether the columns must give the schema with which the values are read.
+// NeedsSchema reports whether the schema of the values must be derived from the columns. That is so
+// for the format avro, whose records name no schema, unless the options give one.
 func (t *Table) NeedsSchema() bool { return t.plainAvro && !t.NamesSchema() }
 
 // SetSchema gives the table the text of a schema. section is schema or key_schema.

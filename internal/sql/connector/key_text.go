@@ -7,7 +7,9 @@ import (
 	"github.com/weirstream/weir/internal/report/nearest"
 )
 
-// A typing mistake can move a value into its key, as in 'password=abc' = ”, or swap the two.
+// A typing mistake can move a value into the key of an option, as in 'password=abc', or swap the
+// two. A message that quotes the key could then reveal a secret. This file decides which keys are
+// safe to quote.
 var (
 	// keyName matches the start of a key, up to a character that no name has.
 	keyName = regexp.MustCompile(`^[\w.#-]*`)
@@ -20,9 +22,12 @@ var (
 	afterSecret = regexp.MustCompile(`(?i)(password|secret|token|user.info).`)
 )
 
-// hasValue reports whether a key goes on after its name.
+// hasValue reports whether a key seems to include a value, because it has a character such as = or
+// a space that no name of an option has.
 func hasValue(key string) bool { return keyName.FindString(key) != key && !ownName.MatchString(key) }
 
+// looksLikeOption reports whether a key consists of lower-case words, and does not go on after a
+// word such as password.
 func looksLikeOption(key string) bool {
 	return optionWords.MatchString(key) && !afterSecret.MatchString(key)
 }
@@ -35,7 +40,9 @@ func QuoteKey(key string) string {
 	return "'" + key + "'"
 }
 
-// UnknownKey describes a key that is none of known. It quotes only what looks like an option.
+// UnknownKey returns the message for a key that is none of known. It quotes the key only if that is
+// close to a known one or looks like an option of several words, and shows no sign of a secret. A
+// single word might be a password.
 func UnknownKey(key string, known []string) string {
 	hint := nearest.Hint(key, known)
 	plausible := hint != "" || looksLikeOption(key) && strings.ContainsAny(key, "._-")

@@ -10,7 +10,8 @@ import (
 	"github.com/weirstream/weir/internal/sql/syntax"
 )
 
-// jaasKeys has the key below kafka.sasl for each option of each login module.
+// jaasKeys maps the options of each login module in Kafka's property sasl.jaas.config to keys below
+// kafka.sasl in a pipeline file.
 var jaasKeys = map[string]map[string]string{
 	"PlainLoginModule":       {"username": "username", "password": "password"},
 	"ScramLoginModule":       {"username": "username", "password": "password"},
@@ -120,6 +121,8 @@ func (t *Table) plainLogin(o *options) {
 	}
 }
 
+// asksForSASL reports whether option is a security.protocol with SASL. One whose variable cannot be
+// expanded counts too.
 func asksForSASL(option syntax.Option) bool {
 	protocol, unset := envref.Expand(option.Value) // loading the job reports an unset variable
 	return option.Key == "properties.security.protocol" && (unset != nil || HasSASL(protocol))
@@ -128,9 +131,13 @@ func asksForSASL(option syntax.Option) bool {
 // HasSASL reports whether a value of security.protocol asks for a login.
 func HasSASL(protocol string) bool { return strings.HasPrefix(strings.ToUpper(protocol), "SASL_") }
 
-// credentials returns the value of an option that holds several settings of a section. Variables stay
-// in their parts, so their values need no escapes. Only a variable that stands for the whole option is
-// expanded here. If it is not set, package config reports that to the commands that need the login.
+// credentials returns the text of an option that holds several settings, such as USER:PASSWORD, for
+// the caller to split. References to variables within the text stay, so their values need no
+// escapes. Only a variable that stands for the whole option is expanded here.
+//
+// If that variable is not set, isKnown is false. The reference then becomes the username and the
+// password below section, so that package config reports it only to the commands that need the
+// login.
 func (t *Table) credentials(option syntax.Option, section string) (text string, isKnown bool) {
 	if envref.Pattern.FindString(option.Value) != option.Value {
 		return option.Value, true

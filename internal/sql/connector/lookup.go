@@ -8,7 +8,8 @@ import (
 	"github.com/weirstream/weir/internal/sql/syntax"
 )
 
-// lookupTuning is like tuning. Lookups are always asynchronous and retried, and a scan is one query.
+// lookupTuning lists the options for reading a jdbc table that are ignored. Lookups are always
+// asynchronous and retried, and a scan is one query.
 var lookupTuning = []string{
 	"lookup.max-retries", "lookup.async", "scan.fetch-size", "scan.auto-commit", "scan.partition.",
 	"filter.handling.policy",
@@ -17,7 +18,9 @@ var lookupTuning = []string{
 // legacyTTL is Flink's default of lookup.cache.ttl.
 const legacyTTL = "10s"
 
-// lookupOptions returns the keys of the verb lookup for the options of a jdbc table.
+// lookupOptions takes the options of a jdbc table for lookups, and returns them as keys of the
+// operator lookup in a pipeline file. Flink has two sets of options for the cache. The newer one
+// applies with 'lookup.cache' = 'PARTIAL'.
 func lookupOptions(o *options) []Setting {
 	cache := legacyCache(o)
 	if o.choose("lookup.cache", "NONE", "PARTIAL") == "PARTIAL" {
@@ -62,6 +65,7 @@ func partialCache(o *options) (cache []Setting) {
 		ttl.Value = "forever"
 	}
 
+	// The option has two spellings, and either can turn off the caching of keys without a row.
 	missing := o.choose(prefix+"cache-missing-key", "true", "false") != "false"
 	missing = o.choose(prefix+"caching-missing-key", "true", "false") != "false" && missing
 	o.refusePrefix(prefix)
@@ -82,6 +86,7 @@ func legacyCache(o *options) []Setting {
 	if expires && !limited {
 		o.report.WarnOnce(ttl.Pos, "'lookup.cache.ttl' is ignored without 'lookup.cache.max-rows'")
 	}
+	// A negative number of rows means no cache.
 	if !limited || strings.HasPrefix(peek(rows), "-") {
 		return nil
 	}

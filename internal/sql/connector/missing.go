@@ -9,6 +9,9 @@ import (
 	"github.com/weirstream/weir/internal/sql/syntax"
 )
 
+// This file reads the option connector. For a connector that Weir lacks, the error advises how to
+// reach the other system through a topic.
+
 // connectors are those that read or write rows.
 var connectors = []string{"kafka", "upsert-kafka", JDBC, Filesystem, Datagen, Pipeline}
 
@@ -29,6 +32,7 @@ func (o *options) connector(def *syntax.CreateTable) string {
 	return ""
 }
 
+// notInTopics matches the characters that the name of a topic cannot have.
 var notInTopics = regexp.MustCompile(`[^\w.-]`)
 
 // onTopic returns the advice to replace a table by one on a topic. It quotes none of the options.

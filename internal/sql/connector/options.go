@@ -16,12 +16,15 @@ type options struct {
 	at     syntax.Pos
 	rest   []syntax.Option
 	report *syntax.Report
-	// known are the keys that have been asked for.
+	// known are the keys that have been asked for. The error for an unknown key suggests the
+	// nearest.
 	known []string
 	// earlier counts the errors that the report had before.
 	earlier int
 }
 
+// newOptions returns the options in list. It reports too many options, a key that is too long, and
+// a key that seems to include its value. Of a repeated key, the last value applies.
 func newOptions(at syntax.Pos, list []syntax.Option, report *syntax.Report) *options {
 	o := &options{at: at, report: report, earlier: len(report.Errors)}
 	for i, option := range list {
@@ -43,6 +46,7 @@ func newOptions(at syntax.Pos, list []syntax.Option, report *syntax.Report) *opt
 	return o
 }
 
+// setting returns the value of o under a dotted path of the pipeline file, such as kafka.brokers.
 func setting(o syntax.Option, path string) Setting {
 	return Setting{o.Pos, strings.Split(path, "."), o.Value}
 }
@@ -70,6 +74,8 @@ func (o *options) takeFunc(matches func(key string) bool) (taken []syntax.Option
 	return taken
 }
 
+// take removes the option with a key, and reports whether it was given. Its variables are not
+// expanded; read does that.
 func (o *options) take(key string) (syntax.Option, bool) {
 	o.known = append(o.known, key)
 	if taken := o.takeFunc(func(k string) bool { return k == key }); taken != nil {
@@ -87,7 +93,9 @@ func (o *options) takePrefix(prefix string) []syntax.Option {
 	return taken
 }
 
-// choose returns the one of values that key has in any case, or "".
+// choose takes an option that must have one of values, in upper or lower case, and returns that
+// value as values spells it. It returns "" if the option is absent, and reports any other value as
+// unsupported.
 func (o *options) choose(key string, values ...string) string {
 	option, given := o.read(key)
 	if i := slices.IndexFunc(values, func(v string) bool { return strings.EqualFold(v, option.Value) }); i >= 0 {
@@ -101,6 +109,7 @@ func (o *options) choose(key string, values ...string) string {
 
 func (o *options) isTrue(key string) bool { return o.choose(key, "true", "false") == "true" }
 
+// require is choose for an option that must be given.
 func (o *options) require(key string, values ...string) string {
 	if !o.has(key) {
 		o.report.Errorf(o.at, "the table needs an option such as '%s' = '%s'", key, values[0])

@@ -6,9 +6,12 @@ import (
 	"github.com/weirstream/weir/internal/sql/syntax"
 )
 
-// Pipeline is the connector of a table that stands for a stream of the pipeline file around the script.
+// Pipeline is the connector for a script that is embedded in a pipeline file. Such a table stands
+// for a stream of that file.
 const Pipeline = "pipeline"
 
+// parsePipeline reads the options of such a table. The option stream names the stream, and defaults
+// to the name of the table.
 func parsePipeline(def *syntax.CreateTable, o *options) Table {
 	given, _ := o.read("stream")
 	o.refuseRest()

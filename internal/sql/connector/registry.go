@@ -7,7 +7,8 @@ import (
 	"github.com/weirstream/weir/internal/sql/syntax"
 )
 
-// registryKeys pairs the options of avro-confluent with keys below schema_registry.
+// registryKeys pairs the options of avro-confluent with keys below schema_registry. An option sets
+// several keys if they are separated by a space.
 var registryKeys = [][2]string{
 	{"url", "url"},
 	{"schema-registry.url", "url"},
@@ -60,6 +61,8 @@ func (t *Table) registry(o *options, prefix, section string) {
 	o.choose(prefix+"properties.bearer.auth.credentials.source", "STATIC_TOKEN", "OAUTHBEARER")
 }
 
+// registryLogin splits an option with the value USER:PASSWORD into the two settings of the
+// registry.
 func (t *Table) registryLogin(option syntax.Option, report *syntax.Report) {
 	text, ok := t.credentials(option, "schema_registry")
 	if !ok {

@@ -53,7 +53,7 @@ const Forever = "0s"
 // Expires reports whether a TTL is set and is not Forever.
 func Expires(ttl string) bool { return ttl != "" && ttl != Forever }
 
-// sessionTuning is like tuning, for SET.
+// sessionTuning lists the keys of SET that are ignored. An entry with a final dot is a prefix.
 var sessionTuning = []string{
 	"table.exec.mini-batch.", "table.optimizer.", "table.dml-sync", "sql-client.", "state.", "execution.checkpointing.",
 	"restart-strategy", "restart-strategy.", "taskmanager.", "jobmanager.", "pipeline.",
@@ -65,7 +65,9 @@ var sessionTuning = []string{
 	"execution.detached", "slot.", "cluster.", "web.", "akka.", "pekko.", "env.", "high-availability.",
 }
 
-// displayName matches a pipeline.name that is only a title, because no topic can begin with it.
+// displayName matches a pipeline.name that is only a title, such as 'Daily totals'. The name of a
+// job begins the names of its topics, and this one has a character that no topic may have. A name
+// with a $ may refer to a variable, and never matches.
 var displayName = regexp.MustCompile(`^[^$]*[^\w.$-][^$]*$`)
 
 // ParseSession reads the SET statements of a script.
@@ -118,7 +120,8 @@ func ParseSession(list []syntax.Option, report *syntax.Report) Session {
 	return s
 }
 
-// timeZone takes the option for Session.Zone.
+// timeZone takes table.local-time-zone, and returns the name for Session.Zone. It returns "" for
+// UTC, without the option, and after an error.
 func (o *options) timeZone() string {
 	option, given := o.take("table.local-time-zone")
 	name, ok := Expand(option, o.report)
@@ -137,12 +140,14 @@ func (o *options) timeZone() string {
 	return ""
 }
 
-// decisive lists the keys of SET that may decide about results, restored state, storage or security.
+// decisive lists the prefixes of keys of SET that may decide about results, restored state, storage
+// or security. An unknown key with one of them is an error, and is not ignored.
 var decisive = []string{
 	"table.exec.", "execution.savepoint.", "execution.state-recovery.", "security.", "s3.", "fs.", "properties.",
 }
 
-// ownSections lists the decisive settings of Weir, without 'weir.'.
+// ownSections lists the sections of Weir's own settings that must not be ignored if the user
+// forgets the prefix 'weir.'.
 var ownSections = []string{"kafka.", "kafka_clusters.", "schema_registry.", "checkpoint.", "savepoints.", "http."}
 
 // refuseUnprefixed reports the settings of Weir that lack their prefix.
@@ -152,7 +157,9 @@ func (o *options) refuseUnprefixed() {
 	}
 }
 
-// ignoreForeign takes the unknown keys, as Flink does. It leaves the decisive ones and likely typos.
+// ignoreForeign takes the unknown keys with a warning, because Flink ignores them too. It leaves a
+// key to be refused if it is decisive, is close to a known key, or does not look like a dotted
+// option.
 func (o *options) ignoreForeign() {
 	isForeign := func(key string) bool {
 		return looksLikeOption(key) && strings.Contains(key, ".") && !isListed(decisive, key) &&
@@ -172,7 +179,8 @@ var (
 	}
 )
 
-// Duration returns a value such as '10 min' as a pipeline file has it. A bare number is milliseconds.
+// Duration returns a value such as '10 min' as a pipeline file has it, here 10m. A bare number is
+// milliseconds. It returns Forever for zero, and after an error.
 func Duration(o syntax.Option, report *syntax.Report) string {
 	text, ok := Expand(o, report)
 	switch m := durationText.FindStringSubmatch(strings.ToLower(text)); {
@@ -185,7 +193,7 @@ func Duration(o syntax.Option, report *syntax.Report) string {
 	return Forever
 }
 
-// idleTimeout returns a value of time.idle.
+// idleTimeout converts Flink's idle timeout to a value of time.idle. Zero means never.
 func idleTimeout(o syntax.Option, report *syntax.Report) string {
 	if d := Duration(o, report); d != Forever {
 		return d

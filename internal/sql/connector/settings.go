@@ -32,12 +32,16 @@ func Settings(statements []syntax.Statement, report *syntax.Report) []syntax.Opt
 type settings struct {
 	report *syntax.Report
 	list   []syntax.Option
-	// The settings before the index used precede a query.
+	// used counts the entries at the start of list that some query has run with. Their values
+	// cannot change any more.
 	used int
-	// resets has the RESET of such a setting by key. It matters only if another query follows.
+	// resets has, by key, the position of a RESET of such an entry. That is reported only if
+	// another query follows.
 	resets map[string]syntax.Pos
 }
 
+// set applies one SET. It adds a new key, and replaces a value that no query has used. A change of
+// a value that a query has used is reported, and the earlier value stays.
 func (s *settings) set(set syntax.Option) {
 	if len(s.list) > maxOptions { // ParseSession reports the limit
 		return
@@ -55,6 +59,8 @@ func (s *settings) set(set syntax.Option) {
 	}
 }
 
+// reset applies a RESET of one key, or of all if r.Key is empty. It removes the entries that no
+// query has used, and notes the others in s.resets.
 func (s *settings) reset(r *syntax.Unset) {
 	for i, o := range slices.Backward(s.list) {
 		switch {
@@ -67,7 +73,8 @@ func (s *settings) reset(r *syntax.Unset) {
 	}
 }
 
-// use notes a query.
+// use notes a query, which fixes all settings so far. It reports those that were reset after an
+// earlier query.
 func (s *settings) use() {
 	for _, o := range s.list {
 		if at, isReset := s.resets[o.Key]; isReset {
@@ -77,7 +84,8 @@ func (s *settings) use() {
 	s.used = len(s.list)
 }
 
-// reportChange reports a setting that differs between two queries.
+// reportChange reports a setting that differs between two queries. That is only a warning for a
+// setting that does not affect results.
 func (s *settings) reportChange(at syntax.Pos, key string) {
 	if !hasValue(key) && (slices.Contains(perJob, key) || isListed(sessionTuning, key)) {
 		s.report.Warnf(at, "all statements form one job, which keeps the earlier value of '%s'", key)
@@ -86,6 +94,8 @@ func (s *settings) reportChange(at syntax.Pos, key string) {
 	s.report.Errorf(at, "%s applies to the whole script; keep one value, or split the script into jobs", QuoteKey(key))
 }
 
+// runsQuery reports whether a statement runs with the settings so far. CREATE TABLE AS and a
+// materialized view with options count, because each stands for an INSERT.
 func runsQuery(statement syntax.Statement) bool {
 	switch s := statement.(type) {
 	case *syntax.Insert, *syntax.Select, *syntax.Explain:

@@ -73,7 +73,8 @@ func (t *Table) hasTopic(name string) bool {
 	return matches // the compiler reports an invalid pattern
 }
 
-// translated returns o with its value in Weir's spelling. A value that needs no change keeps its references.
+// translated returns o with its value in Weir's spelling, which translate gives. A value keeps its
+// references to variables, unless the expanded text needs a translation too.
 func translated(o syntax.Option, translate func(string) string) syntax.Option {
 	o.Value = translate(o.Value)
 	if text, err := envref.Expand(o.Value); err == nil && translate(text) != text {

@@ -21,6 +21,7 @@ func WithViewDefaults(given []syntax.Option, report *syntax.Report) []syntax.Opt
 	}
 
 	all := slices.Clone(given)
+	// add appends the first of keys with value, unless the view has any of keys.
 	add := func(value string, keys ...string) {
 		if !slices.ContainsFunc(given, func(o syntax.Option) bool { return slices.Contains(keys, o.Key) }) {
 			all = append(all, syntax.Option{Pos: given[0].Pos, Key: keys[0], Value: value})

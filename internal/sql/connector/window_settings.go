@@ -5,7 +5,9 @@ import (
 	"github.com/weirstream/weir/internal/sql/syntax"
 )
 
-// readWindows takes the settings of the windows that store their rows.
+// readWindows takes the settings of the windows that store their rows, and not only aggregates.
+// They are the time for which a window over changing rows waits for changes, and the limits for the
+// rows of sessions.
 func (s *Session) readWindows(o *options, report *syntax.Report) {
 	if option, ok := o.take("weir.window_rows.wait"); ok {
 		wait, err := duration.Parse(Duration(option, report))
