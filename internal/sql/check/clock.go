@@ -5,8 +5,10 @@ import (
 	"github.com/weirstream/weir/internal/sql/relation"
 )
 
-// warnOfAgingRows warns about each comparison with the wall clock that feeds lasting rows. Such a
-// comparison is made once, when a row arrives, so a count of the "recent" rows never falls.
+// warnOfAgingRows warns about each comparison with the wall clock, such as ts > NOW() - INTERVAL
+// '1' HOUR, that feeds lasting rows. Rows last if the step itself or a later one is a table or an
+// OVER, or if they are written to an upsert table. The comparison is made once, when a row arrives,
+// so a count of the "recent" rows never falls.
 func (c *checker) warnOfAgingRows(outputs []*relation.Output) {
 	type visit struct {
 		relation *relation.Relation

@@ -17,13 +17,15 @@ import (
 // all values of b.item at once, with a GROUP BY, and joins the results. This file makes that
 // rewrite. An equality such as b.item = i.id is called a link.
 
-// correlation has the rows of a subquery for all rows of the enclosing query. Those of one
-// enclosing row are the rows of in that meet the conditions.
+// correlation has the rows of a subquery for all rows of the enclosing query at once. To get the
+// result for one enclosing row, filter the input by the conditions, and compute the values.
 type correlation struct {
-	at    syntax.Pos
+	at syntax.Pos
+	// in is that input, and table identifies the references to its columns.
 	in    *clause.Input
 	table *derivedTable
-	// conditions and values read the columns of table and of the enclosing input.
+	// conditions come from WHERE, and values are the SELECT list. Both may read the columns of
+	// table and of the enclosing input.
 	conditions, values []*syntax.Expr
 }
 
@@ -66,7 +68,9 @@ func (s *subquery) comparedAs(rows correlation, inner, outer *syntax.Expr) *synt
 	}
 }
 
-// links splits the conditions of rows into links and others.
+// links splits the conditions of rows into links and others. An equality is a link if one operand
+// reads the subquery's columns and no enclosing ones, and the other operand reads none of the
+// subquery's.
 func (s *subquery) links(rows correlation) (links []link, others []*syntax.Expr) {
 	separated := func(inner, outer *syntax.Expr) bool {
 		return inner.Contains(rows.table.has) && !inner.Contains(rows.isOuter) && !outer.Contains(rows.table.has)
@@ -88,7 +92,8 @@ func (s *subquery) links(rows correlation) (links []link, others []*syntax.Expr)
 	return links, others
 }
 
-// isUnique reports whether the links of rows cover their unique key.
+// isUnique reports whether the links fix the whole unique key of the subquery's rows, so that each
+// enclosing row matches at most one of them.
 func (s *subquery) isUnique(rows correlation) bool { return len(s.openParts(rows)) == 0 }
 
 // openParts returns the parts of the unique key of rows that no link covers.
@@ -101,14 +106,18 @@ func (s *subquery) openParts(rows correlation) []relation.Column {
 	return (&relation.Side{Input: rows.in.Relation, Columns: rows.in.Names.Columns}).OpenParts(values)
 }
 
-// perOuterRow applies step to the rows of each enclosing row. It adds the inner values of the links
-// to GROUP BY or DISTINCT, and partitions LIMIT by them. The result is empty after an error.
+// perOuterRow applies the query step separately to the rows of each enclosing row. It adds the
+// inner values of the links to GROUP BY or DISTINCT, and turns LIMIT into a ROW_NUMBER that is
+// partitioned by them. role is a suffix for the names of the new steps, such as "-value". The
+// result is empty after an error.
 func (s *subquery) perOuterRow(role string, rows correlation, step *syntax.Select) correlation {
 	if s.outer.failed() {
 		return correlation{}
 	}
 	links, others := s.links(rows)
 	in := rows.in
+	// Grouping by the links is not enough if step reads an enclosing column, or if a condition that
+	// is no link reads the subquery's rows.
 	if step.Contains(rows.isOuter) || syntax.AllOf(others).Contains(rows.table.has) {
 		in, links, step = s.withParameters(role, rows, step)
 		if in == nil {
@@ -164,6 +173,8 @@ func (s *subquery) withParameters(
 	role string, rows correlation, step *syntax.Select,
 ) (*clause.Input, []link, *syntax.Select) {
 	o := s.outer
+	// The values come from the enclosing input without its subqueries (base), unless this subquery
+	// reads a column that only one of their joins has added.
 	source := *o.base // with the earlier joins, each further subquery would double the changes
 	isJoined := func(e *syntax.Expr) bool { return rows.isOuter(e) && !o.base.Names.Knows(e) }
 	if step.Contains(isJoined) || syntax.AllOf(rows.conditions).Contains(isJoined) {

@@ -9,8 +9,9 @@ import (
 	"github.com/weirstream/weir/internal/sql/types"
 )
 
-// createTable checks CREATE TABLE. LIKE and AS are written out first, so a job keeps its state if
-// its author writes them out.
+// createTable checks CREATE TABLE and ALTER TABLE. It first expands LIKE and AS SELECT into a plain
+// CREATE TABLE, plus an INSERT for AS. A job therefore keeps its state if its author later replaces
+// the short form by those statements.
 func createTable(c *checker, s *syntax.CreateTable) {
 	if s.Distributed {
 		c.Warnf(s.Name.Pos, "DISTRIBUTED is ignored; the topic has its own partitions, "+
@@ -34,6 +35,7 @@ func createTable(c *checker, s *syntax.CreateTable) {
 	switch {
 	case !c.isNew(s.Name, s.IfNotExists):
 	case def == nil:
+		// The name is declared without a relation, so that its uses cause no further errors.
 		c.declare(s.Name, nil)
 	default:
 		c.declare(s.Name, c.tables.Declare(def))
@@ -43,7 +45,8 @@ func createTable(c *checker, s *syntax.CreateTable) {
 	}
 }
 
-// alterTable replaces a table for the statements that follow.
+// alterTable checks ALTER TABLE, which arrives as a CREATE TABLE that is LIKE the table itself. The
+// new table replaces the old one for the statements that follow.
 func alterTable(c *checker, s *syntax.CreateTable) {
 	def := expandLike(c, *s)
 	if def == nil {
@@ -61,8 +64,7 @@ func alterTable(c *checker, s *syntax.CreateTable) {
 	c.declare(def.Name, r)
 }
 
-// expandAs returns the two statements that CREATE TABLE AS stands for, or nil after an error. Declared
-// columns come first, unless they give a column of the query another type.
+// expandAs returns the two statements that CREATE TABLE AS stands for, or nil after an error.
 func expandAs(c *checker, def syntax.CreateTable) (*syntax.CreateTable, *syntax.Insert) {
 	if def.Options == nil {
 		c.Errorf(def.Name.Pos, "the table needs WITH ('connector' = ...) before AS; to name a query, use CREATE VIEW")
@@ -88,7 +90,8 @@ func tryQuery(c *checker, name string, s *syntax.Select) *relation.Relation {
 }
 
 // withColumnsOf returns def with the columns of r, the result of its query, and the INSERT that
-// fills the table.
+// fills the table. The columns that only def declares come first. A declared column with the name
+// of a column of the query takes the place of that column, and so can give it another type.
 func withColumnsOf(c *checker, r *relation.Relation, def syntax.CreateTable) (*syntax.CreateTable, *syntax.Insert) {
 	insert := &syntax.Insert{Table: def.Name, Query: def.Query}
 	declared := slices.Clone(def.Columns)

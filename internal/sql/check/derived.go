@@ -15,7 +15,9 @@ import (
 	"github.com/weirstream/weir/internal/sql/types"
 )
 
-// This file has the parts from which subqueries are rewritten into plain queries and joins.
+// This file has the building blocks with which subqueries and OVER are rewritten into plain queries
+// and joins. A rewrite generates syntax trees, and has them checked as if the user had written
+// them.
 
 // checkedInputs lets a rewritten query read an input that has been checked already.
 type checkedInputs map[*syntax.From]*clause.Input
@@ -43,7 +45,8 @@ type derivedTable struct {
 	// source has the columns that the items read.
 	source *clause.Scope
 	items  []syntax.Item
-	// names has the name of each item by its canonical text.
+	// names maps the canonical text of each item (expr.Expr.Text) to the name of its column. taken
+	// has the names in use.
 	names map[string]string
 	taken relation.FieldSet
 }
@@ -103,6 +106,7 @@ func (t *derivedTable) input(r *relation.Relation, alias string) *clause.Input {
 	return &clause.Input{Relation: r, Names: clause.ScopeOf(columns), Alias: alias}
 }
 
+// isGroupAggregate reports whether e is a call such as SUM(x) without OVER.
 func isGroupAggregate(e *syntax.Expr) bool {
 	f := function.Find(e.Text)
 	return e.Kind == syntax.Call && !syntax.IsWindowFunction(e) && f != nil && f.Aggregate != ""
@@ -140,9 +144,11 @@ func spelledOut(b *clause.Builder, s *syntax.Select, names *clause.Scope) *synta
 	return &result
 }
 
-// selectList finds the items to which other clauses refer.
+// selectList resolves the references of other clauses to the SELECT list, as in GROUP BY 1 or ORDER
+// BY total.
 type selectList struct {
 	*clause.Builder
+	// names has the columns of the input. aliases[i] is the alias of items[i].
 	names   *clause.Scope
 	items   []syntax.Item
 	aliases []string
@@ -164,7 +170,9 @@ func (l *selectList) add(item syntax.Item) {
 	}
 }
 
-// repeat returns item i for a further use, which counts towards the limit of the script.
+// repeat returns the expression of item i for a further use. Each use counts towards the script's
+// limit of weight, with a fixed estimate for each node of the expression. Beyond that limit the
+// result is NULL.
 func (l *selectList) repeat(i int, at syntax.Pos) *syntax.Expr {
 	const weightOfPart = 64
 	weight := 0
@@ -198,7 +206,9 @@ func (l *selectList) byAlias(e *syntax.Expr) *syntax.Expr {
 	return l.named(e)
 }
 
-// byPosition spells out an entry of a clause that takes the numbers of items.
+// byPosition returns the entry e of GROUP BY or ORDER BY with the items of the SELECT list in place
+// of their aliases. If e is an integer, it returns the item at that position, counted from 1.
+// clause names the clause in an error.
 func (l *selectList) byPosition(e *syntax.Expr, clause string) *syntax.Expr {
 	if e.Kind != syntax.Literal || !e.Type.IsInteger() {
 		e = syntax.Rewriter(l.byAlias).Expr(e)

@@ -12,10 +12,14 @@ import (
 type viewInputs struct {
 	// current has the relations that the current statement has named.
 	current []*relation.Relation
-	of      map[*relation.Relation][]*relation.Relation
-	// dropped has the name of a dropped table or view, for itself and for each view that reads it.
+	// of has the tables and views that each view names directly.
+	of map[*relation.Relation][]*relation.Relation
+	// dropped has an entry for each dropped table or view, and for each view that reads one, also
+	// through other views. The value is the name that was dropped.
 	dropped map[*relation.Relation]string
-	unread  []unreadView
+	// unread has the materialized views without a topic that no INSERT has read so far; see
+	// materialized.go.
+	unread []unreadView
 }
 
 func newViewInputs() viewInputs {

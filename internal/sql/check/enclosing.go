@@ -29,7 +29,8 @@ type enclosing struct {
 	replaced map[*syntax.Select]*syntax.Expr
 	// earlier counts the errors before the query.
 	earlier int
-	// filtered is true once WHERE has been joined.
+	// filtered is true once the subqueries of WHERE have been joined, and only those of the later
+	// clauses remain.
 	filtered bool
 	// readIf has the conditions under which the value of the subquery that is being joined is read.
 	// branches has them for all subqueries; see subquery_guards.go.
@@ -110,7 +111,8 @@ func joinsBeforeGroups(s *syntax.Select) bool {
 		s.Contains(func(e *syntax.Expr) bool { return isGroupAggregate(e) && e.Contains(syntax.IsSubquery) })
 }
 
-// named gives an alias to each item that is a subquery, which would get the name of a joined column.
+// named gives each subquery of the SELECT list that has no alias the default name for its position,
+// such as EXPR$2. Otherwise it would get the name of the joined column that replaces it.
 func (o *enclosing) named(items []syntax.Item) []syntax.Item {
 	result, position := slices.Clone(items), 0
 	for i, item := range items {
@@ -131,6 +133,8 @@ func (o *enclosing) named(items []syntax.Item) []syntax.Item {
 func (o *enclosing) filter(where *syntax.Expr) *syntax.Expr {
 	var rest []*syntax.Expr
 	for _, e := range syntax.SplitAnd(where) {
+		// The parser gives x IN (SELECT ...) as a subquery with the text "=". NOT IN is no anti
+		// join, because a null in the subquery keeps it from being true.
 		switch {
 		case syntax.IsSubquery(e) && (e.Text == syntax.Exists || e.Text == "="):
 			e = o.restrict(e, syntax.Semi)
@@ -144,7 +148,9 @@ func (o *enclosing) filter(where *syntax.Expr) *syntax.Expr {
 	return syntax.AllOf(rest)
 }
 
-// restrict applies the subquery e as a semi or an anti join. It returns a further condition, or nil.
+// restrict applies the subquery e as a semi or an anti join, and returns nil. An aggregate without
+// GROUP BY needs no such join, because openSubquery has joined its single row already. For that,
+// restrict returns the condition that WHERE must check instead.
 func (o *enclosing) restrict(e *syntax.Expr, joinType string) *syntax.Expr {
 	switch s := openSubquery(o, e); {
 	case s == nil:
@@ -158,7 +164,8 @@ func (o *enclosing) restrict(e *syntax.Expr, joinType string) *syntax.Expr {
 	return nil
 }
 
-// replace is the syntax.Rewriter that joins each subquery.
+// replace is the syntax.Rewriter that joins each subquery once, and puts the expression for its
+// value in its place. After an error, that value is NULL.
 func (o *enclosing) replace(e *syntax.Expr) *syntax.Expr {
 	o.branches.note(e, nil)
 	if !syntax.IsSubquery(e) {
@@ -177,7 +184,10 @@ func (o *enclosing) replace(e *syntax.Expr) *syntax.Expr {
 	return o.replaced[e.Query]
 }
 
-// warnOfRewrites warns of an aggregate that has just been joined, if it is a part of each result.
+// warnOfRewrites warns of a query such as SELECT price / (SELECT SUM(price) FROM bids) FROM bids.
+// The subquery s, which has just been joined, is an aggregate without GROUP BY that stands outside
+// WHERE. All rows share its value, and their number grows with a stream, so each change of the
+// value rewrites ever more results. A query that runs once gets no warning.
 func (o *enclosing) warnOfRewrites(s *subquery) {
 	if o.failed() || o.c.RunsOnce || !o.filtered || s.present == nil {
 		return
@@ -245,7 +255,10 @@ func (o *enclosing) afterGroups(s *syntax.Select) *syntax.Select {
 	return rest
 }
 
-// addGroupValue is the syntax.Rewriter that selects aggregates, and expressions of the group keys.
+// addGroupValue is the syntax.Rewriter that moves into t what the grouping query can compute: the
+// aggregates, and the expressions that read only plain columns, which must be those of GROUP BY. An
+// expression that mixes in an aggregate, a subquery, OVER or a column of t stays in the outer
+// query, and only its operands move.
 func (t *derivedTable) addGroupValue(e *syntax.Expr) *syntax.Expr {
 	staysOutside := func(e *syntax.Expr) bool {
 		return t.has(e) || syntax.IsSubquery(e) || isGroupAggregate(e) || syntax.IsWindowFunction(e)

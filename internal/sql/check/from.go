@@ -42,8 +42,10 @@ func (c *checker) input(q clause.Context, f *syntax.From) (in *clause.Input) {
 	return in
 }
 
-// joinedInput checks a join in FROM. For a whole FROM of a job, it also handles the other orders of
-// its joins; see product_on.go.
+// joinedInput checks a join in FROM. If that join is the whole FROM of a query in a job, its inner
+// joins may have another order than the written one; see product_on.go. The joins that
+// Catalog.Reordered lists lose their ON, whose conditions move to WHERE. If there are none,
+// joinedInput notes which joins could be reordered.
 func joinedInput(c *checker, q clause.Context, def *syntax.Join) *clause.Input {
 	mayReorder := !q.Joined && !c.RunsOnce
 	var moved []*syntax.Expr
@@ -81,12 +83,15 @@ func (c *checker) single(q clause.Context, f *syntax.From) *clause.Input {
 	if !q.LookedUp {
 		r = c.tables.ScanOf(r)
 	}
+	// Outside a join, the limit is taken out of WHERE. A side of a join looks for it in the WHERE
+	// and the ON that q passes on.
 	if r != nil && r.Numbering != nil && !q.Joined && f.Window == nil {
 		r, where = ranks.LimitBy(c.Builder, r, c.Aliased(f, r.Columns), where)
 	} else if r != nil && r.Numbering != nil && f.Window == nil {
 		r = ranks.LimitInJoin(c.Builder, q, f, r)
 	}
 	alias := cmp.Or(f.Alias.Text, f.Table.Text, "subquery")
+	// A join or a further window needs finished rows, so it cannot continue a pending window.
 	if r != nil && r.Pending != nil && !q.Joined && f.Window == nil {
 		in := resume(r, alias)
 		in.Names, in.Where = c.Aliased(f, in.Names.Columns), where
@@ -168,6 +173,7 @@ func (c *checker) align(branches []*relation.Relation, i int) relation.Column {
 	all := &expr.Expr{Type: t}
 	for _, b := range branches {
 		column := &b.Columns[i]
+		// A conversion between TIMESTAMP and TIMESTAMP_LTZ shifts the value by the session's zone.
 		if c.Zone.Towards(column.Value, t) != column.Value { // the zone moves it away from the event time
 			column.Timing = eventtime.Timing{}
 		}

@@ -97,6 +97,8 @@ func (c *checker) unnest(q clause.Context, def *syntax.Join, left *clause.Input)
 	case kind != types.Array && kind != types.Map:
 		c.Errorf(collection.Pos, "UNNEST needs an ARRAY or a MAP, and this is of type %s; declare it in CREATE TABLE",
 			collection.Type)
+	// An inner join can apply its ON as a filter after UNNEST. A left join with a condition, USING,
+	// a right or a full join, and FOR SYSTEM_TIME have no such plan.
 	case !always && (def.Type != syntax.Inner || def.On == nil), def.Type == syntax.Right,
 		def.Type == syntax.Full, f.AsOf != nil:
 		c.Unsupported(def.Pos, "this join with UNNEST or a table function",

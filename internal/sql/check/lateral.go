@@ -29,7 +29,8 @@ type lateralJoin struct {
 	columns []relation.Column
 }
 
-// joinLateral checks such a join. It returns nil after an error.
+// joinLateral checks the join def, whose right side is a LATERAL subquery. left is its checked left
+// side. It returns nil after an error.
 func joinLateral(c *checker, q clause.Context, def *syntax.Join, left *clause.Input) *clause.Input {
 	f := def.Right
 	if def.Type == syntax.Right || def.Type == syntax.Full || def.Natural || def.Using != nil ||
@@ -80,6 +81,7 @@ func (l *lateralJoin) declare(left *clause.Scope) []*syntax.Expr {
 
 	c.PerRow(c.Condition(clause.ScopeOf(slices.Concat(left.Columns, l.columns)), l.def.On, "ON"), "ON")
 	return syntax.Rewriter(func(e *syntax.Expr) *syntax.Expr {
+		// Only a column without a qualifier, or with the subquery's alias, can be the subquery's.
 		if !syntax.IsColumnName(e) || e.Table.Text != "" && syntax.MatchNames(e.Table, own.Tables) == nil {
 			return nil
 		}

@@ -10,9 +10,10 @@ import (
 	"github.com/weirstream/weir/internal/sql/syntax"
 )
 
-// A plain JOIN of a stream with a table gives rows that change, which a window or an append sink refuses.
-// Its author mostly wants a lookup. A script with errors is therefore checked again with such joins as
-// lookups, and each error that this removes or changes begins with the lookup.
+// A plain JOIN of a stream with a table gives rows that change, which a window or an append sink
+// refuses. Its author mostly wants a lookup (FOR SYSTEM_TIME AS OF PROCTIME()). A script with
+// errors is therefore checked again with such joins as lookups; such a check is called a trial.
+// Each error that a trial removes or changes gets the advice to write the lookup.
 
 // maxSuggested limits the joins that get a check of their own, and maxQuoted the bytes of a quoted condition.
 const maxSuggested, maxQuoted = 8, 120
@@ -22,7 +23,8 @@ type lookupTrial struct {
 	// converts is true if those joins are checked as lookups, apart from the one at except.
 	converts bool
 	except   syntax.Pos
-	joins    []possibleLookup
+	// joins has the joins found so far.
+	joins []possibleLookup
 }
 
 // possibleLookup is a join as it is written, and as a lookup.
@@ -58,8 +60,11 @@ func (t *lookupTrial) apply(def *syntax.Join, left, right *clause.Input) (_ *syn
 // left join of a stream with a table, and not a lookup already.
 func couldLookUp(j *syntax.Join, stream, table *clause.Input) bool {
 	switch asOf := j.Right.AsOf; {
+	// Only a declared table, or one that consists of topics with a PRIMARY KEY and no WATERMARK
+	// (Loadable), is suggested for a lookup.
 	case stream.Updating, !table.Updating, !table.Loadable && table.Table == nil:
 		return false
+	// This is a valid temporal join, or a lookup already.
 	case asOf != nil && (table.Versioned || syntax.CallsProcTime(asOf)):
 		return false
 	}
@@ -127,6 +132,7 @@ func (j possibleLookup) spell(text syntax.Source) string {
 		words = append(words, "NATURAL")
 	case condition == "":
 		words = append(words, "CROSS")
+	// The advice is a single line, so a comment in the condition would swallow the rest of it.
 	case len(condition) > maxQuoted, strings.Contains(condition, "--"):
 		condition = "ON ..."
 	}

@@ -98,6 +98,7 @@ func wholeView(c *checker, s *syntax.Select) *relation.View {
 		}
 	}
 	isStar := len(s.Items) == 1 && s.Items[0].Expr.Kind == syntax.Star
+	// The list must name each column of the view exactly once, and have no other items.
 	if !isStar && (len(selected) != len(s.Items) || len(selected) != len(r.Columns)) {
 		return nil
 	}
@@ -130,6 +131,8 @@ func (v *viewInputs) noteInserted() {
 	v.unread = slices.DeleteFunc(v.unread, func(u unreadView) bool { return read[u.rows] })
 }
 
+// warnOfUnreadViews warns of each materialized view without a topic that no INSERT reads. Only a
+// job gets the warning. A caller that runs SELECT statements may read the view with one of those.
 func warnOfUnreadViews(c *checker) {
 	if !c.tables.SkipsSelects {
 		return

@@ -54,12 +54,15 @@ func sortOutside(c *checker, name string, s *syntax.Select) *relation.Relation {
 	return r
 }
 
-// needsInput reports whether e, a part of ORDER BY, has a value only inside s.
+// needsInput reports whether only the inner query s can compute e, a part of ORDER BY. That is so
+// for an aggregate, a subquery over an array, and a name that no item of s can have. A generated
+// name such as EXPR$1 always refers to an item.
 func needsInput(e *syntax.Expr, s *syntax.Select) bool {
 	if !syntax.IsColumnName(e) {
 		return isGroupAggregate(e) || e.Kind == syntax.ArrayQuery
 	}
 
+	// In a.b, the first name is either a table of FROM, or a selected ROW with the field b.
 	first := e.Name
 	if e.Table.Text != "" {
 		first = e.Table
@@ -68,7 +71,8 @@ func needsInput(e *syntax.Expr, s *syntax.Select) bool {
 		!slices.ContainsFunc(s.Items, func(item syntax.Item) bool { return mayHaveName(item, first) })
 }
 
-// mayHaveName reports whether a column of an item may have the given name.
+// mayHaveName reports whether a column of an item may have the given name. The item is not checked
+// yet, so without an alias any * and any name within its expression count.
 func mayHaveName(item syntax.Item, name syntax.Name) bool {
 	if item.Alias.Text != "" {
 		return syntax.MatchNames(name, []string{item.Alias.Text}) != nil
@@ -83,7 +87,9 @@ func mayHaveName(item syntax.Item, name syntax.Name) bool {
 	})
 }
 
-// withOrderInFrom returns a form of s without SortsRanked, whose clauses can be checked one by one.
+// withOrderInFrom prepares a subquery for subquery.read, which takes the clauses apart and never
+// calls sortOutside. The result lacks SortsRanked. If ORDER BY has an aggregate, only sortOutside
+// can check it, so the whole query moves into the FROM of a SELECT *.
 func withOrderInFrom(s syntax.Select) syntax.Select {
 	if s.SortsRanked && s.Contains(isGroupAggregate) {
 		return *syntax.SelectAll(s.Pos, &syntax.From{Query: &s})

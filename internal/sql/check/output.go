@@ -32,9 +32,12 @@ func (c *checker) output(s syntax.Statement) *relation.Output {
 func (c *checker) result(s *syntax.Select, runs bool) *relation.Output {
 	r, out := c.block(relation.Result, s), &relation.Output{}
 	switch {
+	// There is no ORDER BY or LIMIT that could be left to the caller.
 	case r == nil || r.Numbering == nil || s.Order == nil || !runs:
+	// The caller sorts the final rows, or never runs the statement.
 	case c.final, c.tables.SkipsSelects:
 		r, out.Order = ranks.Sorted(c.Builder, r), s.Order
+	// LIMIT without ORDER BY, over a stream.
 	case s.Order.By == nil && !r.Numbering.Candidates.Updating:
 		r, out.First = r.Numbering.Candidates, s.Order
 	}
@@ -113,7 +116,8 @@ func firstRowAdvice(r *relation.Relation) string {
 	return "; to append only first rows, ORDER BY one column with a WATERMARK, which may be a computed column"
 }
 
-// addInsert adds an INSERT to the script. One into print counts as a SELECT.
+// addInsert checks an INSERT, and adds it to the script. An INSERT into a table with the connector
+// print counts as a SELECT instead.
 func (c *checker) addInsert(s *syntax.Insert) {
 	out, _ := inEitherForm(c, func() *relation.Output { return c.insert(s) })
 	if out != nil && out.Target.Trial == connector.Print {

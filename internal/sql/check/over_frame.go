@@ -17,10 +17,14 @@ import (
 // over_join.go computes some calls with OVER by a join. This file groups those calls by their
 // frames, and builds one join for each frame. over_pair.go has its conditions.
 
-// joinsFrame reports whether a join can compute the call e with OVER. It cannot tell equal rows apart,
-// so the result must depend only on the values of PARTITION BY and ORDER BY.
+// joinsFrame reports whether a join can compute the call e with OVER. A join cannot tell apart rows
+// that are equal in PARTITION BY and ORDER BY. That rules out ROW_NUMBER, FIRST_VALUE, LAST_VALUE,
+// and a frame that counts ROWS, unless it covers the whole partition. RANK, DENSE_RANK and the
+// other aggregates remain.
 func joinsFrame(e *syntax.Expr) bool {
 	f := e.Frame
+	// The join also does not handle a window name that the parser has left unresolved, RESPECT
+	// NULLS, IGNORE NULLS on a list such as ARRAY_AGG, or one OVER inside another.
 	if f == nil || f.Base.Text != "" || f.RespectNulls || f.IgnoreNulls && e.Listing != nil || nestsOver(e) {
 		return false
 	}
@@ -49,9 +53,10 @@ type frameJoins struct {
 // frameJoin is the join for the calls that share a frame. All its expressions read frameJoins.rows.
 type frameJoin struct {
 	syntax.Frame
-	// alias names the state. It depends on no other frame.
+	// alias names the state of the join. It depends only on this frame; see frameOf.
 	alias string
-	// calls have no OVER. The join fills in their results.
+	// calls are the calls without their OVER. results has a placeholder for each, which join
+	// overwrites with the expression for its result.
 	calls, results []*syntax.Expr
 }
 

@@ -10,8 +10,10 @@ import (
 	"github.com/weirstream/weir/internal/sql/syntax"
 )
 
-// The verb over needs a stream in the order of time. In another order, a call with OVER is computed
-// as a subquery would be: each row is joined with the aggregates of the rows in its frame.
+// The verb over computes a call with OVER as the rows of a stream arrive, so it needs an ORDER BY
+// on time. A call with another order is computed as a subquery would be: each row is joined with
+// the aggregates of the rows in its frame. This file decides which calls need that, and rewrites
+// their query. over_frame.go builds the joins.
 
 // overJoins rewrites a query with such calls.
 type overJoins struct {
@@ -39,6 +41,7 @@ func withWindowCalls(c *checker, q clause.Context, s *syntax.Select, in *clause.
 
 	r := selectFrom(c, q, s, in)
 	j.ranksAll = true
+	// The query has a rank column that waits for its limit (Number is its index).
 	if r != nil && r.Numbering != nil && r.Numbering.Number >= 0 && s.Contains(j.needsJoin) {
 		r.Numbering.ByJoin = sharedRows(c, r, func() *relation.Relation {
 			end := c.Forms.Isolate(true)
@@ -63,6 +66,7 @@ func (j *overJoins) mayBeTopN() bool {
 // distance from the event time. Unless it is PROCTIME(), a RANGE must not include later rows.
 func (j *overJoins) followsTime(e *syntax.Expr) bool {
 	f := e.Frame
+	// An aggregate over the whole partition needs all later rows, whatever its order.
 	if f == nil || len(f.By) != 1 || f.By[0].Descending || f.CoversPartition() && e.Over == nil && joinsFrame(e) {
 		return false
 	}
@@ -120,6 +124,7 @@ func (j *overJoins) check() *relation.Relation {
 func (j *overJoins) selecting(frames *frameJoins, grouped bool) syntax.Rewriter {
 	operand := func(e *syntax.Expr) *syntax.Expr {
 		switch {
+		// A call such as RAND() (Site) and a subquery over an array move as a whole, as columns do.
 		case syntax.IsColumnName(e), (e.Site != "" || e.Kind == syntax.ArrayQuery) && !e.Contains(syntax.IsWindowFunction):
 			return frames.rows.add(e)
 		case grouped:

@@ -32,7 +32,9 @@ func (p framePair) ofPeer(e *syntax.Expr) *syntax.Expr {
 	return nil
 }
 
-// aggregate returns the result of a call from the peers in the frame.
+// aggregate returns the aggregate over the peers in the frame that computes call. The frame of a
+// rank ends with the current row and its ties. RANK is thus one more than the number of peers that
+// sort before the row, and DENSE_RANK is the number of different sort values.
 func (p framePair) aggregate(call *syntax.Expr) *syntax.Expr {
 	own, peer := p.sortValues()
 	one := syntax.LiteralAt(p.Pos, types.Int, "1")
@@ -49,10 +51,14 @@ func (p framePair) aggregate(call *syntax.Expr) *syntax.Expr {
 	return syntax.Rewriter(p.ofPeer).Expr(call)
 }
 
-// conditions are all true if the peer is in the frame.
+// conditions returns the conditions that are all true if the peer is in the frame of the current
+// row. The peer must have the same partition, and sort neither before the frame's start nor after
+// its end.
 func (p framePair) conditions() (all []*syntax.Expr) {
 	for _, value := range p.Partition {
-		// With =, the bounds of a window make a join whose state ends with that window.
+		// Nulls form a partition too, which takes IS NOT DISTINCT FROM. A time that is never null
+		// is compared with = instead: for the bounds of a window, that gives a join whose state
+		// ends with the window.
 		t := relation.TimingOf(p.names.Try(value), p.names.Columns)
 		all = append(all, link{outer: value, nullsMatch: !t.Known || t.Nullable}.condition(p.ofPeer(value)))
 	}
@@ -86,7 +92,9 @@ func (p framePair) sortValues() (own, peer []*syntax.Expr) {
 	return own, syntax.Rewriter(p.ofPeer).List(own)
 }
 
-// moved returns the sort values at a distance, which may be nil.
+// moved returns the sort values of a bound of the frame, such as price - 10 for 10 PRECEDING.
+// operator is "+" or "-". A nil distance stands for CURRENT ROW. With a distance there is only one
+// sort value; checkRange has made sure of that.
 func (p framePair) moved(values []*syntax.Expr, operator string, distance *syntax.Expr) []*syntax.Expr {
 	if distance == nil {
 		return values
@@ -94,7 +102,9 @@ func (p framePair) moved(values []*syntax.Expr, operator string, distance *synta
 	return []*syntax.Expr{p.call(operator, values[0], distance)}
 }
 
-// precedes returns the condition that the sort values a come before b. It is never null.
+// precedes returns the condition that the sort values a come before b. It is never null. The first
+// pair of values that differ decides. If one of the two is null, their comparison is null too, and
+// NULLS FIRST or NULLS LAST decides.
 func (p framePair) precedes(a, b []*syntax.Expr) *syntax.Expr {
 	var branches []*syntax.Expr
 	for i, key := range p.By {

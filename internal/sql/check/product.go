@@ -36,13 +36,16 @@ type product struct {
 type JoinOrder struct {
 	// Ranges has each series of such joins. The other fields describe only the joins without ON.
 	Ranges []catalog.JoinRange
-	// Shows is true if the order can affect results or errors, as with a TTL; see showsOrder.
+	// Shows is true if the order can affect results or errors, as with a TTL; see showsOrder. A new
+	// job then keeps the written order.
 	Shows bool
-	// RulesOutEdits is true if only the written order can follow some edit of an equality.
+	// RulesOutEdits is true if the other order would keep the user from editing an equality later
+	// without losing state; see joinsTablesBesideStream. A new job then keeps the written order.
 	RulesOutEdits bool
 }
 
-// add notes a range once, although a view may be checked several times.
+// add notes the joins of chain as a range with the flags of added. It ignores a range that it has
+// already, because a view may be checked several times.
 func (o *JoinOrder) add(chain []*syntax.Join, added catalog.JoinRange) {
 	for _, def := range chain {
 		added.Joins = append(added.Joins, def.Pos)
@@ -60,7 +63,8 @@ type factor struct {
 	filters []*syntax.Expr
 	// partners are the inputs with which it has an equality.
 	partners []*factor
-	// misplaced is true if the input follows a partner only in the better order.
+	// misplaced is true if a partner precedes the input in the better order, but none does in the
+	// written order.
 	misplaced bool
 }
 
@@ -120,6 +124,7 @@ func (p product) otherOrder() []*factor {
 // exists. connected is the result of connectedOrder.
 func (p product) joinForJob(chain []*syntax.Join, connected []*factor) *clause.Input {
 	other, facts := p.otherOrder(), &p.c.script.JoinOrder
+	// The connected order differs only if it gives some join an equality that it lacks as written.
 	helps := !slices.Equal(connected, p.factors)
 	if helps && p.starOrder() == nil && p.joinsTablesBesideStream() {
 		facts.RulesOutEdits = true
@@ -143,8 +148,10 @@ func (p product) joinForJob(chain []*syntax.Join, connected []*factor) *clause.I
 
 func (f *factor) isStream() bool { return !f.Updating }
 
-// starOrder returns nil unless the last input is the only stream, and has an equality with each table.
-// The stream then comes second whichever equalities the tables have, so an edit of those does not move it.
+// starOrder returns the other order for FROM t1, t2, ..., s, where s is the only stream and has an
+// equality with each table. That order is t1, s, t2, and so on. It does not depend on the
+// equalities among the tables, so an edit of those does not change it. For any other FROM,
+// starOrder returns nil.
 func (p product) starOrder() []*factor {
 	last := len(p.factors) - 1
 	stream, tables := p.factors[last], p.factors[:last]
@@ -155,15 +162,19 @@ func (p product) starOrder() []*factor {
 	return slices.Insert(slices.Clone(tables), 1, stream)
 }
 
-// joinsTablesBesideStream reports whether the written order joins two tables, and also has a stream.
-// A backfill can change the key of that join. In another order, the stream may be stored under that key.
+// joinsTablesBesideStream reports whether the factors include at least two tables and a stream. If
+// the user edits the equality between two tables, their join can be recomputed from their stored
+// rows. In another order, the stream may be stored under the key of that equality, which rules that
+// out.
 func (p product) joinsTablesBesideStream() bool {
 	tables := len(slices.DeleteFunc(slices.Clone(p.factors), (*factor).isStream))
 	return tables > 1 && tables < len(p.factors)
 }
 
-// isNoWrittenKey reports whether e is an equality of several inputs that no join in the written order
-// has in its key, such as a.n + c.n = b.n. It stays a filter, so that it can be edited.
+// isNoWrittenKey reports whether e is an equality of three or more inputs that no join in the
+// written order has in its key. One operand of a key reads only the input that is joined last. In
+// FROM a, b, c, neither operand of a.n + c.n = b.n reads only c. Such an equality stays a filter in
+// the other order too, so that the user can edit it without changing the key of stored state.
 func (p product) isNoWrittenKey(e *syntax.Expr) bool {
 	if !syntax.IsCallOf(e, "=") {
 		return false
@@ -181,12 +192,14 @@ func (p product) reads(e *syntax.Expr, f *factor) bool {
 	return e.Contains(func(e *syntax.Expr) bool { return syntax.IsColumnName(e) && p.names(e, f) })
 }
 
-// mayHaveTimeBounds reports whether another order could change the event time of the result.
+// mayHaveTimeBounds reports whether all factors are streams with a WATERMARK. Their joins may then
+// be interval joins, and another order could change the event time of the result.
 func (p product) mayHaveTimeBounds() bool {
 	return !slices.ContainsFunc(p.factors, func(f *factor) bool { return f.Updating || !f.Timed })
 }
 
-// owner returns the input that has all columns of e, or nil.
+// owner returns the only input that e reads. It returns nil if e reads none or several, has an
+// aggregate, or is not valid over that input alone.
 func (p product) owner(e *syntax.Expr) (only *factor) {
 	for _, f := range p.factors {
 		switch {
@@ -200,7 +213,8 @@ func (p product) owner(e *syntax.Expr) (only *factor) {
 	return only
 }
 
-// names reports whether a column belongs to f. In customer.id, a table goes before a column of that name.
+// names reports whether a column belongs to f. In customer.id, customer may be a table or a ROW
+// column. If any factor has such a table, the name means the table.
 func (p product) names(column *syntax.Expr, f *factor) bool {
 	hasTable := func(f *factor) bool { return syntax.MatchNames(column.Table, f.Names.Tables) != nil }
 	if column.Table.Text != "" && slices.ContainsFunc(p.factors, hasTable) {
@@ -251,7 +265,8 @@ func (p product) connectedOrder() (order []*factor) {
 	return order
 }
 
-// warnOfOrder warns of each input that follows a partner only in the better order, and marks it.
+// warnOfOrder warns of each input that has a partner before it in the better order, but none in the
+// written order. It marks those inputs as misplaced.
 func (p product) warnOfOrder(better []*factor) {
 	for _, f := range p.factors {
 		if partner := f.partnerBefore(better); partner != nil && f.partnerBefore(p.factors) == nil {
@@ -308,7 +323,9 @@ func (p product) join(order []*factor) *clause.Input {
 	return in
 }
 
-// showsOrder reports whether the results or the errors of a join can depend on its place among others.
+// showsOrder reports whether the results or the errors of a join can depend on its place among
+// others. That is so if it forgets rows, by time bounds or a TTL, or if its key can fail for a row
+// that another join would have dropped first.
 func showsOrder(j *relation.Join) bool {
 	forgetsOrFails := func(s *relation.Side) bool {
 		return s.TTL != "" && s.TTL != connector.Forever || s.Key != nil && s.Key.CanFail()

@@ -26,8 +26,9 @@ func trialConjuncts(e *syntax.Expr, names *clause.Scope) []*expr.Expr {
 	return trial.Conjuncts(names.Try(e))
 }
 
-// guardsFirst combines the conditions of ON with where. A join checks those that can fail last, wherever
-// they are written, and its key may come from where.
+// guardsFirst combines the conditions that were moved from ON with where. A join checks the
+// conditions that can fail last, wherever they are written, and its key may come from where. To
+// keep that protection, if a condition of ON can fail, all conditions that cannot fail come first.
 func guardsFirst(on []*syntax.Expr, where *syntax.Expr, names *clause.Scope) *syntax.Expr {
 	all := slices.Concat(on, syntax.SplitAnd(where))
 	if _, failing := splitGuards(on, names); failing == nil {
@@ -37,7 +38,8 @@ func guardsFirst(on []*syntax.Expr, where *syntax.Expr, names *clause.Scope) *sy
 	return syntax.AllOf(append(guards, failing...))
 }
 
-// splitGuards separates the conditions that cannot fail from the others.
+// splitGuards separates the conditions that cannot fail from the others. A condition that has both
+// kinds, such as x BETWEEN 1 AND 10 / n, is split further.
 func splitGuards(conditions []*syntax.Expr, names *clause.Scope) (guards, failing []*syntax.Expr) {
 	for _, e := range conditions {
 		bound := trialConjuncts(e, names)
@@ -67,7 +69,10 @@ func partsOfCondition(e *syntax.Expr) []*syntax.Expr {
 	return nil
 }
 
-// keyMayFail reports whether a join may get a key that can fail from on or WHERE. No guard precedes a key.
+// keyMayFail reports whether a join may get a key that can fail, such as a.x / a.n = b.y, from the
+// conditions in on or from WHERE. A key is computed before any guard is checked. An equality that
+// reads a single input, or has a constant operand, does not count as a key. all has the columns of
+// the whole FROM.
 func (p product) keyMayFail(on []*syntax.Expr, all *clause.Scope) bool {
 	isFailingEquality := func(e *expr.Expr) bool {
 		if e.Calls("NOT") && e.Args[0].Calls("IS DISTINCT FROM") {
@@ -82,8 +87,10 @@ func (p product) keyMayFail(on []*syntax.Expr, all *clause.Scope) bool {
 	})
 }
 
-// areKeys reports whether the keys of the last n joins of an order ensure all conditions. A join
-// without a stream may have only a primary key as its key.
+// areKeys reports whether each of the conditions becomes a part of the key of one of the last n
+// joins of order. The joins then drop the same rows as ON did, without waiting for WHERE. An
+// equality counts only if its join has a stream among its inputs, because a join of tables may use
+// nothing but a primary key as its key.
 func (p product) areKeys(conditions []*syntax.Expr, order []*factor, n int, all *clause.Scope) bool {
 	isFilter := func(e *syntax.Expr) bool {
 		a, b, ok := p.equated(e)
@@ -109,8 +116,10 @@ func (p product) needsGuard(later []*syntax.Join, all *clause.Scope) bool {
 	})
 }
 
-// keepGuardsOfSubqueries withdraws the orders in which a subquery may fail for a row that ON drops.
-// Subqueries are joined before WHERE.
+// keepGuardsOfSubqueries removes from the script's JoinOrder the orders that are unsafe for the
+// subqueries that o has joined. Subqueries are joined before WHERE is applied. If an order leaves
+// the conditions of ON to WHERE (JoinRange.Unfiltered), a subquery would see rows that ON drops,
+// and might fail for them.
 func keepGuardsOfSubqueries(o *enclosing) {
 	order := &o.c.script.JoinOrder
 	order.Ranges = slices.DeleteFunc(order.Ranges, func(r catalog.JoinRange) bool {
@@ -118,7 +127,8 @@ func keepGuardsOfSubqueries(o *enclosing) {
 	})
 }
 
-// mayFailFor reports whether the steps that make joined from base may fail for a row of base.
+// mayFailFor reports whether the joins that make joined from base may fail for a row of base. To be
+// safe, it also returns true for a step that is no join, and for a subquery that itself reads base.
 func mayFailFor(base, joined *relation.Relation) bool {
 	seen := map[*relation.Relation]bool{}
 	var readsBase func(*relation.Relation) bool

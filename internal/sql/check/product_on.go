@@ -24,7 +24,9 @@ func joinsBeforeWhere(def *syntax.Join) []*syntax.Join {
 	return append(joinsBeforeWhere(def.Left.Join), def)
 }
 
-// withProducts returns a copy of def whose reordered joins lack ON, and the conditions of those.
+// withProducts returns a copy of def in which the joins that moved lists have no ON, and so form a
+// product. It also returns the conditions that it has removed. If there are none, it returns def
+// itself.
 func withProducts(def *syntax.Join, moved []catalog.JoinRange) (_ *syntax.Join, conditions []*syntax.Expr) {
 	var last *syntax.Join
 	for _, written := range joinsBeforeWhere(def) {
@@ -49,6 +51,8 @@ func withProducts(def *syntax.Join, moved []catalog.JoinRange) (_ *syntax.Join, 
 // findProducts notes the joins with ON that would have another order as a product. def is a whole FROM
 // that has been checked, and from is its result.
 func findProducts(c *checker, q clause.Context, def *syntax.Join, from *clause.Input) {
+	// A series of joins ends at an outer or a special join, at a right side that a rewrite has
+	// supplied, and at an ON with a subquery.
 	interrupts := func(j *syntax.Join) bool {
 		return !isPlainInner(j) || c.checked[j.Right] != nil || j.On.Contains(syntax.IsSubquery)
 	}
@@ -66,7 +70,9 @@ func findProducts(c *checker, q clause.Context, def *syntax.Join, from *clause.I
 
 func hasOn(def *syntax.Join) bool { return def.On != nil }
 
-// forTrials returns a scope in which reading a column does not make a join carry it.
+// forTrials returns a copy of names for binding expressions whose results are thrown away. A join
+// stores each column that some expression reads (Column.Use). Reading a column of the copy does not
+// count for that.
 func forTrials(names *clause.Scope) *clause.Scope {
 	trial := *names
 	trial.Columns = slices.Clone(names.Columns)

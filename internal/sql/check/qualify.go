@@ -19,7 +19,8 @@ import (
 // condition needs. The outer one applies the condition as its WHERE, and leaves those further
 // columns out.
 
-// qualify checks a query with QUALIFY as a subquery with WHERE around it.
+// qualify checks a query whose QUALIFY limits a rank such as ROW_NUMBER, and so becomes a top-N.
+// qualifyOver handles the other window functions. It returns nil after an error.
 func (c *checker) qualify(name string, s *syntax.Select) *relation.Relation {
 	inner := *s
 	inner.Qualify, inner.Items = nil, slices.Clone(s.Items)
@@ -65,7 +66,8 @@ func unselected(e *syntax.Expr, selected *clause.Scope, from bind.OuterNames) *s
 	return nil
 }
 
-// selectNumbers moves each ROW_NUMBER of e to the items of s, and returns e with its alias instead.
+// selectNumbers moves each rank of e, such as ROW_NUMBER, to the items of s. It returns e with the
+// alias of the new item in its place.
 func selectNumbers(e *syntax.Expr, s *syntax.Select) *syntax.Expr {
 	if e.Over != nil {
 		alias := syntax.Name{Pos: e.Pos, Text: bind.QualifyAlias}
@@ -108,8 +110,10 @@ func qualifyOver(c *checker, name string, s *syntax.Select) *relation.Relation {
 	return groups.DistinctOf(c.Builder, r, relation.Group{Pos: s.Pos, TTL: ttl})
 }
 
-// selectOperands moves the window functions, the aggregates and the input columns of e to the items
-// of s. It returns e with their aliases instead.
+// selectOperands moves the window functions, the aggregates, the window bounds such as TUMBLE_END
+// and the input columns of e to the items of s. It returns e with the aliases of the new items in
+// their place. aliases has one entry for each original item. A reference to one of those stays,
+// because only the outer query can resolve it.
 func selectOperands(e *syntax.Expr, s *syntax.Select, aliases []string) *syntax.Expr {
 	isAlias := func(e *syntax.Expr) bool {
 		return syntax.IsColumnName(e) && e.Table.Text == "" && syntax.MatchNames(e.Name, aliases) != nil

@@ -16,6 +16,9 @@ import (
 	"github.com/weirstream/weir/internal/sql/syntax"
 )
 
+// This file checks a single SELECT. block passes a query with QUALIFY, subqueries or OVER to the
+// file that rewrites it, and selectOver builds the steps of a plain one.
+
 // query returns a new relation with a Query, or nil if an error leaves its columns unknown.
 func (c *checker) query(name string, s *syntax.Select) *relation.Relation {
 	return ranks.Complete(c.Builder, c.block(name, s))
@@ -75,6 +78,8 @@ func (c *checker) selectOver(q clause.Context, s *syntax.Select, in *clause.Inpu
 	joins.RequireHintedTables(c.Builder, s, in)
 	ttl, _ := c.Hints(s) // without the entries that the joins have used
 	in.Names.Updating = in.Updating
+	// PROCTIME() over rows that change needs a stored time, so that a row has the same value when
+	// it is taken back.
 	if in.Updating && in.Condition == nil && s.Contains(syntax.CallsProcTime) {
 		windows.StampRows(c.Builder, q, s.Pos, in)
 	}
@@ -113,10 +118,11 @@ func (c *checker) selectOver(q clause.Context, s *syntax.Select, in *clause.Inpu
 	}
 }
 
-// items returns the SELECT list with Name and Value, or nil after an error.
+// items checks the SELECT list, and returns its columns with Name and Value, or nil after an error.
 func (c *checker) items(names *clause.Scope, s *syntax.Select) (columns []relation.Column) {
 	for _, item := range names.SpreadRows(c.Binder, s.Items) {
 		switch e := item.Expr; {
+		// This rank is computed by a later step; see package ranks. The value 0 is a placeholder.
 		case e.Over != nil && !ranks.CountsByTime(c.Builder, names, s, e):
 			name := cmp.Or(item.Alias.Text, fmt.Sprint(bind.Unnamed, len(columns)))
 			columns = append(columns, relation.Column{Name: name, Value: c.Place(e.Pos, expr.IntLiteral(0)), Over: e.Over})

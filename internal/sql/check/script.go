@@ -31,6 +31,7 @@ type Script struct {
 	// Last has the outputs of the last SELECT or EXPLAIN, and LastPos its position.
 	Last    []*relation.Output
 	LastPos syntax.Pos
+	// Explain is true if that last statement is an EXPLAIN.
 	Explain bool
 	// JoinOrder describes the joins in the order that was checked.
 	JoinOrder JoinOrder
@@ -65,15 +66,18 @@ type checker struct {
 	// visible has the tables and views, and then the entries of the enclosing WITH clauses.
 	visible    []binding
 	viewInputs viewInputs
-	// views has the views that may have a further form.
+	// views has the views that may differ in the second form; see streams.go.
 	views map[*relation.Relation]*declaredView
 	// final is true if the caller sorts the rows of a SELECT statement.
 	final bool
 
+	// checked has the inputs that rewritten queries read, and derivedTables counts the derived
+	// tables to give each its own qualifier; see derived.go.
 	checked       checkedInputs
 	derivedTables int
-	trial         *lookupTrial
-	// sides has the latest result for each side of a join.
+	// trial notes the joins that could be lookups, and may convert them; see lookup_advice.go.
+	trial *lookupTrial
+	// sides has the latest checked input for each side of a join. findOrders reads it.
 	sides map[*syntax.From]*clause.Input
 }
 
@@ -129,6 +133,7 @@ func checkWith(
 	for _, s := range statements {
 		switch s := s.(type) {
 		case *syntax.Explain:
+			// EXPLAIN shows the plan of a job, even if the caller would run the script once.
 			c.RunsOnce, c.tables.InMemory, c.tables.RenamesTopics = false, false, false
 		case *syntax.Insert:
 			c.tables.Inserted = append(c.tables.Inserted, s.Table)
@@ -164,6 +169,8 @@ func checkWith(
 	return &c.script
 }
 
+// statement checks one statement, and adds what it declares or writes to the checker and its
+// script.
 func (c *checker) statement(statement syntax.Statement) {
 	c.viewInputs.current = nil
 	switch s := statement.(type) {
@@ -199,6 +206,8 @@ func (c *checker) declare(name syntax.Name, r *relation.Relation) {
 	c.visible = append(c.visible, binding{name.Text, r})
 }
 
+// isNew reports whether no table or view has the name yet. A duplicate is an error, unless mayExist
+// is true for IF NOT EXISTS.
 func (c *checker) isNew(name syntax.Name, mayExist bool) bool {
 	exists := slices.ContainsFunc(c.visible, func(b binding) bool { return b.name == name.Text })
 	if exists && !mayExist {
@@ -223,6 +232,8 @@ func (c *checker) lookup(name syntax.Name) *relation.Relation {
 	return nil
 }
 
+// view checks the query of a view or of an entry of WITH, and applies its list of column names.
+// name begins the names of its steps. It returns nil after an error.
 func (c *checker) view(name string, v *syntax.View) *relation.Relation {
 	r := ranks.Limited(c.Builder, ranks.WithoutOrder(c.Builder, c.block(name, v.Query)))
 	if r != nil {

@@ -53,8 +53,9 @@ func overSessions(c *checker, q clause.Context, s *syntax.Select, in *clause.Inp
 	return r
 }
 
-// sharedRows returns a function that builds another variant of view on demand, by calling check. It
-// caches the result, so that all readers share the same steps.
+// sharedRows returns a function that builds another variant of view on demand, by calling check.
+// The variant gets the column names of view. The function caches it, so that all readers share the
+// same steps, and returns nil after an error.
 func sharedRows(c *checker, view *relation.Relation, check func() *relation.Relation) func() *relation.Relation {
 	var shared *relation.Relation
 	var warnings []syntax.Error

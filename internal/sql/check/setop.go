@@ -67,7 +67,9 @@ func (s setOperation) grows(branches []*relation.Relation) bool {
 	return slices.ContainsFunc(branches, (*relation.Relation).GrowsWithStream)
 }
 
-// describe derives the facts of a union from its branches.
+// describe derives the facts of a union from its branches. If any branch is a table, the union is a
+// table too. SQL cannot name its key, so the name of that key is a phrase for error messages. Its
+// columns then have no timing.
 func (s setOperation) describe(all *relation.Relation) {
 	all.Loadable, all.Grows = true, slices.ContainsFunc(all.Union, (*relation.Relation).GrowsWithStream)
 	for _, b := range all.Union {
@@ -106,6 +108,7 @@ func (s setOperation) occurrences(all *relation.Relation) *expr.Expr {
 			s.Apply(at, "CASE", from, expr.IntLiteral(1), expr.Null()))
 		counts = append(counts, s.Place(at, count))
 	}
+	// EXCEPT gives min(first, 1) - others, which is positive only if no other branch has the row.
 	switch s.op {
 	case syntax.Except:
 		return s.Apply(at, "-", s.Apply(at, "LEAST", counts[0], expr.IntLiteral(1)), counts[1])
@@ -138,6 +141,7 @@ func (s setOperation) selectFrom(in *clause.Input) *relation.Relation {
 
 // values checks VALUES, which becomes UNNEST of a constant ARRAY. It returns nil after an error.
 func (s setOperation) values(name string, rows [][]*syntax.Expr) *relation.Relation {
+	// pairs has the arguments of NAMED_ROW for each row: a name and a value for each column.
 	at, pairs := rows[0][0].Pos, make([][]*expr.Expr, len(rows))
 	for _, row := range rows {
 		if len(row) != len(rows[0]) {

@@ -21,7 +21,8 @@ import (
 // declaredView is what is needed to check a view again in the second form.
 type declaredView struct {
 	definition *syntax.View
-	visible    []binding
+	// visible has the tables and views that existed when the view was declared.
+	visible []binding
 	// second is the view in the second form, or nil until a statement needs that.
 	second *relation.Relation
 	// lenient is true if the view needs a fallback.
@@ -51,8 +52,9 @@ func (p progress) restore(c *checker) {
 
 func (p progress) hasNewErrors(c *checker) bool { return len(c.Errors) > len(p.report.Errors) }
 
-// inEitherForm checks a statement, and reports whether the result has the second form. Fallbacks come
-// last, so that they change no statement which is valid without them.
+// inEitherForm checks a statement by calling check, and reports whether the result has the second
+// form. It allows fallbacks only if the statement is invalid in both forms and some step has asked
+// for one. Fallbacks thus change no statement that is valid without them.
 func inEitherForm[T any](c *checker, check func() *T) (result *T, second bool) {
 	start := progressOf(c)
 	c.Forms.Fallbacks = 0
@@ -131,6 +133,8 @@ func declareView(c *checker, v *syntax.View) {
 		lenient = c.Forms.Lenient
 		return c.view(v.Name.Text, v)
 	})
+	// A view in the second form needs no further check, unless it ends in a ranking whose form its
+	// reader still chooses.
 	if r != nil && (!second || r.Numbering.HasTwoForms()) {
 		c.views[r] = &declaredView{definition: v, visible: slices.Clone(c.visible), lenient: lenient}
 	}

@@ -18,9 +18,11 @@ import (
 type subquery struct {
 	outer *enclosing
 	expr  *syntax.Expr
-	// alias is that of its first table or of LATERAL, and names its state.
+	// alias is the alias of LATERAL, or else of the subquery's first table. It is a part of the
+	// names of the subquery's steps, and so of their state.
 	alias string
-	// operands are compared with the values of rows.
+	// operands are the left side of IN, ANY or ALL, such as a and b in (a, b) IN (SELECT ...). They
+	// are compared with rows.values.
 	operands []*syntax.Expr
 	rows     correlation
 	// names are those of the SELECT list.
@@ -31,7 +33,8 @@ type subquery struct {
 	present *syntax.Expr
 }
 
-// openSubquery checks the query of e. It returns nil after an error.
+// openSubquery checks the query of e, and that it has one column for each operand, or a single
+// column without operands. EXISTS may have any number. It returns nil after an error.
 func openSubquery(o *enclosing, e *syntax.Expr) *subquery {
 	s := readSubquery(o, e, "")
 	if s == nil {
@@ -74,7 +77,9 @@ func firstAlias(f *syntax.From) string {
 	return cmp.Or(f.Alias.Text, f.Table.Text, "subquery")
 }
 
-// context returns the names and hints of the step of s with a role, which is empty or starts with a dash.
+// context returns the name and the hints for one step of s. A subquery may need several steps, and
+// role tells their names apart. It is empty or a suffix such as "-exists". The former name of the
+// step comes from the subquery's own hint PREVIOUSLY, or else from that of the enclosing query.
 func (s *subquery) context(role string) clause.Context {
 	outer := s.outer.q
 	q := clause.Context{Name: outer.Name + "-" + s.alias + role, Hints: slices.Concat(outer.Hints, s.expr.Query.Hints)}
@@ -146,7 +151,9 @@ func (s *subquery) read(def syntax.Select) {
 	}
 }
 
-// hidesCorrelation reports whether a subquery over an array within def names a table of the enclosing query.
+// hidesCorrelation reports whether def contains a subquery over an array, such as (SELECT SUM(x)
+// FROM UNNEST(list) AS x), that names a table of the enclosing query. No rewriter enters the
+// clauses of such a subquery, so that reference could not become a part of a join.
 func hidesCorrelation(def *syntax.Select, isOuter func(*syntax.Expr) bool) bool {
 	isOfOuterTable := func(e *syntax.Expr) bool { return e.Table.Text != "" && isOuter(e) }
 	return def.Contains(func(e *syntax.Expr) bool { return e.Mentions(isOfOuterTable) })
@@ -193,6 +200,8 @@ func (s *subquery) readCorrelated(def *syntax.Select, in *clause.Input, isOuter 
 		}
 	}
 	grouped, t := hasGroups(def), newDerivedTable(s.outer.c, in.Names)
+	// EXISTS never reads the SELECT list. Only the items that are not valid over the subquery's own
+	// input stay, so that their errors, if any, are reported below.
 	if s.expr.Text == syntax.Exists && !grouped && def.Order == nil {
 		def.Items = slices.DeleteFunc(def.Items, func(i syntax.Item) bool { return !in.Names.Try(i.Expr).Has(expr.HasError) })
 	}
@@ -208,6 +217,8 @@ func (s *subquery) readCorrelated(def *syntax.Select, in *clause.Input, isOuter 
 	case s.outer.failed():
 	case grouped && def.GroupBy == nil:
 		s.joinOnlyRow(def)
+	// Groups, LIMIT and DISTINCT must be applied for each enclosing row. Duplicates matter only to
+	// a scalar subquery, for which a second row is an error.
 	case grouped, def.Order != nil, def.Distinct && s.expr.Text == syntax.Scalar:
 		s.rows = s.perOuterRow("", s.rows, distinctByGroups(def))
 	default:
@@ -264,6 +275,7 @@ func (s *subquery) selecting(t *derivedTable, isOuter func(*syntax.Expr) bool, p
 // group exists, so its items and HAVING are computed after the join.
 func (s *subquery) joinOnlyRow(def *syntax.Select) {
 	var calls []*syntax.Expr
+	// The last entry of list is HAVING, which becomes s.present.
 	list := append(s.rows.values, cmp.Or(def.Having, syntax.LiteralAt(def.Pos, types.Boolean, "TRUE")))
 	syntax.Rewriter(func(e *syntax.Expr) *syntax.Expr {
 		if isGroupAggregate(e) {
@@ -286,6 +298,7 @@ func (s *subquery) joinOnlyRow(def *syntax.Select) {
 	if def.Having != nil {
 		s.present = s.call("IS TRUE", s.present)
 	}
+	// LIMIT 0 and any OFFSET skip the only row.
 	if def.Order != nil && (def.Order.Limit == 0 || def.Order.Offset > 0) {
 		s.present = syntax.LiteralAt(def.Pos, types.Boolean, "FALSE")
 	}

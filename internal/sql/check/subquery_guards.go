@@ -61,7 +61,9 @@ func toReach(e *syntax.Expr, i int) (conditions []*syntax.Expr) {
 	return conditions
 }
 
-// whenCondition returns the condition that argument k of a CASE or an IF stands for, or nil.
+// whenCondition returns the condition that argument k of a CASE or an IF stands for, or nil. The
+// arguments of CASE and IF are pairs of a condition and its result. CASE OF is CASE x WHEN ...,
+// which has x first, and then pairs of a value to compare and its result.
 func whenCondition(e *syntax.Expr, k int) *syntax.Expr {
 	switch {
 	case (syntax.IsCallOf(e, "CASE") || syntax.IsCallOf(e, "IF")) && k%2 == 0:
@@ -72,7 +74,9 @@ func whenCondition(e *syntax.Expr, k int) *syntax.Expr {
 	return nil
 }
 
-// guardJoin tells the last join under which conditions the current subquery is read.
+// guardJoin tells the last join under which conditions the current subquery is read. It leaves out
+// a condition that the join cannot compute from a single row of its left side, such as one with an
+// aggregate, OVER or the bound of a hopping window.
 func (o *enclosing) guardJoin() {
 	j := o.in.Join
 	for _, e := range o.readIf {

@@ -80,7 +80,9 @@ func (s *subquery) anyOf(value *syntax.Expr) *syntax.Expr {
 	return s.call("ITEM", list, one)
 }
 
-// selectsOneRow reports whether LIMIT 1 or constants for the rest of the key rule out a second row.
+// selectsOneRow reports whether the subquery has at most one row for each enclosing row. That is so
+// with LIMIT 1, or if WHERE equates with a constant each part of the unique key that no equality
+// with the enclosing query fixes.
 func (s *subquery) selectsOneRow() bool {
 	if order := s.expr.Query.Order; order != nil && order.Limit == 1 {
 		return true
@@ -135,13 +137,15 @@ func onlyGainsRows(r *relation.Relation) bool {
 	return onlyGainsRows(r.Query.Input)
 }
 
-// exists is true if a row meets the conditions. Unlike a count, MAX(1) does not change with each row.
+// exists joins what it needs, and returns an expression that is true if a row of the subquery meets
+// the conditions. It uses MAX(1), which unlike a count does not change with each row.
 func (s *subquery) exists(role string, conditions ...*syntax.Expr) *syntax.Expr {
 	one := s.call("MAX", syntax.LiteralAt(s.expr.Pos, types.Int, "1"))
 	return s.call("NOT", s.call("IS NULL", s.aggregated(role, s.rows.where(conditions...), one)[0]))
 }
 
-// anyRow is true if a row matches the operands. Otherwise it is null if a comparison is null.
+// anyRow returns the expression for IN or ANY. As SQL demands, it is true if a row matches the
+// operands. Otherwise it is null if the comparison with some row is null, and else false.
 func (s *subquery) anyRow() *syntax.Expr {
 	result := func(found, unknown *syntax.Expr) *syntax.Expr {
 		return s.call("OR", s.call("IS TRUE", found), s.call("AND", s.call("IS TRUE", unknown), s.null()))
@@ -184,7 +188,8 @@ func (s *subquery) anyRow() *syntax.Expr {
 	return result(found, unknown(results[0]))
 }
 
-// aggregated joins aggregates of rows, and returns the expression for each.
+// aggregated joins the aggregates in calls over rows, and returns the expression for each. The left
+// join gives null for an enclosing row without a group, so a count is converted to 0.
 func (s *subquery) aggregated(role string, rows correlation, calls ...*syntax.Expr) []*syntax.Expr {
 	results := s.joinValues(role, rows, true, calls...)
 	for i, e := range calls {
@@ -201,8 +206,10 @@ func isCountingSubquery(e *syntax.Expr) bool {
 	return syntax.IsSubquery(e) && e.Text == syntax.Scalar && e.Query.Contains(isCount)
 }
 
-// nullAtZero returns the rewriter that makes a divisor with a count null instead of zero. A row can
-// reach the join before its count, even a count that includes the row. That must not stop the job.
+// nullAtZero returns the rewriter that turns x / d into x / NULLIF(d, 0), and likewise for a
+// remainder, if counts is true for some part of d. A row can reach the join before its count does,
+// even a count that includes the row. The divisor is then zero for a moment, which must not stop
+// the job.
 func nullAtZero(counts func(*syntax.Expr) bool) syntax.Rewriter {
 	return func(e *syntax.Expr) *syntax.Expr {
 		divides := syntax.IsCallOf(e, "/") || syntax.IsCallOf(e, "%") || syntax.IsCallOf(e, "MOD")

@@ -9,7 +9,9 @@ import (
 	"github.com/weirstream/weir/internal/sql/syntax"
 )
 
-// The options of a function. An entry with a final dot is a prefix.
+// These are the options of CREATE FUNCTION. functionOptions apply to every function, and
+// serviceOptions only to one that calls a service over HTTP. An entry with a final dot is a prefix,
+// as for 'headers.Authorization'.
 var (
 	functionOptions = []string{"batch", "lanes", "on_error", "dead_letter"}
 	serviceOptions  = []string{
@@ -19,6 +21,8 @@ var (
 
 var functionName = regexp.MustCompile(`^[A-Za-z]\w{0,63}$`)
 
+// declareFunction checks the name and the option keys of CREATE FUNCTION, and adds the function to
+// the script. A function either has LANGUAGE GO, or needs the url or the socket of its service.
 func (s *Script) declareFunction(f *syntax.Function, report *syntax.Report) {
 	name := f.Name
 	locates := func(o syntax.Option) bool { return o.Key == "url" || o.Key == "socket" }

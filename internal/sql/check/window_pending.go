@@ -12,7 +12,9 @@ import (
 // stays pending, and the query that groups its rows takes over its columns and its filter.
 // sessions.go serves the other readers of a session.
 
-// resume returns the input of a query with a pending window, with the columns of that query.
+// resume returns the input for a query that reads r, a view or a subquery with a pending window.
+// That input is the one of r itself, with its window. Its columns compute the SELECT list of r, and
+// its Condition is the WHERE of r.
 func resume(r *relation.Relation, alias string) *clause.Input {
 	columns := slices.Clone(r.Columns)
 	for i := range columns {

@@ -26,7 +26,8 @@ type Catalog struct {
 	TableOf func(topic string) (_ *syntax.CreateTable, warnings []string)
 	// Columns returns the columns of a table that lists none. It may be nil.
 	Columns func(*tabledef.Table) ([]syntax.ColumnDef, error)
-	// InMemory is true if the caller runs the INSERT statements into the tables without an input.
+	// InMemory is true if the caller runs the INSERT statements itself, without Kafka. A table that
+	// has no input file then has the rows that the script inserts into it.
 	InMemory bool
 	// InMillis is true for a job whose state and keys have only the milliseconds of a TIMESTAMP(6).
 	InMillis bool
@@ -60,6 +61,8 @@ func (d *Tables) standIn(t *tabledef.Table) {
 	isInserted := t.Definition.Query != nil || slices.ContainsFunc(d.Inserted, func(name syntax.Name) bool {
 		return len(syntax.MatchNames(name, []string{t.Name})) > 0
 	})
+	// The table is neither a destination, nor print or blackhole (Trial), nor an operator or a
+	// source of a pipeline file (Stream).
 	isTopic := t.Destination == nil && t.Trial == "" && t.Stream == ""
 
 	switch {
@@ -82,8 +85,8 @@ func (d *Tables) FileOf(table syntax.Name) string {
 	return ""
 }
 
-// inputOf returns the name of the input that a declared table reads. A topic with a PRIMARY KEY
-// needs options, because of its tombstones.
+// inputOf returns the name of the input that a declared table reads like a file, or "". That is an
+// entry of Files, or the topic that a table without options is named after.
 func (d *Tables) inputOf(def *syntax.CreateTable) string {
 	if d.isBareTopic(def) {
 		return def.Name.Text
@@ -91,7 +94,8 @@ func (d *Tables) inputOf(def *syntax.CreateTable) string {
 	return d.FileOf(def.Name)
 }
 
-// isBareTopic reports whether a table without options has the name of a topic, and of no file.
+// isBareTopic reports whether a table without options has the name of a topic, and of no file. A
+// table with a PRIMARY KEY does not count: it needs options, because its topic has tombstones.
 func (d *Tables) isBareTopic(def *syntax.CreateTable) bool {
 	isBare := def.Options == nil && def.PrimaryKey == nil && d.FileOf(def.Name) == ""
 	return isBare && d.Topic != nil && d.Topic(def.Name.Text) == nil
@@ -118,7 +122,9 @@ func (d *Tables) UndeclaredTopic(name syntax.Name, known []string) *relation.Rel
 	return r
 }
 
-// definitionOf returns the declaration of an undeclared topic. All its parts are at the given name.
+// definitionOf returns the declaration of an undeclared topic. It has only the name, unless
+// Catalog.TableOf finds that the topic has the rows of a table. The script has no text for the
+// declaration, so its columns, key and options get the position of the name, for error messages.
 func (d *Tables) definitionOf(name syntax.Name) *syntax.CreateTable {
 	def := &syntax.CreateTable{Name: name}
 	if d.FileOf(name) != "" {
@@ -148,7 +154,10 @@ func (d *Tables) definitionOf(name syntax.Name) *syntax.CreateTable {
 	return def
 }
 
-// infer puts the columns of the input before those of a table that has no physical column.
+// infer asks Catalog.Columns for the columns of a table that declares no physical column, and puts
+// them before the declared ones. That works for the lines of a file, and for a topic in JSON or
+// Avro. Any other table must declare some column. An inferred STRING that WATERMARK names becomes a
+// TIMESTAMP, and a declared column hides an inferred one with its name.
 func (d *Tables) infer(t *tabledef.Table, def *syntax.CreateTable) {
 	inferable := t.OnLines() && t.Trial == "" ||
 		t.Destination == nil && (t.Format == connector.Avro || t.Format == connector.JSON)
@@ -181,11 +190,13 @@ func (d *Tables) infer(t *tabledef.Table, def *syntax.CreateTable) {
 
 // JoinRange is a series of inner joins in one FROM that can run in a second order.
 type JoinRange struct {
+	// Joins has the position of each join in the script, which identifies it between checks.
 	Joins []syntax.Pos
 	// HasOn is true if one of them has ON. A new job then keeps their written order.
 	HasOn bool
 	// Helps is true if the second order avoids a join without an equality.
 	Helps bool
-	// Unfiltered is the result of that FROM, if the second order leaves rows in it that ON drops.
+	// Unfiltered is the result of that FROM if, in the second order, it has rows that ON would have
+	// dropped, and that only WHERE removes. Otherwise it is nil.
 	Unfiltered *relation.Relation
 }

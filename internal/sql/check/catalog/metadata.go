@@ -11,7 +11,8 @@ import (
 	"github.com/weirstream/weir/internal/sql/types"
 )
 
-// eventMetadata has Flink's metadata of a change event, with its name in a pipeline file.
+// eventMetadata maps Flink's names for the metadata of a Debezium change event to the attribute
+// that has it in a pipeline file, and to its type.
 var eventMetadata = map[string]struct {
 	attribute string
 	kind      types.Kind
@@ -25,8 +26,12 @@ var eventMetadata = map[string]struct {
 	"value.schema":              {"change_connect_schema", types.String},
 }
 
-// attributeOf resolves the name after METADATA FROM. The lines of a file are rows and no change events.
-// Their times are the timestamps of their records, and attribute is empty for the rest, which is null.
+// attributeOf resolves the name after METADATA FROM to an attribute of a record and its type. known
+// is false if t has no such metadata.
+//
+// A Debezium table may be read from a file, whose lines are plain rows and no change events. The
+// times of an event are then the timestamp of the record. For the other metadata of an event,
+// attribute is empty, and the column is null.
 func attributeOf(name string, t *tabledef.Table) (attribute string, _ types.Kind, known bool) {
 	switch m, ofEvent := eventMetadata[name]; {
 	case !ofEvent || t.Format != connector.Debezium:

@@ -30,6 +30,7 @@ func (d *Tables) Declare(def *syntax.CreateTable) *relation.Relation {
 		return nil
 	}
 	r := &relation.Relation{Name: t.Name, Pos: t.Pos, Table: t, Facts: relation.Facts{Updating: def.PrimaryKey != nil}}
+	// Change events update rows even without a PRIMARY KEY. The lines of a file are plain rows.
 	r.Updating = r.Updating || t.Format == connector.Debezium && !t.OnLines()
 	for _, column := range t.Columns {
 		if slices.ContainsFunc(r.Columns, func(other relation.Column) bool { return other.Name == column.Name.Text }) {
@@ -69,6 +70,8 @@ func (d *Tables) keyColumns(r *relation.Relation, names []syntax.Name) {
 	switch changes := t.Upsert || t.Format == connector.Debezium; {
 	case t.Upsert && names == nil, changes && len(t.KeyFields) > 0:
 		d.Errorf(t.Pos, "upsert-kafka and debezium-json take their key from a PRIMARY KEY; declare one, without 'key.fields'")
+	// A table without a format, or in a filesystem, may have a PRIMARY KEY without being
+	// upsert-kafka.
 	case !changes && names != nil && t.Format != "" && !t.IsFiles():
 		d.Errorf(names[0].Pos, "a PRIMARY KEY needs 'connector' = 'upsert-kafka'; for the key of a stream, set 'key.fields'")
 	}
@@ -122,6 +125,8 @@ func (d *Tables) computeColumns(r *relation.Relation, plain []relation.Column) {
 	for i, def := range t.Columns {
 		switch e := def.Computed; {
 		case e == nil:
+		// A row that changes must have the same values when it is taken back. Its PROCTIME() is
+		// therefore the timestamp of its record, which the source copies into the row.
 		case r.Updating && e.Kind == syntax.Call && e.Text == "PROCTIME" && e.Args == nil:
 			r.Columns[i].Read, r.Columns[i].IsProcTime = t.Store("timestamp", expr.ProcTime().Type), true
 		default:
@@ -142,6 +147,7 @@ func (d *Tables) metadata(def syntax.ColumnDef, r *relation.Relation) *expr.Expr
 		return d.Fail(def.Name.Pos, "the metadata %s is of type %s; declare the column so", def.Metadata, t)
 	case attribute == "":
 		return d.Zone.Cast(expr.Null(), def.Type)
+	// The record lacks the name of its topic, so the declared name stands in.
 	case attribute == "topic" && d.RenamesTopics && r.Table.File == "":
 		name, _ := envref.Expand(r.Table.Topic) // reading the topic reports an unset variable
 		return d.Zone.Cast(expr.StringLiteral(name), def.Type)
@@ -149,6 +155,7 @@ func (d *Tables) metadata(def syntax.ColumnDef, r *relation.Relation) *expr.Expr
 		return r.Table.Store("headers_base64", t)
 	case r.Updating:
 		return d.Zone.Cast(r.Table.Store(attribute, t), def.Type.Holding(t))
+	// The attribute timestamp would give the event time, which WATERMARK has replaced.
 	case attribute == "timestamp" && d.hasOtherEventTime(r.Table):
 		return d.Zone.Cast(expr.KafkaTimestamp(t), def.Type.Holding(t))
 	default:
@@ -165,6 +172,8 @@ func (d *Tables) hasOtherEventTime(t *tabledef.Table) bool {
 		return false
 	}
 
+	// The times stay the same if WATERMARK names the Kafka timestamp itself. A column that is no
+	// TIMESTAMP_LTZ has that timestamp shifted into the session's zone, if one is set.
 	return !slices.ContainsFunc(t.Columns, func(c syntax.ColumnDef) bool {
 		isShifted := d.Zone != "" && c.Type.Kind != types.TimestampLTZ
 		return c.Metadata == "timestamp" && !isShifted && strings.EqualFold(c.Name.Text, def.TimeColumn.Text)

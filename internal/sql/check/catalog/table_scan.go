@@ -2,8 +2,10 @@ package catalog
 
 import "github.com/weirstream/weir/internal/sql/relation"
 
-// ScanOf returns the rows of a filesystem or a jdbc table with a PRIMARY KEY as a stream, because they
-// never change. Only FOR SYSTEM_TIME AS OF needs the key. Any other r, also nil, is returned as it is.
+// ScanOf returns the rows of a filesystem or a jdbc table with a PRIMARY KEY as a stream, because
+// they never change. Only a lookup with FOR SYSTEM_TIME AS OF needs the key, and it does not call
+// ScanOf. The stream is a copy of the table without its key, which all readers share. Any other r,
+// also nil, is returned as it is.
 func (d *Tables) ScanOf(r *relation.Relation) *relation.Relation {
 	if r == nil || r.Table == nil || !r.Table.IsFilled() || !r.Updating {
 		return r

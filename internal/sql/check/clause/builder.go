@@ -22,9 +22,11 @@ type Builder struct {
 	// session without grouping by them. A second check may avoid those, by copying each record into
 	// its windows.
 	MissingBounds int
-	// JoinHints has the entries of STATE_TTL that a regular join has used.
+	// JoinHints has the positions of the entries of STATE_TTL that a join has used for one of its
+	// sides.
 	JoinHints map[syntax.Pos]bool
-	Ensured   Ensured
+	// Ensured has the equalities of WHERE that a lookup in a database has checked already.
+	Ensured Ensured
 }
 
 // NewBuilder returns the state before the first statement.
@@ -74,14 +76,17 @@ type StreamForms struct {
 	Fallbacks int
 }
 
-// Isolate begins a check whose result several statements share. Its fallbacks count for none of them.
+// Isolate begins a check whose result several statements share, such as that of a view. lenient
+// tells whether it may use fallbacks. Calling end restores Lenient and Fallbacks, so that those
+// fallbacks do not count for the current statement.
 func (s *StreamForms) Isolate(lenient bool) (end func()) {
 	before := *s
 	s.Lenient = lenient
 	return func() { s.Lenient, s.Fallbacks = before.Lenient, before.Fallbacks }
 }
 
-// FallBack reports whether a step that would be refused may use its fallback.
+// FallBack reports whether a step that would be refused may use its fallback. It counts the request
+// either way, which tells package check that a check with Lenient may succeed.
 func (s *StreamForms) FallBack() bool {
 	s.Fallbacks++
 	return s.Lenient

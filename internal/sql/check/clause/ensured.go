@@ -26,7 +26,8 @@ func (s Ensured) has(condition *syntax.Expr) bool {
 	return syntax.IsCallOf(condition, "=") && s[condition.Args[0].Pos]
 }
 
-// assume returns where without the ensured conditions. It is never nil, so a job keeps its steps.
+// assume returns where without the ensured conditions. If none remains, it returns TRUE and not
+// nil, so that a job keeps the step that filters.
 func (s Ensured) assume(where *syntax.Expr) *syntax.Expr {
 	if len(s) == 0 {
 		return where

@@ -23,7 +23,8 @@ func (s *Scope) SpreadRows(b *bind.Binder, items []syntax.Item) (spread []syntax
 	return spread
 }
 
-// starredValue returns the value before .*, or nil for another item. A table hides a column.
+// starredValue returns the value before .*, as in address.* or (expression).*. It returns nil for
+// any other item, and for a name that is a table: a table hides a column with its name.
 func (s *Scope) starredValue(e *syntax.Expr) *syntax.Expr {
 	switch {
 	case e.Kind != syntax.Star:

@@ -16,6 +16,8 @@ func (b *Builder) Hints(s *syntax.Select) (ttl, previously string) {
 		switch name := strings.ToUpper(h.Name.Text); {
 		case name != "PREVIOUSLY" && name != "STATE_TTL":
 			b.Warnf(h.Name.Pos, "the hint %s is ignored; Weir knows PREVIOUSLY and STATE_TTL", name)
+		// PREVIOUSLY takes exactly one argument, which has no value. STATE_TTL takes one or more
+		// pairs.
 		case len(h.Args) == 0 || len(h.Args) > 1 && name == "PREVIOUSLY" || (h.Args[0].Value == "") != (name == "PREVIOUSLY"):
 			b.Errorf(h.Name.Pos, "expected PREVIOUSLY('old_name') or STATE_TTL('table' = '1 d')")
 		case name == "PREVIOUSLY":
@@ -41,7 +43,8 @@ func TTLEntries(hints []syntax.Hint) (entries []syntax.Option) {
 	return entries
 }
 
-// HintedTTL returns the TTL that STATE_TTL gives to an input of a join, or else ttl.
+// HintedTTL returns the TTL that STATE_TTL gives to the input of a join with the given alias, or
+// else ttl. It marks that entry as used, so that Hints does not apply it to the query's own state.
 func HintedTTL(b *Builder, q Context, alias, ttl string) string {
 	for _, entry := range TTLEntries(q.Hints) {
 		if strings.EqualFold(entry.Key, alias) {

@@ -39,16 +39,21 @@ type Input struct {
 
 // Context is what an input knows of its query.
 type Context struct {
+	// Name begins the names of the query's steps. Previously is its former name, from the hint
+	// PREVIOUSLY, or empty.
 	Name, Previously string
-	Where            *syntax.Expr
-	Hints            []syntax.Hint
-	// On is set for a side of a join that drops the rows of that side without a match.
+	// Where is the WHERE of the query, or nil if the input must take no conditions from it.
+	Where *syntax.Expr
+	Hints []syntax.Hint
+	// On is the ON of the join of which the input is a side. It is set only if that join drops the
+	// rows of this side that have no match, so that the side may apply its conditions early.
 	On *syntax.Expr
 	// Grouped is true with GROUP BY or DISTINCT, and Joined for a side of a join.
 	Grouped, Joined bool
 	// LookedUp is true for the table after FOR SYSTEM_TIME AS OF.
 	LookedUp bool
-	// Misplaced is true for a comma join that has an equality in another order.
+	// Misplaced is true for a join in FROM a, b, c that has no equality as written, but would have
+	// one in another order. Package check has warned of it already.
 	Misplaced bool
 }
 

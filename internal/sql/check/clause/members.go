@@ -21,6 +21,7 @@ type memberPath struct {
 	column *relation.Column
 }
 
+// String returns the path as SQL, such as c.address.city.
 func (p *memberPath) String() string {
 	if p.parent == nil {
 		return strings.TrimPrefix(p.column.Table+"."+syntax.QuoteName(p.Name), ".")
@@ -36,7 +37,7 @@ func (p *memberPath) read(b *bind.Binder, at syntax.Pos) *expr.Expr {
 }
 
 // bareMember resolves a name that no column has to the least nested member of a ROW with that name.
-// It returns nil if there is none.
+// It returns nil if there is none, and reports an error if several are equally deep.
 func bareMember(b *bind.Binder, columns []relation.Column, name syntax.Name) *expr.Expr {
 	var level []*memberPath
 	for i, c := range columns {

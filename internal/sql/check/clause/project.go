@@ -11,7 +11,9 @@ import (
 // This file builds the result columns of a query from its SELECT list. Each column inherits what is
 // known about the input column that it copies, such as being the event time or a part of the key.
 
-// Project completes the columns of r. One that copies one of inputs stays a key or the event time.
+// Project completes the columns of r, which have only Name and Value so far. Each gets a unique
+// field, and the expression that reads it. inputs has the columns that the values read. A copy of a
+// part of the key stays one, and a time gets its timing from those of inputs.
 func (b *Builder) Project(r *relation.Relation, inputs []relation.Column) {
 	special := map[string]relation.Column{}
 	for _, in := range inputs {
@@ -44,7 +46,8 @@ func (b *Builder) Copies(at syntax.Pos, inputs []relation.Column) (columns []rel
 	return columns
 }
 
-// SelectAll returns a further query that copies the columns of another.
+// SelectAll returns a further query that copies the columns of another. role is appended to its
+// name. The caller completes the columns with Project.
 func (b *Builder) SelectAll(of *relation.Relation, role string) *relation.Relation {
 	r := &relation.Relation{Name: of.Name + role, Pos: of.Pos, Facts: of.Facts, Query: &relation.Query{Input: of}}
 	for i, column := range of.Columns {
@@ -61,7 +64,8 @@ func (b *Builder) Where(r *relation.Relation, names *Scope, e *syntax.Expr, clau
 }
 
 // spelledKey returns a part of the key whose different values give different results of e, or nil.
-// parts has the columns with a FromKey, by the texts that read them.
+// For 'shop-' || id or id + 1, that is id: such a column identifies a row as well as id does. parts
+// has the columns with a FromKey, by the texts that read them.
 func spelledKey(e *expr.Expr, parts map[string]relation.Column) *expr.Expr {
 	keeps := (e.Op == expr.Call || e.Op == expr.Cast) && expr.KeepsArguments(e) || shiftsInteger(e)
 	if part := parts[e.Text].FromKey; part != nil || !keeps {

@@ -17,13 +17,16 @@ import (
 
 // Scope has the columns that the expressions of a query can name.
 type Scope struct {
+	// Tables has the names or aliases of the inputs in FROM.
 	Tables  []string
 	Columns []relation.Column
-	// Names has those of the columns, without their tables.
+	// Names has the name of each column, as PlainNames gives it.
 	Names []string
 	// Selected are the items of the SELECT list, for GROUP BY and HAVING. Columns hide them.
 	Selected []relation.Column
-	// exact is true if a name without a table must match in case, and Updating if the rows change.
+	// exact is true if a name without a table must match a column exactly, also in case. That
+	// serves a scope with only the first inputs of a join, where a later input may have a better
+	// match. Updating is true if the rows change.
 	exact, Updating bool
 	// Stamp is the expression that PROCTIME() stands for in this query, such as the stored time of
 	// a row's last change. It is nil for the usual meaning; see StampRows in package windows.
@@ -97,7 +100,9 @@ func (s *Scope) Of(table syntax.Name) (columns []relation.Column) {
 	return columns
 }
 
-// Resolve implements bind.Resolver.
+// Resolve implements bind.Resolver. It resolves column names and the calls that depend on the
+// query, and returns nil for all else. In a.b, the name a is tried as a table, then as a ROW
+// column, and then as a member of such a column.
 func (s *Scope) Resolve(b *bind.Binder, e *syntax.Expr) *expr.Expr {
 	switch {
 	case e.Kind == syntax.Call && e.Frame == nil:
@@ -165,7 +170,9 @@ func (s *Scope) call(b *bind.Binder, e *syntax.Expr) *expr.Expr {
 	}
 }
 
-// Column resolves a name without a table.
+// Column resolves a name without a table. It tries the columns, the aliases of the SELECT list, a
+// clock without parentheses such as LOCALTIME, and the members of ROW columns, in that order. It
+// reports an error if the name is unknown, or if several tables have it.
 func (s *Scope) Column(b *bind.Binder, name syntax.Name) *expr.Expr {
 	name.Quoted = name.Quoted || s.exact
 	switch found := syntax.MatchNames(name, s.Names); {
@@ -211,7 +218,8 @@ func (s *Scope) WithOver() *Scope {
 	return &names
 }
 
-// InsideOver implements bind.QueryNames.
+// InsideOver implements bind.QueryNames. It returns the scope for the parts of a call with OVER, or
+// nil if s allows no such call.
 func (s *Scope) InsideOver() bind.Resolver {
 	if !s.allowsOver {
 		return nil

@@ -20,6 +20,8 @@ func (g *grouping) aggregate(field string, e *expr.Expr) *expr.Expr {
 	if g.filter != nil {
 		arg = g.Apply(e.Pos, "CASE", g.filter, arg, expr.Null())
 	}
+	// collect is a list without ORDER BY, as of ARRAY_AGG or LISTAGG. Its fallback sorts the
+	// values; see clause.StreamForms.
 	if g.overTable && e.Name == "collect" {
 		if g.Forms.FallBack() {
 			return g.store(field, "collect_sorted", arg, e.Type, e.Pos)
@@ -78,8 +80,9 @@ func (g *grouping) counted(arg *expr.Expr, at syntax.Pos) *expr.Expr {
 }
 
 // edgeOfRows stores the aggregate e, which is FIRST_VALUE or LAST_VALUE over rows that change. The
-// verb orders different values. Each value is therefore paired with the key of its row, so that a
-// row which leaves does not take the place of another row with the same value.
+// aggregate operator keeps one place in its order for each different value. Each value is therefore
+// paired with the key of its row, so that a row which leaves does not take the place of another row
+// with the same value. A null stays null, without a pair.
 func (g *grouping) edgeOfRows(field string, e, value *expr.Expr) *expr.Expr {
 	key := expr.New(expr.Part, "KEY", types.Of(types.String))
 	pair := g.Apply(e.Pos, "NAMED_ROW", expr.StringLiteral("v"), value, expr.StringLiteral("row"), key)

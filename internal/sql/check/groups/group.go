@@ -16,9 +16,11 @@ import (
 	"github.com/weirstream/weir/internal/sql/types"
 )
 
-// groupBy checks GROUP BY and HAVING.
+// groupBy checks GROUP BY and HAVING of s, and gives r the group g. r has the SELECT list.
 func groupBy(b *clause.Builder, r *relation.Relation, in *clause.Input, s *syntax.Select, g relation.Group) {
 	in.Names.Selected = r.Columns
+	// entries has the keys for each entry of GROUP BY. A window such as TUMBLE(ts, ...) gives two,
+	// its start and its end.
 	var entries [][]*expr.Expr
 	for _, e := range s.GroupBy {
 		if call, bound := syntax.WindowCall(e); call != nil && bound == "" {
@@ -56,6 +58,7 @@ func hasBothBounds(w *eventtime.Window, keys []*expr.Expr) bool {
 // grouping rewrites the expressions of a query to read the results of its Group.
 type grouping struct {
 	*clause.Builder
+	// overTable is true if the rows of the input change.
 	overTable bool
 	// reads has, by canonical text, the expressions that the group makes available.
 	reads map[string]*expr.Expr
@@ -82,6 +85,8 @@ func ByKeys(b *clause.Builder, r *relation.Relation, in *clause.Input, keys []*e
 	if hasBothBounds(in.Window, keys) {
 		group.Window, available = in.Window, g.windowColumns(in.Window)
 		g.enterWindow(r.Query, in, keys, &group)
+		// A closing key is used only in the second form of a statement (see clause.StreamForms), unless
+		// it is a bound of a window over changing rows.
 	} else if key := findClosingKey(in, keys, group.Sets); key != nil && (key.overTable() || b.Forms.Take()) {
 		closing = key
 		closing.close(&group)
@@ -99,6 +104,7 @@ func ByKeys(b *clause.Builder, r *relation.Relation, in *clause.Input, keys []*e
 	if closing != nil {
 		closing.describe(r.Key, group.Key.Args, group.Sets)
 	}
+	// A SESSION in FROM has its own PARTITION BY. Names.Bound is set only for a window in GROUP BY.
 	if w := group.Window; w != nil && w.Gap > 0 && in.Names.Bound == nil {
 		requirePartition(b, group.Key, w)
 	}
@@ -150,7 +156,8 @@ func saveInputs(g *relation.Group) {
 	}
 }
 
-// windowColumns makes the bounds of w available, and returns them.
+// windowColumns lets the SELECT list and HAVING read the bounds of w from the results of the group,
+// and returns those bounds as columns.
 func (g *grouping) windowColumns(w *eventtime.Window) []relation.Column {
 	from, to := expr.Stored(w.Start, expr.Field, "window_start"), expr.Stored(w.End, expr.Field, "window_end")
 	g.reads[w.Start.Text], g.reads[w.End.Text], g.reads[w.Time.Text] = w.FromInstants(from, to)
@@ -161,7 +168,9 @@ func (g *grouping) windowColumns(w *eventtime.Window) []relation.Column {
 	return columns
 }
 
-// key returns the key and its parts. They are sorted, so that their order in the query may change.
+// key returns the key of the group as a ROW, and a column for each of its parts. The parts are
+// sorted, so that their order in the query may change without a loss of state. The key leaves out
+// constants, duplicates, and the window bounds that the results have anyway.
 func (g *grouping) key(r *relation.Relation, keys []*expr.Expr) (row *expr.Expr, parts []relation.Column) {
 	var values []*expr.Expr
 	for _, key := range slices.SortedFunc(slices.Values(keys),
@@ -178,14 +187,17 @@ func (g *grouping) key(r *relation.Relation, keys []*expr.Expr) (row *expr.Expr,
 		g.reads[key.Text], parts = read, append(parts, relation.Column{Name: name, Read: read, FromKey: read})
 	}
 	row = g.Apply(r.Pos, "ROW", values...)
+	// The weight of an expression is its size with all that it reads written out, which the
+	// script's limits bound. A checkpoint stores that long form as the meaning of a field.
 	for _, part := range parts { // the stored meaning of a part quotes the whole key
 		part.Read.Weight = len(part.Read.Text) + row.Weight
 	}
 	return row, parts
 }
 
-// columns rewrites the SELECT list. An aggregate with an alias is stored under that alias, and its
-// other uses share the field.
+// columns rewrites the SELECT list to read the results of the group. An aggregate with an alias is
+// stored under that alias, and its other uses share the field. A generated name such as EXPR$1 does
+// not count as an alias, because it depends on the position in the list.
 func (g *grouping) columns(columns []relation.Column) {
 	named := map[string]int{}
 	for i, c := range columns {

@@ -40,7 +40,8 @@ func AggregatesRows(r *relation.Relation, s *syntax.Select) bool {
 		slices.ContainsFunc(r.Columns, func(c relation.Column) bool { return c.Value.Has(expr.HasAggregate) })
 }
 
-// DistinctOf returns the different rows of a query that has its own GROUP BY.
+// DistinctOf removes the duplicate rows of a query, by a further step that groups by all columns.
+// It serves DISTINCT in a query that has a GROUP BY or an OVER of its own.
 func DistinctOf(b *clause.Builder, of *relation.Relation, g relation.Group) *relation.Relation {
 	const role = "-distinct"
 	r := b.SelectAll(of, role)

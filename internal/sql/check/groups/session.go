@@ -16,6 +16,7 @@ import (
 // warnOfSharedSession warns if keys divide the rows of a SESSION without PARTITION BY. The sessions are
 // formed before GROUP BY, so the rows of one key extend the session of all others.
 func warnOfSharedSession(b *clause.Builder, in *relation.Relation, keys []*expr.Expr) {
+	// Follow the keys back through the views that only select and filter.
 	for ; in.Query != nil && in.Query.Group == nil; in = in.Query.Input {
 		keys = relation.ValuesOf(columnsIn(keys, in.Columns))
 	}
@@ -48,7 +49,8 @@ func columnsIn(values []*expr.Expr, columns []relation.Column) []relation.Column
 	})
 }
 
-// partitioned returns the text of the SESSION w with PARTITION BY.
+// partitioned returns the SQL of the SESSION w with PARTITION BY, for a message. It spells the gap
+// in the largest unit that divides it.
 func partitioned(w *eventtime.Window, partition string) string {
 	table := "(...)"
 	if w.Call.Table != "" {

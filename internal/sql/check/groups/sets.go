@@ -24,10 +24,12 @@ type setPlanner struct {
 	sets relation.GroupingSets
 }
 
-// repeatCall is the part of the key that numbers the sets which occur several times.
+// repeatCall names a further part of the key, which exists only if GROUPING SETS lists a set
+// several times. It numbers the occurrences, so that each gives results of its own.
 const repeatCall = "repetition"
 
-// groupingBit returns the expression that reads GROUPING of one column.
+// groupingBit returns the expression that reads GROUPING of one column. A column that all sets have
+// has no flag in the key, and gives the constant 0.
 func (g *grouping) groupingBit(e *expr.Expr) *expr.Expr {
 	switch column := e.Args[0]; {
 	case g.reads[e.Text] != nil:
@@ -40,7 +42,9 @@ func (g *grouping) groupingBit(e *expr.Expr) *expr.Expr {
 	return expr.New(expr.Cast, "CAST", e.Type, expr.IntLiteral(0))
 }
 
-// newGroupingSets returns nil for a plain GROUP BY. entries has the keys of each entry of s.GroupBy.
+// newGroupingSets returns the sets of s with the keys in place of their indexes, or nil for a plain
+// GROUP BY. entries has the keys of each entry of s.GroupBy. The sets and their keys are sorted, so
+// equal sets are adjacent, and an empty set comes first.
 func newGroupingSets(s *syntax.Select, entries [][]*expr.Expr) relation.GroupingSets {
 	if s.GroupingSets == nil {
 		return nil
@@ -72,7 +76,9 @@ func (g setPlanner) repetitions() (numbers []*expr.Expr, repeats bool) {
 	return numbers, repeats
 }
 
-// flags returns the further keys that tell the sets apart.
+// flags returns the further keys that tell the sets apart: GROUPING(key) for each key that some set
+// lacks, and repeatCall if a set occurs twice. w is the window of the input, or nil. If the query
+// groups by that window, each set must have its bounds.
 func (g setPlanner) flags(keys []*expr.Expr, w *eventtime.Window) (flags []*expr.Expr) {
 	for _, key := range keys {
 		switch {
@@ -114,6 +120,7 @@ func (g setPlanner) copyRows(r *relation.Relation, group *relation.Group) {
 		}
 		return side.Used[field].Value
 	}
+	// The sets are sorted, so an empty one is the first.
 	if len(g.sets[0]) == 0 {
 		group.Global, group.Total = true, g.total(group.Key)
 	}
@@ -141,6 +148,7 @@ func (g setPlanner) copiesOf(parent *relation.Side, n int) *relation.Unnest {
 	return &relation.Unnest{Parent: parent, Alias: "sets", Collection: g.Apply(g.at, "ROW_COPIES", expr.IntLiteral(n))}
 }
 
+// copyNumber reads the number of a copy, counted from 1. It is also the number of that copy's set.
 func copyNumber() *expr.Expr { return expr.New(expr.Field, expr.PositionField, types.Of(types.BigInt)) }
 
 // part returns the expression that computes the part e of the key from a copy, depending on the

@@ -23,10 +23,13 @@ import (
 type closingKey struct {
 	value  *expr.Expr
 	timing eventtime.Timing
+	// inputs has the columns of the input, from which the timings of other keys follow.
 	inputs []relation.Column
 }
 
-// findClosingKey returns the key that closes a group soonest, or nil if none can.
+// findClosingKey returns the key that closes a group soonest, or nil if none can. Such a key must
+// be in all grouping sets, have a known timing, never be null, and have a value for a single row,
+// which the bound of a hopping window has not. The input must be a stream.
 func findClosingKey(in *clause.Input, keys []*expr.Expr, sets relation.GroupingSets) *closingKey {
 	inputs := in.TimedColumns()
 
@@ -40,7 +43,8 @@ func findClosingKey(in *clause.Input, keys []*expr.Expr, sets relation.GroupingS
 		return nil
 	}
 
-	// The end of a cumulative window has a window, and is due before its start is.
+	// Prefer the keys whose timing names a window. For CUMULATE, that picks window_end and not
+	// window_start: several windows share a start, and each is complete at its own end.
 	hasWindow := func(k closingKey) bool { return k.timing.Window != nil }
 	if slices.ContainsFunc(found, hasWindow) {
 		found = slices.DeleteFunc(found, func(k closingKey) bool { return !hasWindow(k) })
@@ -53,7 +57,8 @@ func findClosingKey(in *clause.Input, keys []*expr.Expr, sets relation.GroupingS
 // overTable reports whether the key is a bound of a window over changing rows.
 func (k *closingKey) overTable() bool { return k.timing.Window != nil && k.timing.Window.OverTable }
 
-// close makes g emit each group once.
+// close makes g emit each group once, by a window of one millisecond. If a row can be earlier than
+// the last event time of its group, Retime first moves it to that time.
 func (k *closingKey) close(g *relation.Group) {
 	g.Window = &eventtime.Window{Size: 1, Every: 1}
 	if wait := k.timing.LongestWait(); wait > 0 {
@@ -85,7 +90,9 @@ func (k *closingKey) describe(parts []relation.Column, values []*expr.Expr, sets
 	}
 }
 
-// enterWindow prepares the rows of q for the window of group. A row without a time is in no window.
+// enterWindow prepares the rows of q for the window of group. It makes the window's time the event
+// time if it is not, and divides the WHERE of a window in FROM; see placeConditions. It also drops
+// the rows whose time is null, because they are in no window.
 func (g *grouping) enterWindow(q *relation.Query, in *clause.Input, keys []*expr.Expr, group *relation.Group) {
 	w := group.Window
 	group.Retime = eventtime.RetimeTo(w.By, w.Timing)
@@ -136,14 +143,17 @@ func readsOnly(e *expr.Expr, values []*expr.Expr) bool {
 	if e.Constant() || slices.ContainsFunc(values, func(v *expr.Expr) bool { return expr.SameText(e, v) }) {
 		return true
 	}
+	// Any other field, the key or metadata of the record, the clock and RAND() can differ from row
+	// to row.
 	if e.Op == expr.Field || e.Op == expr.Part || expr.IsClock(e) || expr.IsSupplied(e) {
 		return false
 	}
 	return !slices.ContainsFunc(e.Args, func(arg *expr.Expr) bool { return !readsOnly(arg, values) })
 }
 
-// renewProcTime makes PROCTIME() beside the aggregates the time of the group's own change, unless it
-// is in the key.
+// renewProcTime handles PROCTIME() in a query that groups changing rows. Each input row has a
+// stored time for it (Scope.Stamp), which a group does not have. Outside an aggregate, PROCTIME()
+// therefore becomes the time of the group's own change, unless it is a key of GROUP BY.
 func (g *grouping) renewProcTime(in *clause.Input) {
 	if !in.Updating || in.Names == nil || in.Names.Stamp == nil {
 		return
@@ -153,7 +163,9 @@ func (g *grouping) renewProcTime(in *clause.Input) {
 	}
 }
 
-// refuseProcTimeInHaving refuses a condition that could not be repeated for the old row of a group.
+// refuseProcTimeInHaving refuses PROCTIME() in the HAVING of groups that change. When a group
+// changes, the condition must give the same result for its old row as it did before, and PROCTIME()
+// would not.
 func refuseProcTimeInHaving(b *clause.Builder, r *relation.Relation) {
 	if having := r.Query.Having; r.Updating && relation.ReadsProcTime(having) {
 		b.Unsupported(having.Pos, "PROCTIME() outside an aggregate in HAVING",
@@ -176,8 +188,9 @@ func requirePartition(b *clause.Builder, key *expr.Expr, w *eventtime.Window) {
 	}
 }
 
-// addWindowTime adds window_time to the entry of GROUP BY that has window_end. That keeps the two
-// windows of a repeated hour apart. w may be nil.
+// addWindowTime adds window_time to the entry of GROUP BY that has window_end. When the clocks go
+// back, two windows have the same local bounds, and only window_time keeps them apart. w may be
+// nil.
 func addWindowTime(w *eventtime.Window, entries [][]*expr.Expr) {
 	for i, entry := range entries {
 		if w != nil && slices.ContainsFunc(entry, func(key *expr.Expr) bool { return expr.SameText(key, w.End) }) {

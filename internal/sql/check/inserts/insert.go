@@ -13,7 +13,8 @@ import (
 	"github.com/weirstream/weir/internal/sql/types"
 )
 
-// Check writes r to t, which must take such rows. It returns nil after an error.
+// Check checks the INSERT s, and returns the output that writes the rows of r to t. The caller has
+// made sure that t takes changing rows if r has them. It returns nil after an error.
 func Check(b *clause.Builder, s *syntax.Insert, t *tabledef.Table, r *relation.Relation) *relation.Output {
 	earlier := len(b.Errors)
 	checkTopicChoice(b, s.Table.Pos, t)
@@ -51,8 +52,12 @@ func write(
 			case def.Metadata != "":
 				value = b.Zone.Cast(value, expr.MetadataType(expr.MetadataKinds[def.Metadata], def.Type))
 				attributes = append(attributes, def)
+			// The format raw writes this column as bytes. A table that stays in memory is never
+			// encoded.
 			case t.Format == connector.Raw && tabledef.RawType(def).Kind == types.Bytes && !t.InMemory:
 				value = tabledef.WriteRaw(b.Binder, def, value)
+			// All values get their JSON form, except those that an Avro schema derived from the
+			// columns takes as they are.
 			case t.Format != connector.Avro || t.NamesSchema() || !derivedSchemaTakes(def.Type):
 				value = Written(b, t.ForSchemaText("schema", value), t.ISOValue)
 			}
@@ -68,8 +73,9 @@ func write(
 	return &relation.Output{Relation: r, Target: t, Key: key, Metadata: attributes}
 }
 
-// toColumn casts a value to the type of its column. Avro needs a Fine timestamp even for milliseconds,
-// because it would read a number in the unit of its schema.
+// toColumn casts a value to the type of its column. A timestamp with only milliseconds normally
+// stays a number, even if the column has more digits (types.Type.Fine). For Avro it must become
+// Fine anyway, because Avro would read a number in the unit of its schema.
 func toColumn(b *clause.Builder, value *expr.Expr, to types.Type, format string) *expr.Expr {
 	if format != connector.Avro {
 		to = to.Holding(value.Type)
@@ -77,7 +83,9 @@ func toColumn(b *clause.Builder, value *expr.Expr, to types.Type, format string)
 	return b.Zone.Cast(value, to)
 }
 
-// assign returns the column of r for each column of t. Those that are not written have no Value.
+// assign returns the column of r for each column of t, by position or by the list of columns in s.
+// A column that this list leaves out gets NULL. A computed or VIRTUAL column is not written, and
+// has no Value. The result is nil if the list or the number of columns is wrong.
 func assign(b *clause.Builder, s *syntax.Insert, t *tabledef.Table, r *relation.Relation) []relation.Column {
 	assigned := make([]relation.Column, len(t.Columns))
 	var writable []int
@@ -118,7 +126,8 @@ func assign(b *clause.Builder, s *syntax.Insert, t *tabledef.Table, r *relation.
 	return assigned
 }
 
-// Written returns e in the form that JSON has for its type.
+// Written returns e in the form that JSON has for its type. With iso, a timestamp has a T between
+// its date and its time, and otherwise a space.
 func Written(b *clause.Builder, e *expr.Expr, iso bool) *expr.Expr {
 	switch {
 	case e.Type.Written() == e.Type:

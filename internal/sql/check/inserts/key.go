@@ -43,7 +43,9 @@ func insertChanges(b *clause.Builder, s *syntax.Insert, t *tabledef.Table, r *re
 	return write(b, at, t, r, assign(b, s, t, r), nil)
 }
 
-// keysAgree reports whether each row of r has a key of its own in t, which never changes.
+// keysAgree reports whether each row of r has a key of its own in t, which never changes. Each
+// column of t's key must follow from the key of r without rounding, and together they must
+// determine that key. equal tells which columns of r are known to be equal.
 func keysAgree(t *tabledef.Table, r *relation.Relation, assigned []relation.Column, equal analysis.Equalities) bool {
 	var reads []unique.Read
 	for _, i := range t.KeyIndexes {
@@ -90,6 +92,8 @@ func lastRowByKey(
 func sinkKey(
 	b *clause.Builder, t *tabledef.Table, assigned []relation.Column, source func(relation.Column) *expr.Expr,
 ) *expr.Expr {
+	// members has a name and a value for each column. A raw key has one column, and is its bare
+	// value.
 	var members []*expr.Expr
 	for _, i := range t.KeyIndexes {
 		value := source(assigned[i])
@@ -101,6 +105,7 @@ func sinkKey(
 		if t.RoundsInKey(i) {
 			value = tabledef.RoundToFloat32(b.Binder, t.Pos, value)
 		}
+		// As for the value of a record; see write.
 		if t.KeyFormat != connector.Avro || t.NamesKeySchema() || !derivedSchemaTakes(value.Type) {
 			value = Written(b, t.ForSchemaText("key_schema", value), t.ISOKey)
 		}
@@ -116,8 +121,9 @@ func sinkKey(
 	return b.Apply(t.Pos, "KEY_OBJECT", members...)
 }
 
-// withReleasedKeyStep adds the step with which release 23b9540 gives a regular join or a top-N the key
-// of t. Running jobs have its state. The result is r for other queries, and nil after an error.
+// withReleasedKeyStep adds the step with which release 0.3.0 (commit 23b9540) gives a regular join
+// or a top-N the key of t. Running jobs have the state of that step, so it must stay. The result is
+// r for other queries, and nil after an error.
 func withReleasedKeyStep(
 	b *clause.Builder, s *syntax.Insert, t *tabledef.Table, r *relation.Relation,
 ) *relation.Relation {
@@ -136,6 +142,8 @@ func keysDiffer(t *tabledef.Table, r *relation.Relation, assigned []relation.Col
 		switch c, as := assigned[i], t.Columns[i].Type; {
 		case c.FromKey != nil:
 			reads = append(reads, c.KeyRead(as))
+		// A column such as 'shop-' || id stands for id, if the conversion to the column's type
+		// keeps different values apart.
 		case c.SpellsKey != nil && r.Query != nil && unique.KeepsApart(c.Value.Type, as):
 			reads = append(reads, unique.Read{Path: []string{c.SpellsKey.Text}})
 		}

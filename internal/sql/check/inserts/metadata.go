@@ -10,7 +10,8 @@ import (
 	"github.com/weirstream/weir/internal/sql/tabledef"
 )
 
-// checkWritable reports whether an INSERT can fill a METADATA column of t.
+// checkWritable reports whether an INSERT can fill the METADATA column def of t, and reports an
+// error if not.
 func checkWritable(b *clause.Builder, t *tabledef.Table, def syntax.ColumnDef) bool {
 	const leaveOut = "add VIRTUAL, and leave the column out of the query"
 
@@ -42,6 +43,7 @@ func checkTopicChoice(b *clause.Builder, at syntax.Pos, t *tabledef.Table) {
 	}
 
 	switch {
+	// A table with one topic has no choice to make. A table in memory writes to no topic at all.
 	case t.Choice == nil, t.InMemory && choosers == 0:
 	case choosers == 0 && t.Definition.OfView:
 		b.Errorf(at, "a materialized view has one topic; name it in the option 'topic'")

@@ -26,6 +26,7 @@ func enforceNotNull(b *clause.Builder, s *syntax.Insert, t *tabledef.Table, r *r
 	for i, column := range assign(b, s, t, checked) {
 		def := t.Columns[i]
 		inPrimaryKey := t.Definition.PrimaryKey != nil && slices.Contains(t.KeyIndexes, i)
+		// A column without a Value is not written, such as a computed one.
 		if column.Value == nil || !def.NotNull && !inPrimaryKey {
 			continue
 		}

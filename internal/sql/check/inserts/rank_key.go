@@ -13,8 +13,8 @@ import (
 
 // A top-N has the position of a row in its key, and a regular join the identities of both rows.
 // Neither is usually the PRIMARY KEY of the target table. This file adds the steps with which
-// release 23b9540 has given such rows that key. They stay, because running jobs have their state;
-// see withReleasedKeyStep.
+// release 0.3.0 (commit 23b9540) gives such rows that key. They stay, because running jobs have
+// their state; see withReleasedKeyStep.
 
 // withOwnKey handles a top-N whose target t identifies a row by the row's own columns, such as an
 // order's ID, and not by its position. It returns the rows under that key, and nil for other
@@ -28,6 +28,7 @@ func withOwnKey(
 			key = append(key, assigned[i])
 		}
 	}
+	// A stream needs no such step, and neither does a key that can be read from the present one.
 	if !r.Updating || !slices.ContainsFunc(key, func(c relation.Column) bool { return c.FromKey == nil }) {
 		return nil
 	}

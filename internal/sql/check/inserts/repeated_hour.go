@@ -13,6 +13,10 @@ import (
 // would replace the first. That is an error if the key has the plain bound of a group. Other keys
 // get a warning, because they may be unique anyway, or coarser on purpose.
 func checkRepeatedHour(b *bind.Binder, at syntax.Pos, t *tabledef.Table, assigned []relation.Column) {
+	// repeats is true if a column of the key is computed from a local window bound. certain is true
+	// if that column is the plain bound of a group, in a zone that still changes its clocks.
+	// instant is true if the key has a TIMESTAMP_LTZ, which may tell the two windows apart. One
+	// that is tied to the event time, such as window_time, settles the question.
 	var repeats, certain, instant bool
 	for _, i := range t.KeyIndexes {
 		switch c := assigned[i]; {

@@ -8,8 +8,9 @@ import (
 	"github.com/weirstream/weir/internal/sql/relation"
 )
 
-// KeyColumns returns the ascending indexes of the columns that identify the rows of a query. Without
-// such columns, it returns the reason.
+// KeyColumns returns the ascending indexes of the columns that identify the rows of a query. They
+// become the key of a materialized view that declares none. Without such columns, it returns the
+// reason, as a phrase for an error message.
 func KeyColumns(r *relation.Relation) (columns []int, reason string) {
 	if r.Updating {
 		columns, reason = keyOfTable(r)
@@ -24,6 +25,7 @@ func KeyColumns(r *relation.Relation) (columns []int, reason string) {
 // reason why there are none. It prefers a column for each part of r's own key. If the query leaves
 // a part out, such as the position in a top-N, other columns may still identify its rows.
 func keyOfTable(r *relation.Relation) (columns []int, reason string) {
+	// An aggregate without GROUP BY has one row, so any constant column can serve as its key.
 	if len(r.Key) == 0 {
 		i := slices.IndexFunc(r.Columns, func(c relation.Column) bool { return c.FromKey != nil })
 		if i < 0 {
@@ -72,6 +74,8 @@ func keyOfWindows(r *relation.Relation) (columns []int) {
 func keyOfGroup(r *relation.Relation) (columns []int) {
 	g := r.Query.Group
 	w := g.Window
+	// A group that is closed by a plain time column has a window without bounds. With grouping
+	// sets, the columns alone need not tell the sets apart.
 	if w == nil || w.Start == nil || g.Sets != nil {
 		return nil
 	}

@@ -11,8 +11,11 @@ import (
 	"github.com/weirstream/weir/internal/sql/types"
 )
 
-// With b.ts BETWEEN a.ts AND a.expires, a row of a matches no event time after a.expires, and a row of
-// b none after b.ts. Only a late record needs a row for longer, so this needs weir.bounded_joins.
+// With b.ts BETWEEN a.ts AND a.expires, the distance of the two times has no fixed bound, so the
+// join is a regular one. Still, a row of a matches no event time after a.expires, and a row of b
+// none after b.ts. Once the watermark has passed that time, only a late record could match the row.
+// This file finds those times, so that the join can drop the row. That changes the results for late
+// records, so the script must allow it with 'weir.bounded_joins'.
 
 // mayBeBounded reports whether j is an inner join of two streams with event time.
 func mayBeBounded(j *relation.Join) bool {
@@ -28,9 +31,12 @@ func findBounds(b *clause.Builder, j *relation.Join, on []*expr.Expr, where func
 	}
 
 	for _, c := range comparisons(j, slices.Concat(on, where())) {
+		// A condition that reads the clock or calls a user's function gives no lasting bound.
 		if !c.Of.Repeatable() {
 			continue
 		}
+		// Right <= Left limits the times that a left row can match, and Right >= Left those of a
+		// right row. An equality does both.
 		if c.Op[0] != '>' {
 			addBound(b.Binder, j.Left, lastTime(b.Binder, j.Right, c.Right, c.Left))
 		}

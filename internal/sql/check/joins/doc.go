@@ -10,4 +10,10 @@
 // key or the time bounds make it true for every pair, so that it needs no test of its own. The
 // parameter where is a function that returns the conditions of the query's WHERE over the two
 // sides. A broadcast join copies its right side to every subtask.
+//
+// A join runs as a verb, which is an operation of a pipeline file. A side grows if it gets a
+// further row for each record of a stream. A relation.Comparison is read as Right Op Left, so Op
+// "<" says that the right value is the smaller one. A Fine timestamp has digits below a
+// millisecond, which event time cannot hold. The weight of an expression is its size with all that
+// it reads written out, which the limits of the script bound.
 package joins

@@ -39,6 +39,8 @@ func Check(b *clause.Builder, q clause.Context, def *syntax.Join, left, right *c
 		on = append(on, timeLookup(b, q, j, def.Right.AsOf, left.Names)...)
 	}
 
+	// A semi or an anti join starts as a regular one, but with time bounds it can be an interval
+	// join.
 	if mayFilterByTime(j, on) && prefersInterval(b, q) {
 		j.Kind, j.Infers = relation.Interval, true
 	}
@@ -66,6 +68,7 @@ func Check(b *clause.Builder, q clause.Context, def *syntax.Join, left, right *c
 	}
 	times := eventTimes(b, j, def.Pos)
 	describeResults(j)
+	// Build the names again, because describeResults has changed the columns.
 	_, names = using(b, def, written)
 	if j.Filters() {
 		names = clause.ScopeOf(j.Left.Columns)
@@ -75,9 +78,10 @@ func Check(b *clause.Builder, q clause.Context, def *syntax.Join, left, right *c
 	}
 }
 
-// prefersInterval reports whether a join that can be an interval join or a regular one is the former.
-// Released versions run the regular join, but only with a TTL and without weir.event_time. Those jobs
-// must keep their state.
+// prefersInterval reports whether a join that can be an interval join or a regular one becomes an
+// interval join. Earlier releases run it as a regular join, but only with a TTL and without
+// 'weir.event_time' = 'declared'. Such a job must keep its state, so it keeps the regular join,
+// unless its statement is being checked in the second form; see clause.StreamForms.
 func prefersInterval(b *clause.Builder, q clause.Context) bool {
 	session := b.Session
 	return b.Forms.Take() || session.DeclaredTime || session.TTL == "" && clause.TTLEntries(q.Hints) == nil
@@ -90,7 +94,9 @@ func RequireNewAlias(b *clause.Builder, at syntax.Pos, left *clause.Input, alias
 	}
 }
 
-// using returns the equalities of USING, and the columns of the join. Those of USING come first.
+// using returns the equalities of USING, and the columns of the join. Each name in USING gives one
+// merged column, and those come first. The two original columns can then be named only with their
+// tables. Without USING, the result has just the columns of both sides.
 func using(
 	b *clause.Builder, def *syntax.Join, sides [2]*relation.Side,
 ) (equalities []*expr.Expr, names *clause.Scope) {
@@ -124,6 +130,8 @@ func chooseKind(b *clause.Builder, j *relation.Join, def *syntax.Join, left *cla
 		temporal(b, j, b.Bind(left, def.Right.AsOf), left.Columns)
 	case l.Updating != r.Updating, j.Filters():
 		j.Kind = relation.Regular
+	// A join by the right table's key cannot be a full join. It is also not used for a table that
+	// grows with a stream, such as the result of a regular join.
 	case l.Updating && (j.Type == syntax.Full || l.Grows || r.Grows):
 		j.Kind = relation.Regular
 	case l.Updating:
@@ -147,7 +155,9 @@ func factsOf(j *relation.Join) relation.Facts {
 	return f
 }
 
-// eventTimes returns the forms of GREATEST(left time, right time), which is the event time of a pair.
+// eventTimes returns GREATEST(left time, right time) with its arguments in both orders. That is the
+// event time of a pair, so a query can use the expression as its time. The result is nil unless j
+// is an inner interval join, and each side has a column with its event time.
 func eventTimes(b *clause.Builder, j *relation.Join, at syntax.Pos) (times []relation.Column) {
 	isTime := func(c relation.Column) bool { return c.Timing.IsTime() }
 	l, r := slices.IndexFunc(j.Left.Columns, isTime), slices.IndexFunc(j.Right.Columns, isTime)
@@ -162,7 +172,9 @@ func eventTimes(b *clause.Builder, j *relation.Join, at syntax.Pos) (times []rel
 	}
 }
 
-// describeResults makes the columns of both sides describe the results of the join.
+// describeResults makes the columns of both sides describe the results of the join. The columns of
+// the right side cannot be read from the key of a result. An interval join also changes the
+// timings. For a regular join, regularFacts does this work.
 func describeResults(j *relation.Join) {
 	if j.Kind == relation.Regular {
 		return
@@ -182,10 +194,11 @@ func describeResults(j *relation.Join) {
 }
 
 // delay updates the timings of the columns of s to describe the results of an interval join. A pair
-// has the later of its two event times, so a column can lie further behind it. other is the range
-// of the other side's time relative to this one. preserved is true if the side's unmatched rows are
-// kept, which happens at once for a null key. nullable is true if the side can be absent from a
-// result.
+// has the later of its two event times, so a column can lie further behind that time. other is the
+// range of the other side's time relative to this one. preserved is true if the side's unmatched
+// rows are kept. A row with a null key is then emitted at once, so the least lag stays. nullable is
+// true if the side can be absent from a result, and absent identifies this side of this join for
+// Timing.Absent.
 func delay(s *relation.Side, absent eventtime.Absence, other eventtime.Span, preserved, nullable bool) {
 	for i := range s.Columns {
 		t := &s.Columns[i].Timing

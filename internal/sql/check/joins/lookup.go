@@ -41,6 +41,7 @@ func CheckLookup(b *clause.Builder, q clause.Context, def *syntax.Join, left, ri
 	}
 
 	k.On = pairCondition(b.Binder, without(on, addLookupKeys(k, j, on)))
+	// ON gives no key that depends on the row, so an inner join looks for one in WHERE.
 	if !k.Outer && !slices.ContainsFunc(k.By, func(part relation.Column) bool { return !part.Value.Constant() }) {
 		addKeysOfWhere(b, q, k, j, names)
 	}
@@ -89,7 +90,8 @@ func checkLookupClause(b *clause.Builder, def *syntax.Join, left, right *clause.
 	}
 }
 
-// lookupSide returns the columns of the table as the results of the lookup have them.
+// lookupSide returns the columns of the table as the results of the lookup have them, in fields
+// that start with relation.LookupPrefix. Reading a column adds its fields to k.Used.
 func lookupSide(k *relation.Lookup, table *clause.Input) *relation.Side {
 	s := &relation.Side{Fields: relation.FieldSet{}}
 	for _, f := range k.Table.Fields {
@@ -137,8 +139,9 @@ func lacksKey(k *relation.Lookup, name string) bool {
 	return !slices.Contains(relation.NamesOf(k.By), name)
 }
 
-// addKeysOfWhere makes keys of the equalities in WHERE. WHERE must not compare their strings again,
-// because a database takes different strings for equal, such as a uuid in upper and in lower case.
+// addKeysOfWhere makes keys of the equalities in WHERE. It notes each equality of strings in
+// b.Ensured, so that WHERE does not check it again. A database takes some different strings for
+// equal, such as a uuid in upper and in lower case, and WHERE would drop those matches.
 func addKeysOfWhere(b *clause.Builder, q clause.Context, k *relation.Lookup, j *relation.Join, names *clause.Scope) {
 	for _, e := range syntax.SplitAnd(q.Where) {
 		q.Where = e
@@ -153,7 +156,9 @@ func addKeysOfWhere(b *clause.Builder, q clause.Context, k *relation.Lookup, j *
 	}
 }
 
-// addLookupKeys makes keys of the equalities among conditions, and returns those that need no other check.
+// addLookupKeys makes keys of the equalities among conditions, and returns those that need no other
+// check. One operand must be a plain column of the table that is not nested and not in the key yet.
+// A cast that only widens that column is ignored.
 func addLookupKeys(k *relation.Lookup, j *relation.Join, conditions []*expr.Expr) (ensured []*expr.Expr) {
 	for _, c := range comparisons(j, conditions) {
 		column := c.Right
@@ -162,6 +167,8 @@ func addLookupKeys(k *relation.Lookup, j *relation.Join, conditions []*expr.Expr
 		}
 
 		name := strings.TrimPrefix(column.Name, relation.LookupPrefix)
+		// A STRING column that is compared with a number cannot be a key. The comparison reads '1'
+		// and '01' as the same number, and a search for the text would not.
 		if c.Op != "=" || column.Op != expr.Field || column.Type.IsNested() || !lacksKey(k, name) ||
 			c.Of.ComparesTextWithNumber() && column.Type.Kind == types.String {
 			continue
@@ -179,8 +186,10 @@ func addLookupKeys(k *relation.Lookup, j *relation.Join, conditions []*expr.Expr
 	return ensured
 }
 
-// completeLookupColumns gives the columns the weight of the key, which their stored meanings quote. It also
-// makes the computed ones null for a row without a match, which alone has a null key.
+// completeLookupColumns adds the weight of the key to the table's columns, because a checkpoint
+// describes each of them with the whole key. In a left join, it also makes the computed columns
+// null for a row without a match. Such a row is recognized by a null in the first key column, which
+// no match can have.
 func completeLookupColumns(b *bind.Binder, k *relation.Lookup, at syntax.Pos, columns []relation.Column) {
 	weight := 0
 	for _, part := range k.By {

@@ -42,7 +42,8 @@ type matching struct {
 	left, right []*expr.Expr
 	// ensured are the conditions that hold for every pair.
 	ensured []*expr.Expr
-	// respelled is true if a part is a result of asText, and so differs from the key of a table.
+	// respelled is true if a part has been converted by asText. It then differs from the key that
+	// the right table's records have, so that table needs a new key.
 	respelled bool
 }
 
@@ -58,8 +59,13 @@ func (m *matching) addKey(c relation.Comparison) {
 	m.left, m.right, m.ensured = append(m.left, c.Left), append(m.right, c.Right), append(m.ensured, c.Of)
 }
 
-// match sets the keys, the bounds and the filter of j, and reports whether the verb can run it. An
-// inner join uses the conditions of WHERE only if ON is not enough, so that WHERE may change.
+// match sets the keys, the bounds and the filter of j, and reports whether the verb can run it. If
+// the conditions lack the key or the time bounds that j.Kind needs, j becomes a regular join. A
+// temporal join is refused instead, except that a lookup of the latest rows for a stream broadcasts
+// its table.
+//
+// An inner join uses the conditions of WHERE only if ON is not enough, or gives an interval join no
+// key. Otherwise an edit of WHERE would change the key of the join's state.
 func match(b *clause.Builder, j *relation.Join, at syntax.Pos, on []*expr.Expr, where func() []*expr.Expr) bool {
 	m := matchingOf(j, on)
 	if j.Type == syntax.Inner && (m == nil || j.Kind == relation.Interval && m.left == nil) {
@@ -91,8 +97,11 @@ func match(b *clause.Builder, j *relation.Join, at syntax.Pos, on []*expr.Expr, 
 	return true
 }
 
-// joinKeys sets the keys. They match by their text, and a list with a null matches nothing. A table
-// of change events gets a new key from its columns.
+// joinKeys sets the keys of both sides. Keys match by their text, and a ROW with a null matches
+// nothing. A table on the right keeps the key that its records have, and the left key is built in
+// the same form (relation.KeyForm). The right side gets a new key from its columns only if it is a
+// stream, if its own key need not have the declared columns, as with change events, or if m is
+// respelled.
 func joinKeys(b *clause.Builder, j *relation.Join, at syntax.Pos, m *matching) {
 	for i := range m.left {
 		j.KeyParts = append(j.KeyParts, relation.Comparison{Left: m.left[i], Right: m.right[i], Op: "="})
@@ -124,7 +133,9 @@ func objectOf(b *clause.Builder, at syntax.Pos, parts []relation.Column, values 
 	return b.Apply(at, "IF", absent, expr.Null(), b.Apply(at, "NAMED_ROW", pairs...))
 }
 
-// matchingOf returns nil if the conditions are not enough for the kind of j.
+// matchingOf returns the keys that the conditions give for the kind of j, or nil if they are not
+// enough for that kind. For an inner join of two tables, it swaps the sides if the conditions cover
+// only the key of the left one.
 func matchingOf(j *relation.Join, conditions []*expr.Expr) *matching {
 	switch j.Kind {
 	case relation.Regular:
@@ -157,6 +168,8 @@ func byKey(j *relation.Join, conditions []*expr.Expr) *matching {
 			return nil
 		}
 
+		// The key has only milliseconds, and is compared with a Fine timestamp. The join looks up
+		// the milliseconds, and the condition stays.
 		if key := expr.Unrefined(all[i].Right); key != all[i].Right { // the condition checks the further digits
 			m.left, m.right = append(m.left, expr.InMillis(all[i].Left)), append(m.right, key)
 		} else {
@@ -201,6 +214,7 @@ func mayFilterByTime(j *relation.Join, on []*expr.Expr) bool {
 func byTime(j *relation.Join, conditions []*expr.Expr) *matching {
 	m := &matching{}
 	j.Between, j.WindowEnd = eventtime.Unbounded, nil
+	// inWindow has the bounds that follow from equalities of window bounds alone.
 	inWindow := eventtime.Unbounded
 	for _, c := range comparisons(j, conditions) {
 		if c.Op == "=" && !c.Left.Constant() && !c.Right.Constant() {
@@ -208,9 +222,12 @@ func byTime(j *relation.Join, conditions []*expr.Expr) *matching {
 		}
 		left, right := relation.TimingOf(c.Left, j.Left.Columns), relation.TimingOf(c.Right, j.Right.Columns)
 		ofWindows := c.Op == "=" && left.ClosesLike(right)
+		// Local window bounds need a margin for the offsets of their zone, unless the equality
+		// pairs the same windows.
 		if c.Op != "=" || !left.PairsWindows(right) {
 			left, right = left.ByValue(), right.ByValue()
 		}
+		// Timings that are only inferred count only if j.Infers allows them.
 		if left.Known && right.Known && (j.Infers || !left.Inferred && !right.Inferred) {
 			equal := eventtime.Span{Lower: right.Lag.Lower - left.Lag.Upper, Upper: right.Lag.Upper - left.Lag.Lower}
 			j.Between.Narrow(opInMillis(c), equal)
@@ -222,6 +239,7 @@ func byTime(j *relation.Join, conditions []*expr.Expr) *matching {
 			m.ensured = append(m.ensured, c.Of)
 		}
 	}
+	// One end is still open.
 	if j.Between.Lower < -2*expr.MaxShift || j.Between.Upper > 2*expr.MaxShift {
 		return nil
 	}
@@ -231,7 +249,8 @@ func byTime(j *relation.Join, conditions []*expr.Expr) *matching {
 	return m
 }
 
-// opInMillis returns the comparison that follows from c for the milliseconds of its operands.
+// opInMillis returns the comparison that follows from c for the milliseconds of its operands. Two
+// Fine timestamps can differ within one millisecond, so < gives only <=.
 func opInMillis(c relation.Comparison) string {
 	if c.Left.Type.Fine && (c.Op == "<" || c.Op == ">") {
 		return c.Op + "="
@@ -245,7 +264,8 @@ func decidedByEventTime(c relation.Comparison, left, right eventtime.Timing) boo
 }
 
 // windowEnd returns the time at which the window of a row closes, for a join whose key has a window
-// bound. It prefers the end of a window to its start, which several cumulative windows share.
+// bound. It prefers the end of a window to its start, which several cumulative windows share. The
+// result is nil without such a bound.
 func windowEnd(j *relation.Join, m *matching) (end *expr.Expr) {
 	var fromEnd int64
 	for i := range m.left {

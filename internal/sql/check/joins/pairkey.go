@@ -24,8 +24,11 @@ func marked(side string, columns []relation.Column) []relation.Column {
 	return columns
 }
 
-// uniqueKey returns the key of one side, and those parts of the other side's key that the
-// equalities do not determine. It marks the columns of both sides.
+// uniqueKey returns the parts that identify a result of the regular join j. In general, those are
+// the key of the left side, and the parts of the right side's key that the equalities leave open. A
+// semi or an anti join needs only the left key. An inner join needs only the right key if the
+// equalities identify the left row and not the right one. A full join needs both keys, and a hidden
+// part that tells which side is absent. uniqueKey also marks the columns of both sides.
 func uniqueKey(j *relation.Join) relation.UniqueKey {
 	var m matching
 	for _, c := range j.Equal {
@@ -49,7 +52,8 @@ func uniqueKey(j *relation.Join) relation.UniqueKey {
 	return key
 }
 
-// shareMarks lets a column stand for the part of key that it equals.
+// shareMarks handles each equality between two plain columns of an inner join. If only one of them
+// is a part of key, the other gets its mark, and can then stand for that part.
 func shareMarks(j *relation.Join, key relation.UniqueKey) {
 	for _, c := range j.Equal {
 		l := slices.IndexFunc(j.Left.Columns, func(column relation.Column) bool { return expr.SameText(column.Read, c.Left) })

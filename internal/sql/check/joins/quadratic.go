@@ -9,7 +9,9 @@ import (
 	"github.com/weirstream/weir/internal/sql/syntax"
 )
 
-// warnOfAllPairs warns of a regular join in which each row meets a fixed share of a growing side.
+// warnOfAllPairs warns of a regular join in a job whose work grows with the square of its input.
+// Both sides grow with a stream, the join has no key, and no condition limits a row to few
+// partners. A semi or an anti join without ON is exempt, because any one row decides it.
 func warnOfAllPairs(b *clause.Builder, j *relation.Join, at syntax.Pos, on []*expr.Expr, where func() []*expr.Expr) {
 	if b.RunsOnce || j.Equal != nil || !j.Left.Grows() || !j.Right.Grows() || j.Filters() && on == nil {
 		return
@@ -30,6 +32,7 @@ func warnOfAllPairs(b *clause.Builder, j *relation.Join, at syntax.Pos, on []*ex
 func narrows(b *clause.Builder, j *relation.Join, conditions []*expr.Expr) bool {
 	var lower, upper bool
 	for _, c := range comparisons(j, conditions) {
+		// An equality counts as both bounds.
 		if !c.Left.Constant() && !c.Right.Constant() {
 			lower = lower || c.Op != "<" && c.Op != "<="
 			upper = upper || c.Op != ">" && c.Op != ">="

@@ -17,6 +17,7 @@ import (
 const nullSafe = "IS NOT DISTINCT FROM"
 
 // keyEqualities returns the conditions that can be parts of the key of a regular join, sorted.
+// Those are = and IS NOT DISTINCT FROM between a value of each side, of which neither is constant.
 func keyEqualities(j *relation.Join, conditions []*expr.Expr) (all []relation.Comparison) {
 	for _, e := range conditions {
 		plain, op := e, "="
@@ -35,8 +36,9 @@ func keyEqualities(j *relation.Join, conditions []*expr.Expr) (all []relation.Co
 	return all
 }
 
-// equalitiesInOr returns the keyEqualities that each operand of an OR repeats. The search ends at a
-// condition that can fail, because a key would hide its errors.
+// equalitiesInOr returns the keyEqualities that the conditions imply, including those that each
+// operand of an OR repeats. (a.id = b.id AND x) OR (a.id = b.id AND y) gives a.id = b.id. The
+// search ends at a condition that can fail, because a key would hide its errors.
 func equalitiesInOr(j *relation.Join, conditions []*expr.Expr) (all []relation.Comparison) {
 	for _, e := range conditions {
 		if e.CanFail() {
@@ -79,6 +81,8 @@ func byEqualities(b *clause.Builder, j *relation.Join, at syntax.Pos, on []*expr
 	if j.Equal == nil && j.Type == syntax.Inner {
 		j.Equal = keyEqualities(j, where())
 	}
+	// Only a query that runs once takes a key from an OR. In a job, that key would differ from the
+	// one under which its state is stored.
 	if j.Equal == nil && b.RunsOnce { // a job keeps its keys, and gets an index instead
 		j.Equal = equalitiesInOr(j, on)
 		if j.Equal == nil && j.Type == syntax.Inner {
@@ -99,7 +103,9 @@ func byEqualities(b *clause.Builder, j *relation.Join, at syntax.Pos, on []*expr
 	j.Broadcast = j.Equal == nil && j.Type != syntax.Full && !j.Right.Grows()
 }
 
-// neverNull returns a part of a key with a constant in place of null. Both sides compare as common.
+// neverNull returns the part e of a key with a constant in place of null, for IS NOT DISTINCT FROM.
+// The caller adds a further part that tells a null from that constant. common is the type in which
+// the two sides are compared.
 func neverNull(b *bind.Binder, e *expr.Expr, common types.Type) *expr.Expr {
 	if common.IsNumber() {
 		zero := expr.New(expr.Literal, "0", types.Of(types.Int))
@@ -140,6 +146,7 @@ func regularFacts(j *relation.Join, f relation.Facts) relation.Facts {
 			side.Columns[i].Timing = eventtime.Timing{}
 		}
 	}
+	// Even over streams, an outer or an anti join takes a result back when a match arrives later.
 	f.Updating = l.Updating || r.Updating || j.Type != syntax.Inner && j.Type != syntax.Semi
 	f.Loadable, f.Grows = false, j.Left.Grows() || j.Right.Grows() && !j.Filters()
 	if j.OnArrival && (f.Updating || j.Filters()) { // the verb's table is in no order of time

@@ -22,7 +22,9 @@ func canLookUpAt(s *relation.Side, time *expr.Expr, columns []relation.Column) b
 	return relation.TimingOf(time, columns).Known
 }
 
-// timeLookup makes j read its table at the time asOf, and returns the further conditions of the join.
+// timeLookup makes j read its table at the time asOf, and returns the further conditions of the
+// join. Rows that change each read it at their own time, and the join keeps the table's earlier
+// versions for a TTL. A stream needs nothing if asOf is its event time.
 func timeLookup(
 	b *clause.Builder, q clause.Context, j *relation.Join, asOf *syntax.Expr, left *clause.Scope,
 ) (conditions []*expr.Expr) {
@@ -36,8 +38,9 @@ func timeLookup(
 	return conditions
 }
 
-// lookUpAt makes the left side of a temporal join read the table at the time asOf. It returns the
-// further conditions of the join: a row without a time finds no version.
+// lookUpAt makes asOf the event time of s, the left side of a temporal join. A row whose time is
+// null keeps the timestamp of its record, and must find no version. lookUpAt returns the further
+// condition of the join that ensures that, if it is needed.
 func lookUpAt(b *bind.Binder, s *relation.Side, asOf *syntax.Expr) (conditions []*expr.Expr) {
 	at := b.Bind(clause.ScopeOf(slices.Clone(s.Columns)), asOf)
 	t := relation.TimingOf(at, s.Columns)
@@ -53,9 +56,9 @@ func lookUpAt(b *bind.Binder, s *relation.Side, asOf *syntax.Expr) (conditions [
 }
 
 // sharesSource reports whether a lookup reads a table with a WATERMARK from the source that its
-// other readers have. A job of release 23b9540 has a second source, whose offsets it must continue
-// from. The source is shared only if each WATERMARK counts (Session.DeclaredTime), the script runs
-// as a job, and neither the session nor the table asks for the order of time.
+// other readers have. A job of release 0.3.0 (commit 23b9540) has a second source, whose offsets it
+// must continue from. The source is shared only if each WATERMARK counts (Session.DeclaredTime),
+// the script runs as a job, and neither the session nor the table asks for the order of time.
 func sharesSource(b *clause.Builder, table *relation.Relation) bool {
 	session, t := b.Session, table.Table
 	if t == nil || !session.DeclaredTime || session.InTimeOrder || b.RunsOnce {
@@ -64,7 +67,9 @@ func sharesSource(b *clause.Builder, table *relation.Relation) bool {
 	return t.SourceKey("time.order") != "always"
 }
 
-// temporal checks FOR SYSTEM_TIME AS OF at.
+// temporal checks a join with FOR SYSTEM_TIME AS OF, whose time is the expression at. It sets
+// j.Kind to Latest for PROCTIME(), and to AsOf for an event time. left has the columns of the left
+// side.
 func temporal(b *clause.Builder, j *relation.Join, at *expr.Expr, left []relation.Column) {
 	const asOf = "FOR SYSTEM_TIME AS OF"
 	switch table := j.Right.Input; {

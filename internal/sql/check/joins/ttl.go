@@ -38,6 +38,7 @@ func RequireHintedTables(b *clause.Builder, s *syntax.Select, in *clause.Input) 
 }
 
 // longerTTL returns the longer of two results of connector.Duration, which may be empty.
+// connector.Forever is the longest, although it is spelled as zero seconds.
 func longerTTL(a, b string) string {
 	millis := func(ttl string) float64 {
 		unit := strings.TrimLeft(ttl, "0123456789")

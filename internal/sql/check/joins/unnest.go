@@ -36,8 +36,9 @@ func Expand(
 	return &clause.Input{Relation: r, Names: clause.ScopeOf(columns), Alias: parent.Alias}
 }
 
-// Elements returns the collection that UNNEST reads for its argument, and the columns. With one name
-// for the column, the result of COLLECT gives each value as often as it was collected.
+// Elements returns the collection that UNNEST reads for its argument, and the columns of an
+// element. The result of COLLECT maps each value to its count. If f names only one column for both,
+// as in AS t(x), UNNEST gives each value as often as it was collected.
 func Elements(b *clause.Builder, argument *expr.Expr, f *syntax.From) (*expr.Expr, []relation.Column) {
 	columns := ElementColumns(b, argument, f)
 	t, isCounts := argument.Type.Counted()

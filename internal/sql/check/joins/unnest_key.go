@@ -8,8 +8,9 @@ import (
 	"github.com/weirstream/weir/internal/sql/types"
 )
 
-// keyByPosition gives r, which is UNNEST of a table, the key that flat_map makes: a list of the
-// parent's key and the position. columns are those of r.
+// keyByPosition describes the key of r, which is UNNEST of rows that change. The verb flat_map
+// gives each result a list as its key: the key of the parent row, and the position of the element.
+// columns are those of r, and keyByPosition updates how each is read from that key (FromKey).
 func keyByPosition(r *relation.Relation, columns []relation.Column) {
 	position := expr.New(expr.Part, "KEY", types.Of(types.Int), expr.IntLiteral(2))
 	r.Key, r.Versioned = slices.Clone(r.Key), false
@@ -24,13 +25,16 @@ func keyByPosition(r *relation.Relation, columns []relation.Column) {
 		switch {
 		case column.FromKey != nil:
 			columns[i].FromKey = inParentKey(column.FromKey)
+		// In a left join, this column is null for a row without elements, so the key does not give
+		// it.
 		case column.Read.Op == expr.Field && column.Read.Name == expr.PositionField && !r.Unnest.Outer:
 			columns[i].FromKey = position
 		}
 	}
 }
 
-// inParentKey returns e for records whose parent's key is the first element of their key.
+// inParentKey takes an expression that reads the key of a parent row, and returns one that reads
+// the same from the key of a result. Each read of the key first selects element 1 of the list.
 func inParentKey(e *expr.Expr) *expr.Expr {
 	if e == nil || !expr.ReadsKey(e) {
 		return e

@@ -27,7 +27,8 @@ type recognition struct {
 	variables []string
 }
 
-// Check returns the matches in rows, the input of f. Both are nil after an error.
+// Check checks the MATCH_RECOGNIZE of f over its input rows, and returns the matches. It returns
+// nil after an error, or if rows is nil.
 func Check(b *clause.Builder, q clause.Context, f *syntax.From, rows *relation.Relation) *clause.Input {
 	def := f.Recognize
 	if rows == nil || !b.Admit(def.Pos, len(def.Partition)+len(def.By)+len(def.Measures)) {
@@ -55,7 +56,9 @@ func Check(b *clause.Builder, q clause.Context, f *syntax.From, rows *relation.R
 
 var capitalized = regexp.MustCompile(`^[A-Z]\w*$`)
 
-// verbVariable returns the name of a variable in the verb, where in and not are keywords.
+// verbVariable returns the name of a pattern variable in the verb. Lower-case words such as "in"
+// and "not" are keywords there, so only a name that starts with a capital stays as it is. Another
+// plain name gets a prefix, and any other is replaced by its hash.
 func verbVariable(name string) string {
 	switch {
 	case capitalized.MatchString(name):
@@ -66,7 +69,8 @@ func verbVariable(name string) string {
 	return "v" + expr.ShortHash(name)
 }
 
-// check completes r, and reports whether its columns are known.
+// check completes the relation r with the matches in rows, and reports whether its columns are
+// known. table is the name by which expressions may qualify the columns of rows.
 func (m *recognition) check(r, rows *relation.Relation, table string) bool {
 	// The operator replaces the key of its records, so a query first copies the columns into fields.
 	events := &relation.Relation{
@@ -110,6 +114,7 @@ func (m *recognition) orderRows() bool {
 		return m.orderByArrival()
 	}
 
+	// Event time has only milliseconds, so the further digits break ties first.
 	if m.time.Type.Fine {
 		m.result.ThenBy = append(m.result.ThenBy, relation.Term{Value: m.time})
 	}
@@ -131,6 +136,7 @@ func (m *recognition) orderByArrival() bool {
 		m.Warnf(key.Expr.Pos, "rows never tie by PROCTIME(), so this part of ORDER BY has no effect")
 	}
 
+	// Use the Kafka timestamps if the input allows that, and otherwise the event time that it has.
 	events := m.result.Input
 	rows := windows.ByKafkaTime(events.Query.Input)
 	if rows == nil {
@@ -173,6 +179,8 @@ func (m *recognition) variable(name syntax.Name) string {
 	return ""
 }
 
+// pattern copies PATTERN and AFTER MATCH SKIP to the result, with the verb's names for the
+// variables. It also collects m.variables.
 func (m *recognition) pattern() {
 	for i, step := range m.def.Pattern {
 		name := m.def.Variables[i].Text
@@ -188,6 +196,7 @@ func (m *recognition) pattern() {
 	}
 }
 
+// within checks WITHIN, and stores it in milliseconds.
 func (m *recognition) within() {
 	e := m.def.Within
 	if e == nil {
@@ -251,7 +260,9 @@ func (m *recognition) measures(columns []relation.Column) []relation.Column {
 	return columns
 }
 
-// measureTiming returns the timing of a measure. A match is decided at most WITHIN after its first row.
+// measureTiming returns the timing of a measure. Apart from MATCH_ROWTIME, it is known only for a
+// time that is taken from one row of the match, as by FIRST or MAX, and only with WITHIN. A match
+// is decided at most WITHIN after its first row, which bounds the age of that time.
 func (m *recognition) measureTiming(measure *expr.Expr) eventtime.Timing {
 	if measure.Op == expr.Part { // MATCH_ROWTIME
 		return eventtime.Exactly(0)
@@ -264,6 +275,8 @@ func (m *recognition) measureTiming(measure *expr.Expr) eventtime.Timing {
 	}
 
 	t := relation.TimingOf(v.Argument, m.names.Columns).ByValue()
+	// The measure can be null if its variable may have no row, also in a match that has timed out,
+	// or if an offset leads past those rows.
 	required := v.Variable == ""
 	for _, step := range m.result.Pattern {
 		required = required || step.Variable == v.Variable && step.Min > 0 && !m.result.Timeouts

@@ -17,10 +17,11 @@ import (
 	"github.com/weirstream/weir/internal/sql/types"
 )
 
-// matchRow resolves an expression over one row of a match.
+// matchRow resolves an expression over one row of a match, such as the argument of LAST or SUM.
 type matchRow struct {
 	m *recognition
-	// variables has the variable of each column so far, which is empty for a column without one.
+	// variables has the pattern variable of each column that has been resolved, such as A for
+	// A.price. The entry is empty for a column without one.
 	variables []string
 }
 
@@ -38,6 +39,7 @@ func (r *matchRow) Resolve(b *bind.Binder, e *syntax.Expr) *expr.Expr {
 		return expr.IntLiteral(1)
 	case e.Kind != syntax.Column:
 		return nil
+	// The column has no variable: its qualifier is absent, or names the table or a ROW column.
 	case e.Table.Text == "",
 		syntax.MatchNames(e.Table, r.m.variables) == nil &&
 			syntax.MatchNames(e.Table, slices.Concat(names.Tables, names.Names)) != nil:
@@ -52,7 +54,8 @@ func (r *matchRow) Resolve(b *bind.Binder, e *syntax.Expr) *expr.Expr {
 	return r.m.names.Column(b, e.Name)
 }
 
-// variable returns the one variable of the columns so far.
+// variable returns the pattern variable that all resolved columns share, or "" if they have none.
+// It reports an error if they differ.
 func (r *matchRow) variable(at syntax.Pos) string {
 	r.variables = slices.Compact(r.variables)
 	if len(r.variables) > 1 {
@@ -65,9 +68,10 @@ func (r *matchRow) variable(at syntax.Pos) string {
 // becomes a field, which is named after what it computes.
 type matchScope struct {
 	m *recognition
-	// defines is the variable of the condition, and empty in MEASURES.
+	// defines is the variable whose condition in DEFINE is being resolved. It is empty in MEASURES.
 	defines string
-	values  map[string]relation.MatchValue
+	// values collects what the verb must compute, by the name of its field.
+	values map[string]relation.MatchValue
 	// readsMatch is false as long as there are only plain columns of the current row.
 	readsMatch bool
 }
@@ -126,7 +130,10 @@ func (s *matchScope) navigation(e *syntax.Expr) *expr.Expr {
 	return s.position(e.Args[0], e.Text, offset)
 }
 
-// position returns the value of e in the row that FIRST, LAST or PREV selects.
+// position returns the value of e in the row that FIRST, LAST or PREV selects. name is that
+// function, and offset its second argument. The verb has no PREV, so that becomes LAST over all
+// rows of the match. This works only in DEFINE, for the current row, and if the pattern ensures
+// that the match has enough earlier rows.
 func (s *matchScope) position(e *syntax.Expr, name string, offset int) *expr.Expr {
 	row := &matchRow{m: s.m}
 	arg := s.m.Storable(s.m.PerRow(s.m.Bind(row, e), name))
@@ -178,6 +185,8 @@ func (s *matchScope) aggregate(e *syntax.Expr) *expr.Expr {
 	variable := row.variable(e.Pos)
 	read, aggregates := groups.StoreAggregate(s.m.Builder, call.Name+"$"+expr.ShortHash(variable+" "+call.Text), call)
 	for field, a := range aggregates {
+		// The verb uses the names first and last for the navigations FIRST and LAST. It calls the
+		// aggregates first_value and last_value.
 		if a.Function == "first" || a.Function == "last" {
 			a.Function += "_value"
 		}

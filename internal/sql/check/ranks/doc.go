@@ -9,4 +9,7 @@
 // The timing of a column tells how far its value can lie from the event time of its record; see
 // package eventtime. Some steps have a second form, which relies on weaker timings, and which a
 // statement takes only if it is invalid otherwise. Forms.Take reports that; see clause.StreamForms.
+//
+// A verb is an operation of a pipeline file. A Fine timestamp has digits below a millisecond, which
+// event time cannot hold.
 package ranks

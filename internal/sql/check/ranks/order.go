@@ -12,7 +12,9 @@ import (
 	"github.com/weirstream/weir/internal/sql/types"
 )
 
-// NumberingOf adds the values that s sorts by to the columns of r. It returns nil if s has no order.
+// NumberingOf describes the order of s, which is its ORDER BY or the OVER of its rank column. It
+// adds the values that s partitions and sorts by to the columns of r, unless r has them already. It
+// returns nil if s has no order.
 func NumberingOf(b *clause.Builder, r *relation.Relation, names clause.Scope, s *syntax.Select) *relation.Numbering {
 	n := &relation.Numbering{Order: s.Order, Number: -1, Ranks: map[int]*relation.Relation{}}
 	for i, column := range r.Columns {
@@ -43,7 +45,9 @@ func NumberingOf(b *clause.Builder, r *relation.Relation, names clause.Scope, s 
 	return n
 }
 
-// sortValue checks an entry of ORDER BY. That of a query prefers aliases, and takes positions.
+// sortValue checks an entry of ORDER BY. ofQuery is true for the ORDER BY of a query, and false for
+// that inside OVER. Only the former takes positions, as in ORDER BY 2, and prefers an alias of the
+// SELECT list to a column of the input.
 func sortValue(b *clause.Builder, names *clause.Scope, e *syntax.Expr, ofQuery bool) *expr.Expr {
 	switch aliases := relation.NamesOf(names.Selected); {
 	case ofQuery && e.Kind == syntax.Literal && e.Type.IsInteger():
@@ -65,7 +69,8 @@ func columnFor(r *relation.Relation, value *expr.Expr) int {
 	return len(r.Columns) - 1
 }
 
-// Limited applies the LIMIT of r, which may be nil. It leaves a ROW_NUMBER to the reader of r.
+// Limited applies the ORDER BY, LIMIT and OFFSET of r, which may be nil. It leaves a ROW_NUMBER to
+// the reader of r. It returns nil after an error.
 func Limited(b *clause.Builder, r *relation.Relation) *relation.Relation {
 	if r == nil || r.Numbering == nil || r.Numbering.Number >= 0 {
 		return r
@@ -130,6 +135,8 @@ func LimitBy(
 ) (ranked *relation.Relation, rest *syntax.Expr) {
 	limit, number := syntax.NoLimit, r.Columns[r.Numbering.Number].Read
 	for _, e := range syntax.SplitAnd(where) {
+		// A condition with a subquery or with a column of an enclosing query cannot be checked
+		// here. The caller rewrites it later.
 		if e.Contains(func(e *syntax.Expr) bool {
 			return syntax.IsSubquery(e) || syntax.IsColumnName(e) && names.IsOutOfReach(b.Binder, e)
 		}) {
@@ -178,7 +185,8 @@ func upperLimit(e, number *expr.Expr) (most int, exact bool) {
 	}
 }
 
-// Sorted returns the candidates of an ORDER BY. The last column lists the values to sort by.
+// Sorted returns all rows of the query r with ORDER BY, for a caller that sorts them itself. A
+// further last column has a ROW of the values to sort by.
 func Sorted(b *clause.Builder, r *relation.Relation) *relation.Relation {
 	n, all := r.Numbering, r.Numbering.Candidates
 	var values []*expr.Expr

@@ -8,8 +8,10 @@ import (
 	"github.com/weirstream/weir/internal/sql/syntax"
 )
 
-// inTimeOrder returns the rows of a query with ORDER BY and without LIMIT, or nil after an error. It
-// numbers all rows in one partition, because that step passes them on in the order of their time.
+// inTimeOrder returns the rows of a query with ORDER BY and without LIMIT, or nil after an error.
+// Only a stream that is ordered by ascending time can be sorted so. inTimeOrder numbers all rows in
+// one partition, because the verb over emits them in the order of their time, and then drops the
+// number.
 func inTimeOrder(b *clause.Builder, ordered *relation.Relation) *relation.Relation {
 	n := *ordered.Numbering
 	n.Order = new(*n.Order)
@@ -64,6 +66,7 @@ func WithoutOrder(b *clause.Builder, r *relation.Relation) *relation.Relation {
 	}
 
 	n, rows := r.Numbering, r.Numbering.Candidates
+	// This is a ROW_NUMBER, or has LIMIT or OFFSET, or has nothing to sort by.
 	if n.Number >= 0 || n.Limit != syntax.NoLimit || n.Offset > 0 || len(n.SortColumns) == 0 {
 		return r
 	}

@@ -37,17 +37,20 @@ func stageOf(o *relation.Over) int {
 	return timeStage
 }
 
+// These are the results of stageOf. otherTimeStage is for an Over that must first make another time
+// the event time (Over.Moves).
 const arrivalStage, timeStage, otherTimeStage, leadStage = 0, 1, 2, 3
 
 // overPlanner divides a query into its steps up to HAVING, a chain of Overs, and its SELECT list.
 type overPlanner struct {
 	*clause.Builder
-	// whole has completed columns, which include the time of each call.
+	// whole is the query with its complete SELECT list, which includes the ORDER BY of each call.
 	whole *relation.Relation
 	// reads has, by canonical text, the fields that replace parts of those columns.
 	reads map[string]*expr.Expr
+	// taken has the names of the fields so far.
 	taken relation.FieldSet
-	// overs are by role.
+	// overs has each Over by its role, which is the part of its name that overFor makes.
 	overs map[string]*relation.Over
 }
 
@@ -82,7 +85,8 @@ func ComputeOver(
 	return r
 }
 
-// planOver returns a query with the columns of whole, which reads the results of their calls.
+// planOver splits the query whole into its input, a chain of Overs and a final query, which it
+// returns. That query has the columns of whole, and reads the results of their calls.
 func planOver(b *clause.Builder, whole *relation.Relation, ttl string) *relation.Relation {
 	if slices.ContainsFunc(whole.Columns, func(c relation.Column) bool { return c.Value.Has(expr.HasError) }) {
 		return whole
@@ -108,6 +112,7 @@ func planOver(b *clause.Builder, whole *relation.Relation, ttl string) *relation
 		if !column.Value.Constant() {
 			column.FromKey = nil
 		}
+		// The rows of LEAD leave after the watermark has passed them, so their times bound nothing.
 		if last.Over != nil && stageOf(last.Over) == leadStage {
 			column.Timing = eventtime.Timing{}
 		}
@@ -115,7 +120,9 @@ func planOver(b *clause.Builder, whole *relation.Relation, ttl string) *relation
 	return &r
 }
 
-// inputs returns a column for each part of the record that the query reads.
+// inputs returns the columns of the step before the first Over. It has one for each value that the
+// SELECT list takes from a record: a field, the key, metadata, or a supplied value such as the seed
+// of RAND(). inputs notes in p.reads how later steps read them.
 func (p *overPlanner) inputs() (columns []relation.Column) {
 	parts := map[string]*expr.Expr{}
 	for _, column := range p.whole.Columns {
@@ -142,6 +149,7 @@ func (p *overPlanner) inputs() (columns []relation.Column) {
 	return columns
 }
 
+// rewrite returns e with the fields in p.reads in place of the parts that they replace.
 func (p *overPlanner) rewrite(e *expr.Expr) *expr.Expr {
 	if read := p.reads[e.Text]; read != nil || e.Constant() {
 		return p.Place(e.Pos, cmp.Or(read, e))
@@ -156,7 +164,10 @@ func (p *overPlanner) rewriteAll(list []*expr.Expr) (rewritten []*expr.Expr) {
 	return rewritten
 }
 
-// add gives a call in a column to its Over, and returns the expression that reads the result.
+// add assigns the call e with OVER to its Over, and returns the expression that reads the result.
+// It refuses a call over rows that change, or in another order than that of time. column is the
+// item of the SELECT list that has e. The stored field is named after its alias, or else after the
+// text of the call.
 func (p *overPlanner) add(e *expr.Expr, column relation.Column) *expr.Expr {
 	f := e.Args[bind.OverFunction]
 	i := slices.IndexFunc(p.whole.Columns, func(c relation.Column) bool {
@@ -183,6 +194,8 @@ func (p *overPlanner) add(e *expr.Expr, column relation.Column) *expr.Expr {
 	call := relation.OverCall{Aggregate: relation.Aggregate{Field: p.taken.Claim(name), Function: f.Name, Pos: e.Pos}}
 	call.Range, call.Read = e.Args[bind.OverUnit].Name == "RANGE", expr.Stored(e, expr.Field, call.Field)
 	call.Preceding, _ = strconv.ParseInt(e.Args[bind.OverPreceding].Name, 10, 64) // intLiteral has written it
+	// The arguments are the value, and for lag and lead an offset and a default. The nils stand for
+	// those that are absent.
 	args := append(p.rewriteAll(f.Args), nil, nil, nil)
 	call.Argument, call.Default = args[0], args[2]
 	if args[1] != nil {
@@ -213,6 +226,8 @@ func (p *overPlanner) overFor(e *expr.Expr, time int) *relation.Over {
 	if by.IsProcTime {
 		role = "arrivals"
 	}
+	// The role names up to mostNamed plain fields of the partition. A hash of the key stands for
+	// the rest.
 	for i, part := range key.Args {
 		if part.Op != expr.Field || !roleField.MatchString(part.Name) || i == mostNamed {
 			role += "-" + expr.ShortHash(key.Text)

@@ -44,7 +44,9 @@ func CountsByTime(b *clause.Builder, names *clause.Scope, s *syntax.Select, e *s
 	return bound != "" || t.Known && (!t.Inferred || b.Forms.Take()) || relation.IsProcTime(time, names.Columns)
 }
 
-// withoutLimit returns all rows of a numbered relation, or nil if its order is not that of time.
+// withoutLimit returns all rows of a numbered relation with their numbers, from the verb over. It
+// returns nil unless the candidates are a stream that is ordered by one ascending time. All readers
+// share the result, which is cached in Numbering.Unlimited.
 func withoutLimit(b *clause.Builder, numbered *relation.Relation) *relation.Relation {
 	n := numbered.Numbering
 	whole := *n.Candidates

@@ -14,7 +14,8 @@ import (
 	"github.com/weirstream/weir/internal/sql/types"
 )
 
-// rank returns the rows of a numbered relation up to a limit, or nil after an error.
+// rank returns the rows of a numbered relation up to a limit, or nil after an error. Readers with
+// the same limit share one ranking.
 func rank(b *clause.Builder, numbered *relation.Relation, limit int) *relation.Relation {
 	n, in := numbered.Numbering, numbered.Numbering.Candidates
 	switch {
@@ -60,6 +61,8 @@ func rankKeys(r *relation.Relation, n *relation.Numbering) {
 	for i, value := range k.Key.Args {
 		column := k.Fields[slices.IndexFunc(k.Fields, func(c relation.Column) bool { return expr.SameText(c.Read, value) })]
 		part := expr.Stored(value, expr.Part, "KEY", expr.IntLiteral(i+1))
+		// If the value is not selected, messages should name the input's column, and not the
+		// generated one.
 		if column.Value.Column != "" &&
 			!slices.ContainsFunc(r.Columns, func(c relation.Column) bool { return c.Field == column.Field }) {
 			column.Name = column.Value.Column
@@ -94,10 +97,13 @@ func chooseRankKind(b *clause.Builder, r *relation.Relation, n *relation.Numberi
 	k, columns := r.Rank, n.Candidates.Columns
 	for i, key := range n.By {
 		column := columns[n.SortColumns[i]]
+		// A time with an exact timing is never null, so it needs no further term for NULLS FIRST.
 		key.NullsFirst = key.NullsFirst && !column.Timing.IsExact()
 		k.By = append(k.By, b.Terms(column.Read, key)...)
 	}
 	for _, i := range n.PartitionColumns {
+		// A bound that can be null closes nothing. One whose timing is only inferred counts only in
+		// the second form.
 		if t := columns[i].Timing; t.Window != nil && !t.Nullable && (!t.Inferred || b.Forms.Take()) {
 			closeWith(r, t)
 			k.Until = t.Deadline(columns[i].Read)
@@ -149,7 +155,9 @@ func closeWith(r *relation.Relation, bound eventtime.Timing) {
 	}
 }
 
-// deduplicate makes r keep the first or the last row by a time.
+// deduplicate makes r keep one row for each key: the first by the time in the column by, or with
+// last the last one. A first row never changes, so that result is a stream. The last rows by event
+// time are a versioned table, which a temporal join can read.
 func deduplicate(b *clause.Builder, r *relation.Relation, by relation.Column, last bool) {
 	k := r.Rank
 	k.Deduplicates, k.OnArrival = true, by.IsProcTime
@@ -164,8 +172,9 @@ func deduplicate(b *clause.Builder, r *relation.Relation, by relation.Column, la
 		return
 	}
 
-	// Releases have read these columns from arrays. The texts of those reads name the aggregates of running
-	// jobs, and order the parts of their keys.
+	// Earlier releases read these columns as the first item of an array. The canonical texts of
+	// those reads name the aggregates of running jobs, and order the parts of their keys. So the
+	// columns keep those texts.
 	k.By = nil
 	for i, column := range r.Columns {
 		if column.Read.Op == expr.Field {
@@ -203,8 +212,10 @@ func readFromList(r *relation.Relation) {
 	}
 }
 
-// Regroup returns the table in under another key. A row that moves leaves one position and enters
-// another, in either order. An aggregate counts both changes, where a plain delete could come last.
+// Regroup returns the top-N in under another key, which consists of columns of its rows. A row that
+// moves to another position is deleted under its old position, and inserted under the new one. Both
+// changes have the same new key, and may arrive in either order, so a plain delete could come last
+// and remove the row. An aggregate counts both changes instead.
 func Regroup(b *clause.Builder, in *relation.Relation, key []relation.Column) *relation.Relation {
 	var parts []*expr.Expr
 	for _, column := range key {

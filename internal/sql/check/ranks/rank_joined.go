@@ -10,7 +10,9 @@ import (
 )
 
 // LimitInJoin applies a limit such as r.rn <= 3, from ON or WHERE, to a side of a join whose
-// ROW_NUMBER needs one. The condition also stays where it is. The result is nil after an error.
+// ROW_NUMBER needs one. The condition also stays where it is. It returns r itself if that has no
+// rank, can be numbered by time without a limit, or gets no limit. The result is nil after an
+// error.
 func LimitInJoin(b *clause.Builder, q clause.Context, f *syntax.From, r *relation.Relation) *relation.Relation {
 	if r.Numbering.Number < 0 || withoutLimit(b, r) != nil {
 		return r
@@ -23,6 +25,7 @@ func LimitInJoin(b *clause.Builder, q clause.Context, f *syntax.From, r *relatio
 		return !isNumber && e.Kind != syntax.Literal
 	}
 
+	// Keep only the conditions whose operands are this side's row number and literals.
 	limits := slices.DeleteFunc(slices.Concat(syntax.SplitAnd(q.Where), syntax.SplitAnd(q.On)), func(e *syntax.Expr) bool {
 		return e.Kind != syntax.Call || syntax.IsSubquery(e) || slices.ContainsFunc(e.Args, isOther)
 	})

@@ -14,10 +14,12 @@ import (
 // their positions in the array, in a hidden field. This file threads that field through the steps
 // before a ranking.
 
-// positionsField is the field of Relation.Hidden, and carriedPositions is the same in a Side.
+// positionsField names the hidden field with the positions in a query (Relation.Hidden).
+// carriedPositions names it in a relation.Side, which is an input of a join or an UNNEST.
 const positionsField, carriedPositions = "positions$", "positions"
 
-// positionDigits are enough for the elements of one record.
+// positionDigits is the width to which each position is padded with zeros, so that the texts sort
+// as the numbers do. It is enough for the elements of one record.
 const positionDigits = 8
 
 // arrivalOrder returns the values that order rows of r with one time: the offset, and then the
@@ -38,7 +40,9 @@ func preferLater(b *clause.Builder, k *relation.Rank) {
 }
 
 // positionsOf makes the records of r carry a text that sorts by the positions of each UNNEST before
-// r. It returns the expression that reads the text, or nil without UNNEST.
+// r. It returns the expression that reads the text, or nil without UNNEST. It follows only the
+// steps in which each result stems from one row of a stream. After any other, such as GROUP BY or
+// an interval or a regular join, the result is nil too.
 func positionsOf(b *clause.Builder, r *relation.Relation) *expr.Expr {
 	switch {
 	case r.Query != nil && r.Query.Group == nil:
@@ -66,7 +70,8 @@ func positionsOf(b *clause.Builder, r *relation.Relation) *expr.Expr {
 	return unionPositions(b, r.Union)
 }
 
-// unionPositions gives the field to all branches if one needs it.
+// unionPositions returns the expression that reads the positions in a union, or nil if no branch
+// has any. The branches without UNNEST get an empty text, so that all have the field.
 func unionPositions(b *clause.Builder, branches []*relation.Relation) (read *expr.Expr) {
 	for _, branch := range branches {
 		if p := positionsOf(b, branch); p != nil {

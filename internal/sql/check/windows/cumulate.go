@@ -9,7 +9,8 @@ import (
 	"github.com/weirstream/weir/internal/sql/syntax"
 )
 
-// cumulate completes w with the intervals of its call. It returns nil after an error.
+// cumulate completes the CUMULATE window w with the intervals of its call. millis has the step, the
+// size and an optional offset, in milliseconds. It returns nil after an error.
 func cumulate(b *bind.Binder, w *eventtime.Window, at syntax.Pos, millis []int64) *eventtime.Window {
 	if !w.Measure(millis) || w.Size%w.Every != 0 {
 		b.Errorf(at, "expected CUMULATE(t, time, step, size [, offset]), with a size of 1 to %d whole steps",

@@ -10,7 +10,8 @@ import (
 	"github.com/weirstream/weir/internal/sql/relation"
 )
 
-// warnOfNullTimes warns if w may leave out rows that the query has not removed itself.
+// warnOfNullTimes warns if the time of w can be null, because such a row is silently in no window.
+// It does not warn if the query or one of its views has IS NOT NULL for that time.
 func warnOfNullTimes(b *clause.Builder, q clause.Context, w *eventtime.Window, in *clause.Input) {
 	if !w.Timing.Nullable || removesNulls(in.Relation, w.By) || requiresValue(b.Borrowed(q, in.Names), w.By) {
 		return

@@ -20,6 +20,7 @@ func useKafkaTime(b *clause.Builder, at syntax.Pos, in *clause.Input) bool {
 	case nil:
 		b.Unsupported(at, "a window on PROCTIME() for rows that come from no table", declare)
 		return false
+	// The input has that event time already.
 	case in.Relation:
 	default:
 		b.Warnf(at, "a window on PROCTIME() uses the Kafka timestamps of the records, and waits %d seconds for late ones; "+
@@ -31,7 +32,8 @@ func useKafkaTime(b *clause.Builder, at syntax.Pos, in *clause.Input) bool {
 }
 
 // ByKafkaTime returns a copy of r with sources of its own, whose event time is the Kafka timestamp.
-// Other readers of r keep their time. It returns nil if a step before r has state or expands rows.
+// Other readers of r keep their time. It returns nil if the rows of r change, or if a step before r
+// has state or expands rows. The copy is cached in Relation.Retimed.
 func ByKafkaTime(r *relation.Relation) *relation.Relation {
 	if r.Retimed != nil || r.Updating {
 		return r.Retimed

@@ -26,6 +26,9 @@ func followRecordTime(b *clause.Builder, q clause.Context, call *syntax.Window, 
 	if syntax.CallsProcTime(call.Time) { // changing rows have no stamp yet
 		by = expr.ProcTime()
 	}
+	// There is nothing to do for a window on another time. An input that can have the Kafka
+	// timestamps is left to useKafkaTime. For one whose rows come from no table, windowOf reports
+	// the error.
 	if !relation.IsProcTime(by, in.Names.Columns) || ByKafkaTime(in.Relation) != nil || WithAnyTime(in.Relation) == nil {
 		return
 	}
@@ -34,10 +37,13 @@ func followRecordTime(b *clause.Builder, q clause.Context, call *syntax.Window, 
 		"of a table without a WATERMARK; on a quiet topic, the last window stays open unless 'weir.time.follow' is 'clock'")
 	in.Relation = WithAnyTime(in.Relation)
 
+	// PROCTIME() is a cast of the record's timestamp. Without that cast, it is the plain event
+	// time.
 	now := relation.Column{Read: expr.ProcTime().Args[0], Timing: eventtime.Exactly(0)}
 	switch {
 	case !in.Updating:
 		in.Times, in.Names.Stamp = append(slices.Clone(in.Times), now), now.Read
+	// The changing rows have such a time stored already.
 	case relation.TimingOf(by, rowTimes{}.of(in.Relation)).Known:
 		return
 	default:
@@ -55,8 +61,9 @@ func followRecordTime(b *clause.Builder, q clause.Context, call *syntax.Window, 
 	in.Names.Columns = columns
 }
 
-// WithAnyTime returns r if that has event time, and otherwise a copy that has. Other readers of r
-// keep their steps. It returns nil if r has rows that come from no table.
+// WithAnyTime returns r if it has event time. Otherwise it returns a copy of r in which the sources
+// without a WATERMARK use their Kafka timestamps. Other readers of r keep their steps. It returns
+// nil if r has rows that come from no table.
 func WithAnyTime(r *relation.Relation) *relation.Relation {
 	switch {
 	case r.Timed:
@@ -92,7 +99,9 @@ func WithAnyTime(r *relation.Relation) *relation.Relation {
 	return &second
 }
 
-// detach gives r its own copy of its step, and returns the inputs from which it gets event time.
+// detach gives r its own copy of its step, so that the caller can change it. It returns pointers to
+// the inputs from which r gets event time, through which the caller can replace them. A lookup of
+// the latest rows gets event time only from its left side.
 func detach(r *relation.Relation) (inputs []**relation.Relation) {
 	switch {
 	case r.Table != nil:

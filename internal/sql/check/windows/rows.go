@@ -14,8 +14,9 @@ import (
 // single rows of a session. A step of its own then stores each row until its windows close, and
 // emits it with their bounds. This file builds that step.
 
-// windowRows returns the columns of in followed by the bounds of w, or nil after an error. where
-// precedes the window, and may be nil.
+// windowRows builds that step for the window w. It returns the columns of in followed by the bounds
+// of w, or nil after an error. The condition where is applied before the window, and may be nil. A
+// window without a known timing needs no such step; see untimed.go.
 func windowRows(
 	b *clause.Builder, q clause.Context, w *eventtime.Window, in *clause.Input, where *syntax.Expr,
 ) *clause.Input {

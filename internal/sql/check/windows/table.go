@@ -29,7 +29,7 @@ func rowTime(b *clause.Builder, e *expr.Expr, in *clause.Input) eventtime.Timing
 }
 
 // rowTimes finds the columns of changing rows that have a bounded distance from the event time at
-// which their row is new.
+// which their row is new. It caches the columns of each relation.
 type rowTimes map[*relation.Relation][]relation.Column
 
 // of returns the columns of r with their timings, and caches them. A GROUP BY, a regular join and a
@@ -56,6 +56,7 @@ func (known rowTimes) of(r *relation.Relation) []relation.Column {
 	return columns
 }
 
+// ofSide returns the columns that the side s of a join or an UNNEST passes on, with their timings.
 func (known rowTimes) ofSide(s *relation.Side) (columns []relation.Column) {
 	for _, c := range s.Columns {
 		if carried, used := s.Used[c.CarriedAs]; used {
@@ -72,6 +73,7 @@ func (known rowTimes) ofColumn(r *relation.Relation, i int) (t eventtime.Timing)
 	}
 
 	switch {
+	// This is the stamp that StampRows adds.
 	case r.Query != nil && r.Query.Once && relation.IsProcTime(r.Columns[i].Value, nil):
 		t = eventtime.Exactly(0)
 	case r.Query != nil && r.Query.Group == nil:
@@ -87,7 +89,9 @@ func (known rowTimes) ofColumn(r *relation.Relation, i int) (t eventtime.Timing)
 	return t
 }
 
-// watermarkDelay returns how far the records of r can be ahead of the watermark that they cause.
+// watermarkDelay returns by how many milliseconds the records of r can be ahead of the watermark
+// that they cause. That is the greatest disorder among its sources, apart from those behind a step
+// that waits for the watermark.
 func watermarkDelay(r *relation.Relation) (delay int64) {
 	seen := map[*relation.Relation]bool{}
 	for next := []*relation.Relation{r}; len(next) > 0; next = next[1:] {
@@ -130,8 +134,8 @@ func tableWait(b *clause.Builder, w *eventtime.Window, table *relation.Relation)
 }
 
 // groupTable applies a window in GROUP BY to rows that change or have no event time, and reports
-// whether that is valid.
-// WHERE precedes such a window, and the other keys are the partition of a session.
+// whether that is valid. It overwrites the input with the rows and their bounds. WHERE precedes
+// such a window, and the other keys of GROUP BY are the partition of a session.
 func groupTable(b *clause.Builder, q clause.Context, in *clause.Input, s *syntax.Select) bool {
 	w, table := in.Window, *in
 	if w.Gap > 0 && s.GroupingSets != nil { // each set would have other sessions
@@ -149,6 +153,8 @@ func groupTable(b *clause.Builder, q clause.Context, in *clause.Input, s *syntax
 		return false
 	}
 
+	// The bounds follow the input's columns. The query cannot name them as columns, and reads them
+	// with calls such as TUMBLE_START.
 	named := len(table.Names.Columns)
 	*in = *rows
 	in.Names, in.Times = clause.ScopeOf(rows.Names.Columns[:named]), rows.Names.Columns[named:]

@@ -11,7 +11,10 @@ import (
 // In the batch mode, a window may go by any timestamp. Its bounds are then plain columns, and a group
 // by them is a table that is complete when the input ends.
 
-// needsNoWatermark reports whether w is such a window.
+// needsNoWatermark reports whether w is such a window: the script is in the batch mode, and w goes
+// by a timestamp that is not tied to the event time. A SESSION and a window on PROCTIME() never
+// are. This plan is a fallback, which only a statement that is otherwise invalid may use; see
+// clause.StreamForms.
 func needsNoWatermark(b *clause.Builder, w *eventtime.Window, in *clause.Input) bool {
 	if !b.Session.Batch || w.Kind == "SESSION" || !w.By.Type.IsTimestamp() || relation.IsProcTime(w.By, in.Names.Columns) {
 		return false

@@ -22,7 +22,9 @@ import (
 // its windows. For the single rows of a session, and over rows that change, a step stores the rows
 // until their window closes; see rows.go.
 
-// windowOf checks the time and the intervals of a window. It returns nil after an error.
+// windowOf checks the time and the intervals of a window. It returns nil after an error. For a
+// window on PROCTIME() over a stream, it may replace in.Relation by a copy that goes by Kafka
+// timestamps.
 func windowOf(b *clause.Builder, call *syntax.Window, in *clause.Input) *eventtime.Window {
 	by := b.Bind(in.Names, call.Time)
 	w := &eventtime.Window{Kind: call.Kind, Call: call, Of: by, By: by, Timing: eventtime.Exactly(0)}
@@ -87,6 +89,8 @@ func InFrom(b *clause.Builder, q clause.Context, call *syntax.Window, in *clause
 	}
 
 	warnOfNullTimes(b, q, w, in)
+	// No aggregate of this query can compute the window if the rows change, if they have no event
+	// time, or if a join needs the single rows of a session.
 	if in.Updating || !w.Timing.Known || w.Gap > 0 && q.Joined {
 		return windowRows(b, q, w, in, nil)
 	}
@@ -97,6 +101,8 @@ func InFrom(b *clause.Builder, q clause.Context, call *syntax.Window, in *clause
 // either copies each row into its windows, or leaves the window to the GROUP BY that follows.
 func windowedStream(b *clause.Builder, q clause.Context, w *eventtime.Window, in *clause.Input) *clause.Input {
 	call := w.Call
+	// The query needs single rows with their bounds if it joins them or has no GROUP BY. So does
+	// one for which an earlier check has found that it reads the bounds of a row (Forms.Expanded).
 	perRow := !w.OnlyGroups() && (q.Joined || !q.Grouped || b.Forms.Expanded[call] && b.Forms.Take())
 	switch {
 	case w.OnlyGroups() && q.Joined:
@@ -148,10 +154,13 @@ func InGroupBy(b *clause.Builder, q clause.Context, in *clause.Input, s *syntax.
 		warnOfNullTimes(b, clause.Context{Where: in.Where}, in.Window, in)
 		in.Names.Bound = func(call *syntax.Window, bound string) *expr.Expr { return boundOf(b, in, call, bound) }
 	}
+	// Over a stream with event time, the aggregate computes the window. Other inputs need a step
+	// first.
 	return in.Window == nil || !in.Updating && in.Window.Timing.Known || groupTable(b, q, in, s)
 }
 
-// boundOf checks a call such as TUMBLE_START.
+// boundOf checks a call such as TUMBLE_START, which must repeat the arguments of the window in
+// GROUP BY. bound is the end of the function's name, such as START.
 func boundOf(b *clause.Builder, in *clause.Input, call *syntax.Window, bound string) *expr.Expr {
 	switch w := windowOf(b, call, in); {
 	case w == nil:
