@@ -2,7 +2,8 @@
 // and in the status of another instance. Code that has a plan uses topology.Step.Owner and Role.
 //
 // Releases have stored these names, so the rules must never change. The name of a source, an
-// operator or a sink has no dot.
+// operator or a sink has no dot. The name of a step is thus that of its owner, the source, operator
+// or sink that it belongs to, and optionally a suffix that begins with a dot, as in totals.order.
 package stepname
 
 import "strings"
@@ -19,12 +20,12 @@ const (
 	Sequence = ".sequence"
 )
 
-// Sorted follows the whole name of a step in the name of its copy, which serves the readers that
-// need the order of time.
+// Sorted marks the copy of a step that serves the operators which need their input in event-time
+// order. It is appended to the whole name of the original step, including any suffix.
 const Sorted = ".sorted"
 
-// Split returns the source or operator that a step or a stream belongs to, and the rest of the name.
-// The rest of a stream's name is its branch.
+// Split cuts the name of a step or a stream at its first dot: totals.order gives totals and order.
+// For a stream, rest names the branch, which is one of several outputs of the operator.
 func Split(name string) (owner, rest string) {
 	owner, rest, _ = strings.Cut(name, ".")
 	return owner, rest
@@ -39,7 +40,9 @@ func Owner(name string) string {
 // WithOwner returns the name that a step has after its operator was renamed to owner.
 func WithOwner(name, owner string) string { return owner + name[len(Owner(name)):] }
 
-// DeliveringSink returns the sink of a service in the status. ok is false for an operator's service.
+// DeliveringSink takes the name under which the status lists an external service. If a sink delivers
+// to that service, the name is SINK.deliver, and the result is the sink's name. ok is false if an
+// operator calls the service.
 func DeliveringSink(service string) (sink string, ok bool) {
 	return strings.CutSuffix(service, Deliver)
 }

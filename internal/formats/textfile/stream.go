@@ -24,6 +24,7 @@ func NewReader(r io.Reader) (io.Reader, error) {
 	if order := utf16Order(head); order != nil {
 		in = bufio.NewReader(&utf16Reader{in: in, order: order})
 	}
+	// Skip all leading byte order marks. An error of Peek is left for the caller's Read to meet.
 	for {
 		if mark, _ := in.Peek(len(byteOrderMark)); string(mark) != byteOrderMark { // Read meets an error again
 			return &lineEnds{in: in}, nil
@@ -34,10 +35,13 @@ func NewReader(r io.Reader) (io.Reader, error) {
 
 // lineEnds replaces CRLF and CR by LF.
 type lineEnds struct {
-	in      io.Reader
+	in io.Reader
+	// afterCR is true if the last byte was a CR. The LF of a CRLF may come in the next Read.
 	afterCR bool
 }
 
+// Read implements io.Reader. It converts in place: a CR becomes an LF, and an LF after it is
+// dropped.
 func (l *lineEnds) Read(p []byte) (int, error) {
 	n, err := l.in.Read(p)
 	if !l.afterCR && bytes.IndexByte(p[:n], '\r') < 0 {
@@ -59,9 +63,11 @@ func (l *lineEnds) Read(p []byte) (int, error) {
 type utf16Reader struct {
 	in    *bufio.Reader
 	order binary.ByteOrder
-	rest  []byte
+	// rest holds the UTF-8 bytes of the current character that Read has not returned yet.
+	rest []byte
 }
 
+// Read implements io.Reader. A character is one unit of two bytes, or a surrogate pair of four.
 func (u *utf16Reader) Read(p []byte) (int, error) {
 	if len(u.rest) == 0 {
 		units, err := u.in.Peek(2)

@@ -42,7 +42,8 @@ func parseByLayout(text string) (t time.Time, hasOffset, ok bool) {
 	return t, hasOffset, err == nil
 }
 
-// looksLikeRFC3339 requires a text that is at least as long as a date.
+// looksLikeRFC3339 reports whether text has a T after the date, and ends in Z or in an offset of six
+// bytes such as +01:00. text must be at least as long as a date.
 func looksLikeRFC3339(text string) bool {
 	n := len(text)
 	return n > dateLength && text[dateLength] == 'T' && (text[n-1] == 'Z' || text[n-6] == '+' || text[n-6] == '-')

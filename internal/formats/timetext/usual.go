@@ -5,7 +5,9 @@ import (
 	"time"
 )
 
-// parseUsual reads a valid date, and optionally a time with seconds, a fraction and Z. It needs no layout.
+// parseUsual is the fast path of Parse, which avoids the layouts of package time. It reads a date,
+// optionally followed by a time with seconds, a fraction and Z. ok is false for any other text,
+// which may still be valid. text must be at least as long as a date.
 func parseUsual(text string) (t time.Time, hasOffset, ok bool) {
 	days, ok := readDate(text)
 	if !ok || len(text) == dateLength {
@@ -30,6 +32,7 @@ func readDate(text string) (days int64, ok bool) {
 		return 0, false
 	}
 
+	// first and next count the days of the year before this month and before the next one.
 	first, next := daysBefore[month-1], daysBefore[month]
 	if isLeap := year%4 == 0 && (year%100 != 0 || year%400 == 0); isLeap && month >= 2 {
 		next++
@@ -38,6 +41,7 @@ func readDate(text string) (days int64, ok bool) {
 		}
 	}
 
+	// before1970 is the number of days from 0001-01-01 to 1970-01-01.
 	const before1970 = 719_162
 	past := year - 1
 	return 365*past + past/4 - past/100 + past/400 - before1970 + first + day - 1, first+day <= next
@@ -66,7 +70,7 @@ func readClock(text string) (seconds, nanos int64, ok bool) {
 	return 3600*hour + 60*minute + second, nanos, ok
 }
 
-// number returns -1 unless text has only digits.
+// number returns the value of decimal digits, or -1 if text has any other byte.
 func number[T string | []byte](text T) (n int64) {
 	for i := range len(text) {
 		digit := text[i] - '0'

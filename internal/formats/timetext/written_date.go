@@ -18,6 +18,7 @@ var (
 // WithISODate rewrites the date at the start of text as 2026-03-04, if its form leaves no doubt about the
 // day: 2026/3/4, 2026.03.04, 4 Mar 2026, 04-Mar-2026 or March 4, 2026. It returns any other text as it is.
 func WithISODate(text string) string {
+	// A text that already begins like 2026-03-04 needs no regular expression.
 	if len(text) >= dateLength && text[len("2006")] == '-' && text[len("2006-01")] == '-' && text[dateLength-1]-'0' <= 9 {
 		return text
 	}

@@ -23,6 +23,7 @@ func Decoder[T any]() func(text []byte, into *T) error {
 		if len(text) > 0 && fast(text, reflect.ValueOf(into).Elem()) {
 			return nil
 		}
+		// The fast decoder may have set some fields before it gave up.
 		*into = *new(T)
 		return standard(text, into)
 	}
@@ -31,7 +32,7 @@ func Decoder[T any]() func(text []byte, into *T) error {
 // decoder sets v from a JSON value. It reports false to leave the whole text to encoding/json.
 type decoder func(text []byte, v reflect.Value) bool
 
-// plainDecoder returns nil for a type that only encoding/json decodes.
+// plainDecoder returns the fast decoder of t, or nil if only encoding/json can decode that type.
 func plainDecoder(t reflect.Type) decoder {
 	switch zero := reflect.Zero(t); {
 	case !isPlain(t):
@@ -61,6 +62,8 @@ func plainDecoder(t reflect.Type) decoder {
 	return nil
 }
 
+// decodeString copies a plain string. It passes one with escapes or invalid UTF-8 to encoding/json,
+// and reports false for a value that is no string.
 func decodeString(text []byte, v reflect.Value) bool {
 	if text[0] != '"' || text[len(text)-1] != '"' || bytes.IndexByte(text, '\\') >= 0 || !utf8.Valid(text) {
 		return text[0] == '"' && json.Unmarshal(text, v.Addr().Interface()) == nil
@@ -71,6 +74,8 @@ func decodeString(text []byte, v reflect.Value) bool {
 
 var errUnusual = errors.New("left to encoding/json")
 
+// structDecoder returns the fast decoder of a struct, or nil if fieldsOf cannot list its fields. The
+// decoder ignores unknown members, and gives up at the first member that does not fit its field.
 func structDecoder(t reflect.Type) decoder {
 	fields, ok := fieldsOf(t)
 	if !ok {
@@ -92,7 +97,9 @@ func structDecoder(t reflect.Type) decoder {
 	}
 }
 
-// matches reports whether a member's name selects the field with an ASCII name.
+// matches reports whether a JSON member's name selects a field, whose name is ASCII. Like
+// encoding/json it ignores case. It first compares the initial letters as a shortcut; the bit 0x20
+// makes an ASCII letter lower case. A non-ASCII initial skips that, since it may fold to ASCII.
 func matches(field string, name []byte) bool {
 	if len(name) == 0 || name[0] < utf8.RuneSelf && name[0]|0x20 != field[0]|0x20 {
 		return false
@@ -100,6 +107,8 @@ func matches(field string, name []byte) bool {
 	return field == string(name) || bytes.EqualFold([]byte(field), name)
 }
 
+// memberDecoder returns the decoder of a struct's field. Unlike plainDecoder it never returns nil:
+// it uses encoding/json for just that field.
 func memberDecoder(t reflect.Type) decoder {
 	if plain := plainDecoder(t); plain != nil {
 		return func(text []byte, v reflect.Value) bool { return text[0] == 'n' || plain(text, v) } // null changes nothing
@@ -108,6 +117,8 @@ func memberDecoder(t reflect.Type) decoder {
 	return func(text []byte, v reflect.Value) bool { return standard(text, v.Addr().Interface()) == nil }
 }
 
+// standardDecoder returns a function that decodes with encoding/json. If t can hold an interface
+// value, numbers there become json.Number, because a float64 would round them.
 func standardDecoder(t reflect.Type) func(text []byte, into any) error {
 	if !holdsInterface(t, map[reflect.Type]bool{}) {
 		return json.Unmarshal // faster than a json.Decoder

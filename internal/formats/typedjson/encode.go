@@ -58,7 +58,7 @@ func (s *standardEncoder) appendValue(dst []byte, v reflect.Value) ([]byte, erro
 	return s.append(dst, v.Addr().Interface())
 }
 
-// plain returns nil for a type that only encoding/json encodes.
+// plain returns the fast encoder of t, or nil if only encoding/json can encode that type.
 func (s *standardEncoder) plain(t reflect.Type) encoder {
 	switch {
 	case !isPlain(t):
@@ -75,6 +75,8 @@ func (s *standardEncoder) plain(t reflect.Type) encoder {
 	return nil
 }
 
+// appendString quotes printable ASCII itself, and passes a string that may need escapes to
+// encoding/json.
 func (s *standardEncoder) appendString(dst []byte, v reflect.Value) ([]byte, error) {
 	text := v.String()
 	for i := range len(text) {
@@ -85,6 +87,9 @@ func (s *standardEncoder) appendString(dst []byte, v reflect.Value) ([]byte, err
 	return append(append(append(dst, '"'), text...), '"'), nil
 }
 
+// plainStruct returns the fast encoder of a struct, which uses encoding/json for each field that has
+// no fast encoder. It returns nil if fieldsOf cannot list the fields, or if one has omitempty or
+// omitzero, because the fast encoder always writes every field.
 func (s *standardEncoder) plainStruct(t reflect.Type) encoder {
 	fields, ok := fieldsOf(t)
 	if !ok || slices.ContainsFunc(fields, func(f field) bool { return f.hasOption }) {

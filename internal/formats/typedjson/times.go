@@ -14,6 +14,8 @@ import (
 // HasTime reports whether a value of type t can hold a time.Time.
 func HasTime(t reflect.Type) bool { return hasTime(t, map[reflect.Type]bool{}) }
 
+// hasTime is HasTime. seen holds the types that were visited, which ends the search in a recursive
+// type.
 func hasTime(t reflect.Type, seen map[reflect.Type]bool) bool {
 	if seen[t] {
 		return false
@@ -30,8 +32,10 @@ func hasTime(t reflect.Type, seen map[reflect.Type]bool) bool {
 	return false
 }
 
-// WithOffsets returns the JSON for a value of type t with RFC 3339 wherever t has a time.Time. A date
-// or a time without an offset is in UTC. Any part that does not fit t stays as it is.
+// WithOffsets prepares JSON for decoding into the type t. A time.Time accepts only RFC 3339, so
+// wherever t has one, a date or a time without an offset is rewritten as RFC 3339 in UTC. For
+// example, "2026-01-31 08:00:00" becomes "2026-01-31T08:00:00Z". Any part that does not fit t stays
+// as it is, and so does the JSON of a type with its own UnmarshalJSON.
 func WithOffsets(text json.RawMessage, t reflect.Type) json.RawMessage {
 	switch kind := t.Kind(); {
 	case t == reflect.TypeFor[time.Time]():
@@ -61,7 +65,8 @@ func withOffset(text *string) {
 	}
 }
 
-// edited applies edit to text, if that is a T other than null.
+// edited decodes text as a T, applies edit, and returns the new JSON. It returns text unchanged if
+// that is null or no T.
 func edited[T any](text json.RawMessage, edit func(*T)) json.RawMessage {
 	var value *T
 	if json.Unmarshal(text, &value) != nil || value == nil {
@@ -73,7 +78,8 @@ func edited[T any](text json.RawMessage, edit func(*T)) json.RawMessage {
 	return result
 }
 
-// memberType returns the type that a map or a struct has for a member, or else the type any.
+// memberType returns the type that a map or a struct has for a member, or else the type any. As in
+// encoding/json, a field with exactly that name wins over one that differs in case.
 func memberType(t reflect.Type, member string) reflect.Type {
 	if t.Kind() == reflect.Map {
 		return t.Elem()

@@ -34,7 +34,8 @@ type View struct {
 	Inputs []Input
 	// NewDecoder returns a decoder for one goroutine.
 	NewDecoder func() Decoder
-	// Decoding is a digest of the columns and formats by which the decoder makes a row.
+	// Decoding is a digest of the columns and formats that the decoder uses to make rows. It changes
+	// if those do.
 	Decoding string
 	// Retention is zero if the view keeps all rows.
 	Retention Retention
@@ -43,7 +44,8 @@ type View struct {
 // Retention limits the age of the rows of a view.
 type Retention struct {
 	Period time.Duration
-	// Columns have times as text or in Unix milliseconds. The latest of them is the time of a row.
+	// Columns names the columns that hold times, as text or in Unix milliseconds. The age of a row
+	// counts from the latest of those times.
 	Columns []string
 }
 
@@ -51,8 +53,8 @@ type Retention struct {
 type Input struct {
 	// Source is its name in the pipeline. Topic is empty if it reads a pattern.
 	Source, Topic string
-	// Delay tells why the effect of a record may come after a settled checkpoint that has read it.
-	// It is empty if that never happens.
+	// Delay is empty if the effect of a record is always in the view's topic once a settled
+	// checkpoint has read the record. Otherwise it tells why the effect may come later.
 	Delay string
 }
 

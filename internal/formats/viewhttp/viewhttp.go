@@ -13,7 +13,8 @@ const EventStream = "text/event-stream"
 // Reconnect begins each stream. It makes an EventSource connect again a second after the end.
 const Reconnect = "retry: 1000\n\n"
 
-// FailoverHeader is 1 in the requests of a client that repeats them on another instance.
+// FailoverHeader has the value 1 in the requests of a client that repeats a failed request on
+// another instance.
 const FailoverHeader = "Weir-Failover"
 
 // FailsOver reports whether the client prefers a refusal to a wait for a view that is not loaded.
@@ -22,16 +23,18 @@ func FailsOver(r *http.Request) bool { return r.Header.Get(FailoverHeader) == "1
 // WantsStream reports whether a request accepts server-sent events.
 func WantsStream(r *http.Request) bool { return strings.Contains(r.Header.Get("Accept"), EventStream) }
 
-// mayBeEventSource reports whether r asks for a stream, and is from none of Weir's clients. Those of
-// release 28af074 lack FailoverHeader. Its SDKs send a Content-Type, and its Go client sends Go's
-// User-Agent. A browser's EventSource does neither.
+// mayBeEventSource reports whether r may come from a browser's EventSource: it asks for a stream,
+// and is from none of Weir's own clients. Those send FailoverHeader, except for the clients of
+// release 28af074. That release's SDKs are recognized by their Content-Type, and its Go client by
+// Go's User-Agent. An EventSource sends neither.
 func mayBeEventSource(r *http.Request) bool {
 	ofRelease := r.Header.Get("Content-Type") != "" || strings.HasPrefix(r.UserAgent(), "Go-http-client/")
 	return WantsStream(r) && !FailsOver(r) && !ofRelease
 }
 
-// Refusal returns the response for an error, which is one line of JSON. An EventSource never connects
-// again after a status other than 200, so it gets a temporary error as the only event of a stream.
+// Refusal returns the status, media type and body of the response for an error. text is the error as
+// one line of JSON. An EventSource never connects again after a status other than 200. So instead of
+// a 503, which is temporary, it gets a 200 with a stream whose only event is the error.
 func Refusal(r *http.Request, status int, text []byte) (sent int, mediaType string, body []byte) {
 	if status == http.StatusServiceUnavailable && mayBeEventSource(r) {
 		return http.StatusOK, EventStream, fmt.Appendf(nil, Reconnect+"event: refused\ndata: %s\n\n", text)

@@ -36,6 +36,8 @@ func Load(name string) (*time.Location, error) {
 	return zone, err
 }
 
+// read loads a zone without the cache. A name that the embedded database lacks may be a fixed
+// offset. Otherwise the error suggests a similar name.
 func read(name string) (*time.Location, error) {
 	if name == "Local" {
 		return nil, errors.New(`"Local" depends on the machine, expected an IANA time zone such as Europe/Berlin or UTC`)
@@ -69,7 +71,9 @@ func read(name string) (*time.Location, error) {
 // change, and a repeated one gives its first occurrence.
 func Instant(zone *time.Location, wall int64) int64 {
 	const day = 24 * 60 * 60 * 1000
-	// No zone is a whole day ahead of UTC, so the clocks show less than wall at the start.
+	// Each round looks at one period with a constant offset, beginning at from, until wall falls
+	// before the end of the period. No zone is a whole day ahead of UTC, so at the first from the
+	// clocks show less than wall.
 	for from := wall - day; ; {
 		at := time.UnixMilli(from).In(zone)
 		_, seconds := at.Zone()

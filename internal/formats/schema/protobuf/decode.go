@@ -23,14 +23,18 @@ var errRequired = errors.New("the required field is missing")
 
 // decoder implements schema.Decoder.
 type decoder struct {
+	// root is the plan of the payload's top-level message.
 	root *plan
 	// payload is being decoded, and its JSON must end before dst[limit].
 	payload []byte
 	limit   int
-	// slots, parts and entries are stacks. A message pops what it has pushed.
+	// slots, parts and entries are stacks that the nested messages of a payload share. A message
+	// pops what it has pushed. A part is one occurrence of a field in the payload, and a slot
+	// collects the occurrences of one field; see scan.go.
 	slots   []slot
 	parts   []part
 	entries []entry
+	// scratch holds the unscaled form of a decimal while it is converted.
 	scratch []byte
 }
 
@@ -60,7 +64,8 @@ func (d *decoder) Decode(dst, payload []byte) ([]byte, error) {
 	return out, nil
 }
 
-// message appends a message. depth is the number of objects and arrays around it.
+// message appends the JSON of the message that lies at the given part of the payload. depth is the
+// number of objects and arrays around the message.
 func (d *decoder) message(dst []byte, p *plan, at part, depth int) ([]byte, error) {
 	slotCount, partCount := len(d.slots), len(d.parts)
 	slots, err := d.scan(p, at, depth)
@@ -79,6 +84,8 @@ func (d *decoder) message(dst []byte, p *plan, at part, depth int) ([]byte, erro
 	return dst, err
 }
 
+// record appends a message as an object. slots is the result of scan for the message. The hidden
+// fields at the end of the plan were scanned only to resolve oneofs, and are not written.
 func (d *decoder) record(dst []byte, p *plan, slots []slot, depth int) (_ []byte, err error) {
 	if depth > schema.MaxDepth {
 		return nil, errTooDeep
@@ -94,6 +101,8 @@ func (d *decoder) record(dst []byte, p *plan, slots []slot, depth int) (_ []byte
 	return logical.CloseWith(dst, '}'), nil
 }
 
+// field appends the JSON of f, whose occurrences are in s. A field that the payload lacks gets the
+// JSON that the plan has prepared for that case.
 func (d *decoder) field(dst []byte, f *field, s *slot, depth int) ([]byte, error) {
 	switch {
 	case (f.list || f.isMap) && depth >= schema.MaxDepth:
@@ -110,6 +119,7 @@ func (d *decoder) field(dst []byte, f *field, s *slot, depth int) ([]byte, error
 	return d.value(dst, f, s.part, depth)
 }
 
+// value appends a single value of f: a singular field, a list element or a map value.
 func (d *decoder) value(dst []byte, f *field, at part, depth int) ([]byte, error) {
 	switch {
 	case f.message != nil:
@@ -129,6 +139,8 @@ func (d *decoder) number(f *field, at part) uint64 {
 	return bits
 }
 
+// array appends a repeated field, beginning with its first occurrence. Each occurrence is either one
+// element or a packed run of numbers, and a payload may mix the two.
 func (d *decoder) array(dst []byte, f *field, at part, depth int) (_ []byte, err error) {
 	dst = append(dst, '[')
 	for i, more := 0, true; more; at, more = d.following(at) {
@@ -150,6 +162,8 @@ func (d *decoder) array(dst []byte, f *field, at part, depth int) (_ []byte, err
 	return logical.CloseWith(dst, ']'), nil
 }
 
+// packed appends each number of a packed run, followed by a comma. It stops early if the JSON
+// exceeds d.limit, which the caller reports.
 func (d *decoder) packed(dst []byte, f *field, data []byte) ([]byte, error) {
 	for len(data) > 0 && len(dst) <= d.limit {
 		bits, size := f.readNumber(data)
@@ -164,7 +178,8 @@ func (d *decoder) packed(dst []byte, f *field, data []byte) ([]byte, error) {
 // entry is an entry of a map.
 type entry struct{ key, value part }
 
-// object appends a map, sorted by key. Of entries with one key, the last counts.
+// object appends a map, sorted by key. On the wire a map is a repeated message with the fields key
+// and value, and p is the plan of that message. If a key occurs twice, the last entry wins.
 func (d *decoder) object(dst []byte, p *plan, at part, depth int) (_ []byte, err error) {
 	base := len(d.entries)
 	for more := true; more; at, more = d.following(at) {
@@ -189,6 +204,8 @@ func (d *decoder) object(dst []byte, p *plan, at part, depth int) (_ []byte, err
 	return logical.CloseWith(dst, '}'), nil
 }
 
+// entry appends one entry of a map, followed by a comma. A key that is a number or a bool is quoted,
+// because JSON has only string keys.
 func (d *decoder) entry(dst []byte, key, value *field, e entry, depth int) (_ []byte, err error) {
 	start := len(dst)
 	if key.form != protoreflect.StringKind {
@@ -206,6 +223,7 @@ func (d *decoder) entry(dst []byte, key, value *field, e entry, depth int) (_ []
 	return append(out, ','), nil
 }
 
+// compare orders two keys of a map: strings by their bytes, and other keys by their value.
 func (d *decoder) compare(key *field, a, b part) int {
 	switch {
 	case key.kind == protoreflect.StringKind:

@@ -19,7 +19,9 @@ const (
 	maxDuration = 315576000000
 )
 
-// ints are the int fields of a well-known message, in the order of their numbers.
+// ints are the int fields of a well-known message, in the order of their numbers. A Timestamp and a
+// Duration have seconds and nanos. A Date has year, month and day. A TimeOfDay has hours, minutes,
+// seconds and nanos.
 type ints [4]int64
 
 // known appends a well-known message, such as a Timestamp or a wrapper, whose JSON is not an object
@@ -29,6 +31,7 @@ func (d *decoder) known(dst []byte, p *plan, slots []slot, depth int) (_ []byte,
 	case bareShape:
 		return d.field(dst, &p.fields[0], &slots[0], depth)
 	case valueShape:
+		// A Value is a oneof. It is null if it has the member null_value or no member.
 		for i := numberValue; i <= listValue; i++ {
 			if slots[i].isSet() {
 				return d.value(dst, &p.fields[i], slots[i].part, depth)
@@ -38,6 +41,7 @@ func (d *decoder) known(dst []byte, p *plan, slots []slot, depth int) (_ []byte,
 	case textDecimalShape:
 		return d.textDecimal(dst, d.bytes(slots[0].part))
 	case binaryDecimalShape:
+		// The fields are the unscaled value, the precision and the scale. The precision is ignored.
 		return logical.AppendDecimal(dst, d.bytes(slots[0].part), int(int64(d.number(&p.fields[2], slots[2].part))))
 	}
 	var n ints
@@ -53,27 +57,32 @@ func (d *decoder) known(dst []byte, p *plan, slots []slot, depth int) (_ []byte,
 
 func between(n, low, high int64) bool { return low <= n && n <= high }
 
+// valid reports whether n is within the range of the well-known type with the shape s.
 func (n *ints) valid(s shape) bool {
 	const maxNanos = nanosPerSecond - 1
 	switch s {
 	case timestampShape:
 		return between(n[0], minTimestamp, maxTimestamp) && between(n[1], 0, maxNanos)
 	case durationShape:
+		// The seconds and the nanos must not have opposite signs.
 		return between(n[0], 0, maxDuration) && between(n[1], 0, maxNanos) ||
 			between(n[0], -maxDuration, 0) && between(n[1], -maxNanos, 0)
 	case dateShape:
+		// In a google.type.Date, 0 means that the year, the month or the day is not specified.
 		return between(n[0], 0, 9999) && between(n[1], 0, 12) && between(n[2], 0, daysIn(n[0], n[1]))
 	}
 	// google.type.TimeOfDay allows 24:00:00 and leap seconds.
 	return between(n[0], 0, 24) && between(n[1], 0, 59) && between(n[2], 0, 60) && between(n[3], 0, maxNanos)
 }
 
-// daysIn gives the most days for a year or a month of 0: year 0 is a leap year, and month 0 is a
-// December.
+// daysIn returns the number of days in a month. An unspecified year or month, which is 0, allows the
+// most days: package time takes year 0 for a leap year, and month 0 for a December.
 func daysIn(year, month int64) int64 {
 	return int64(time.Date(int(year), time.Month(month+1), 0, 0, 0, 0, 0, time.UTC).Day())
 }
 
+// appendJSON appends the JSON of n, which must be valid. A Duration is a number of seconds. A
+// Timestamp, a Date and a TimeOfDay are strings.
 func (n *ints) appendJSON(dst []byte, s shape) []byte {
 	switch s {
 	case timestampShape:
@@ -92,7 +101,8 @@ func (n *ints) appendJSON(dst []byte, s shape) []byte {
 	return append(appendPadded(appendPadded(dst, ':', n[2], 100), '.', n[3], nanosPerSecond), '"')
 }
 
-// appendPadded appends prefix and then n, with as many digits as limit has zeros.
+// appendPadded appends prefix and then n, with as many digits as limit has zeros. limit is a power
+// of ten above n. For example, '-', 7 and 100 give "-07": prefix overwrites the 1 of 107.
 func appendPadded(dst []byte, prefix byte, n, limit int64) []byte {
 	at := len(dst)
 	dst = strconv.AppendInt(dst, limit+n, 10)

@@ -87,13 +87,17 @@ type draft struct {
 	// earlier is nil for a new message.
 	earlier protoreflect.MessageDescriptor
 	// taken holds the names of fields and nested messages.
-	taken  map[protoreflect.Name]bool
+	taken map[protoreflect.Name]bool
+	// nested holds the lines of text of each nested message.
 	nested map[protoreflect.Name][]string
 	// last is the highest field number so far. reserved holds ranges that include their ends.
 	last     protowire.Number
 	reserved [][2]protowire.Number
 }
 
+// newDraft starts a message with the given fields. earlier is its previous version, or nil. The
+// numbers of removed fields become reserved, so that no new field is read from old payloads. The
+// earlier reserved ranges and extension ranges are reserved too.
 func newDraft(fields []schema.Field, earlier protoreflect.MessageDescriptor) *draft {
 	m := &draft{earlier: earlier, taken: map[protoreflect.Name]bool{}, nested: map[protoreflect.Name][]string{}}
 	for _, f := range fields {
@@ -109,6 +113,7 @@ func newDraft(fields []schema.Field, earlier protoreflect.MessageDescriptor) *dr
 		}
 	}
 	for _, ranges := range []protoreflect.FieldRanges{earlier.ReservedRanges(), earlier.ExtensionRanges()} {
+		// A range of package protoreflect excludes its end.
 		for r := range each(ranges) {
 			m.reserved = append(m.reserved, [2]protowire.Number{r[0], r[1] - 1})
 		}
@@ -124,7 +129,8 @@ func (m *draft) earlierField(name string) protoreflect.FieldDescriptor {
 	return m.earlier.Fields().ByName(protoreflect.Name(name))
 }
 
-// wasOptional reports whether a field had presence. Apicurio refuses a version that changes that.
+// wasOptional reports whether a field had presence in the earlier version. Such a field stays
+// optional, because Apicurio's registry refuses a version that changes the presence of a field.
 func (m *draft) wasOptional(name string) bool {
 	f := m.earlierField(name)
 	return f != nil && f.HasPresence()
@@ -155,6 +161,8 @@ func (m *draft) nestedName(field string) (name protoreflect.Name, earlier protor
 	if f := m.earlierField(field); f != nil {
 		earlier = element(f).Message()
 	}
+	// The name can stay if the message was nested in this one, and no field or message has the name
+	// yet.
 	if earlier != nil && earlier.Parent() == m.earlier && !m.taken[earlier.Name()] {
 		return earlier.Name(), earlier
 	}
@@ -164,7 +172,9 @@ func (m *draft) nestedName(field string) (name protoreflect.Name, earlier protor
 	if !name.IsValid() {
 		name = "Record" + name
 	}
-	// The names of map entries end in Entry.
+	// The new name must not collide with a field, with another nested message, with the entry
+	// message of a map (whose name ends in Entry), or with a nested message of the earlier version,
+	// which stays declared.
 	for m.taken[name] || strings.HasSuffix(string(name), "Entry") ||
 		m.earlier != nil && m.earlier.Messages().ByName(name) != nil {
 		name += "Record"
@@ -219,6 +229,8 @@ func (d *deriver) keepUnused(m *draft) (err error) {
 	return err
 }
 
+// field returns the line that declares f in m, such as "optional string note = 3;". It adds the
+// nested message and the imports that the field needs.
 func (d *deriver) field(m *draft, f schema.Field) (string, error) {
 	switch {
 	case !protoreflect.Name(f.Name).IsValid():
@@ -231,8 +243,11 @@ func (d *deriver) field(m *draft, f schema.Field) (string, error) {
 	case t.Kind == schema.List:
 		t, layout = t.Element, "repeated %s"
 	case t.Kind == schema.Map && !isUnknown(t.Element):
+		// A map of unknown values does not get here: typeName makes it a google.protobuf.Struct.
 		t, layout = t.Element, "map<string, %s>"
 	case (t.Nullable || m.wasOptional(f.Name)) && isScalar(t) && derivedTypes[t.Kind].file == "":
+		// Only a built-in scalar needs the keyword. A type from an imported file is a message, which
+		// always has presence.
 		layout = "optional %s"
 	}
 	name, err := d.typeName(m, f.Name, t)

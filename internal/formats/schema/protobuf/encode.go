@@ -25,7 +25,8 @@ var errNull = errors.New("the value is null, but the field is not optional")
 type encoder struct {
 	root *plan
 	// members is a stack that holds the JSON of each field and oneof of the open records.
-	members       [][]byte
+	members [][]byte
+	// scratch and text are reused buffers for converting numbers and times.
 	scratch, text []byte
 }
 
@@ -47,6 +48,8 @@ func (e *encoder) Encode(dst, value []byte) (out []byte, err error) {
 	case len(value) > schema.MaxDecodedBytes:
 		err = errTooLarge
 	case e.root.shape == recordShape && len(e.root.fields) == 1 && value[0] != '{' && value[0] != '[' && !isNull(value):
+		// The scalar becomes the only field. The nil is the slot of a oneof that the field may be
+		// in.
 		out, err = e.fields(dst, e.root, [][]byte{value, nil}, 1)
 	default:
 		out, err = e.message(dst, e.root, digits{scale: anyScale}, value, 0)
@@ -73,6 +76,7 @@ func open(value []byte, bracket byte, depth int) error {
 }
 
 // message appends the fields of a message. depth is the number of objects and arrays around value.
+// limits applies only if the message is a decimal.
 func (e *encoder) message(dst []byte, p *plan, limits digits, value []byte, depth int) ([]byte, error) {
 	if p.shape != recordShape {
 		return e.known(dst, p, limits, value, depth)
@@ -99,6 +103,9 @@ func (e *encoder) message(dst []byte, p *plan, limits digits, value []byte, dept
 	return dst, err
 }
 
+// fields appends the fields of a record in the order of their numbers. members holds the JSON of
+// each field at the field's index in p.fields, or nil if the object lacks it. The slots of the
+// oneofs follow, and fields fills them to detect a second member of the same oneof.
 func (e *encoder) fields(dst []byte, p *plan, members [][]byte, depth int) (_ []byte, err error) {
 	for _, i := range p.byNumber {
 		f, value := &p.fields[i], members[i]
@@ -120,7 +127,9 @@ func (e *encoder) fields(dst []byte, p *plan, members [][]byte, depth int) (_ []
 	return dst, nil
 }
 
-// checkAbsent refuses a null that would read as 0 or "". A null list or map is an empty one.
+// checkAbsent returns an error if f cannot be left out of the payload. null is true if the JSON has
+// an explicit null, and false if it lacks the member. A null is refused for a field without
+// presence, because consumers would read it as 0 or "". A null list or map is an empty one.
 func (f *field) checkAbsent(null bool) error {
 	switch {
 	case f.required:
@@ -131,6 +140,8 @@ func (f *field) checkAbsent(null bool) error {
 	return nil
 }
 
+// field appends f with the given JSON value. A field without presence is left out if it has its
+// default. That is the case if all bytes after its tag are zero: the number 0, or the length 0.
 func (e *encoder) field(dst []byte, f *field, value []byte, depth int) ([]byte, error) {
 	switch {
 	case f.isMap:
@@ -145,6 +156,8 @@ func (e *encoder) field(dst []byte, f *field, value []byte, depth int) ([]byte, 
 	return out, err
 }
 
+// list appends a repeated field: as one length-delimited run if f is packed, and otherwise with a
+// tag for each element. An empty list appends nothing.
 func (e *encoder) list(dst []byte, f *field, value []byte, depth int) ([]byte, error) {
 	if err := open(value, '[', depth); err != nil {
 		return nil, err
@@ -175,6 +188,8 @@ func (e *encoder) list(dst []byte, f *field, value []byte, depth int) ([]byte, e
 	return closeDelimited(dst, start), nil
 }
 
+// entries appends a map, in the order of the JSON members. Each member becomes an entry message,
+// whose two fields are the key and the value.
 func (e *encoder) entries(dst []byte, f *field, value []byte, depth int) ([]byte, error) {
 	if err := open(value, '{', depth); err != nil {
 		return nil, err
@@ -194,6 +209,7 @@ func (e *encoder) entries(dst []byte, f *field, value []byte, depth int) ([]byte
 	return dst, err
 }
 
+// appendKey appends the key field of a map entry. name is the name of the JSON member.
 func appendKey(dst []byte, key *field, name []byte) ([]byte, error) {
 	dst = protowire.AppendTag(dst, key.number, key.wire)
 	if key.kind == protoreflect.StringKind {
@@ -207,6 +223,8 @@ func appendKey(dst []byte, key *field, name []byte) ([]byte, error) {
 	return out, nil
 }
 
+// isCanonicalInt reports whether text, a valid integer, has its plainest spelling: no leading zero,
+// plus sign, fraction or exponent, and not "-0".
 func isCanonicalInt(text []byte) bool {
 	abs := bytes.TrimPrefix(text, []byte("-"))
 	return string(text) == "0" || len(abs) > 0 && abs[0] != '0' && !bytes.ContainsAny(abs, "+.eE")
@@ -222,6 +240,7 @@ func appendText(dst, text []byte) ([]byte, error) {
 // tagged appends one value with its tag.
 func (e *encoder) tagged(dst []byte, f *field, value []byte, depth int) (_ []byte, err error) {
 	dst = protowire.AppendTag(dst, f.number, f.wire)
+	// A message or bytes begin after one byte that is kept free for their length.
 	start := len(dst) + 1
 	switch f.kind {
 	case protoreflect.GroupKind:
@@ -302,7 +321,8 @@ func (f *field) parseNumber(value []byte) (uint64, error) {
 	return uint64(n), err
 }
 
-// parse accepts a name, and a number with or without quotes.
+// parse returns the number of an enum value. It accepts a name, and a number with or without quotes.
+// A closed enum accepts only the numbers that it declares.
 func (e *enum) parse(value []byte) (int64, error) {
 	text := value
 	if !logical.IsNumber(value) {

@@ -9,7 +9,8 @@ import (
 	"github.com/weirstream/weir/internal/formats/schema/logical"
 )
 
-// known appends the fields of a message that is not a record.
+// known appends the fields of a well-known message, such as a Timestamp or a wrapper, whose JSON is
+// not an object of its fields. limits applies only to decimals.
 func (e *encoder) known(dst []byte, p *plan, limits digits, value []byte, depth int) ([]byte, error) {
 	var n ints
 	var err error
@@ -54,6 +55,8 @@ func parseTimestamp(value []byte) (ints, error) {
 	return ints{seconds, int64(nanos)}, err
 }
 
+// parseDuration splits a decimal number of seconds into seconds and nanos, which both get its sign.
+// For example, -1.5 gives -1 and -500000000.
 func (e *encoder) parseDuration(value []byte) (n ints, err error) {
 	text, err := e.plainDecimal(value, digits{scale: nanosScale})
 	if err != nil {
@@ -70,7 +73,9 @@ func (e *encoder) parseDuration(value []byte) (n ints, err error) {
 	return n, err
 }
 
-// parseDate also accepts the parts of 0 that package logical refuses.
+// parseDate returns the year, month and day of a JSON string. A google.type.Date may have 0 for an
+// unspecified part, as in "0000-12-24". Package logical refuses that, so the plain form is parsed
+// here, and only other spellings go to that package. A number is refused.
 func parseDate(value []byte) (ints, error) {
 	var buf [24]byte
 	n, rest, ok := cutInts(value, `"0000-00-00`)
@@ -85,7 +90,9 @@ func parseDate(value []byte) (ints, error) {
 	return n, logical.Mismatch("a date such as 2026-01-31", value)
 }
 
-// parseTime also accepts the leap second that package logical refuses.
+// parseTime returns the hours, minutes, seconds and nanos of a JSON string. A google.type.TimeOfDay
+// may have a leap second, which package logical refuses. So that package parses only the fraction,
+// as a time just after midnight.
 func (e *encoder) parseTime(value []byte) (ints, error) {
 	n, rest, ok := cutInts(value, `"00:00:00`)
 	if ok {
@@ -100,7 +107,8 @@ func (e *encoder) parseTime(value []byte) (ints, error) {
 	return n, nil
 }
 
-// cutInts matches the start of text against a pattern, in which each run of zeros is a number.
+// cutInts matches the start of text against a pattern, in which each run of zeros is a number. It
+// returns the numbers and the text after the match. The pattern must not begin with a zero.
 func cutInts(text []byte, pattern string) (n ints, rest []byte, ok bool) {
 	if len(text) < len(pattern) {
 		return n, nil, false
@@ -140,6 +148,8 @@ func (e *encoder) plainDecimal(value []byte, limits digits) ([]byte, error) {
 	return e.text, err
 }
 
+// decimal appends the fields of a decimal message. A google.type.Decimal has the text in field 1. A
+// confluent.type.Decimal has the unscaled value in field 1, the precision in 2 and the scale in 3.
 func (e *encoder) decimal(dst []byte, s shape, limits digits, value []byte) ([]byte, error) {
 	text, err := e.plainDecimal(value, limits)
 	if err != nil {

@@ -27,6 +27,7 @@ const (
 	messageClass
 )
 
+// classOf returns the class of f's kind. All sizes and encodings of integers are intClass.
 func classOf(f protoreflect.FieldDescriptor) class {
 	switch f.Kind() {
 	case protoreflect.BoolKind:
@@ -55,17 +56,22 @@ func sameEncoding(w, r protoreflect.FieldDescriptor) bool {
 	case wireType(w.Kind()) != wireType(r.Kind()) || isZigZag(w) != isZigZag(r):
 		return false
 	case wireType(w.Kind()) == protowire.VarintType:
+		// Integers, bools and enums can be read as each other.
 		return true
 	case w.Message() != nil && r.Message() != nil:
+		// Wrappers of different types, such as Int32Value and StringValue, share bareShape, so their
+		// names must match too.
 		return shapeOf(w.Message()) == shapeOf(r.Message()) &&
 			(shapeOf(w.Message()) != bareShape || w.Message().FullName() == r.Message().FullName())
 	case w.Message() != nil || r.Message() != nil:
 		return false
 	}
+	// A fixed-width integer has the wire type of a float, but its bits mean something else.
 	return (classOf(w) == floatClass) == (classOf(r) == floatClass)
 }
 
-// holdsAll reports whether r has room for as many values as w.
+// holdsAll reports whether r has room for as many values as w. A map needs a map, and a list needs a
+// list. A single value also fits into a list.
 func holdsAll(w, r protoreflect.FieldDescriptor) bool {
 	return w.IsMap() == r.IsMap() && (!w.IsList() || r.IsList())
 }
@@ -102,6 +108,7 @@ func matchFields(messages messagePair) (matched []fieldPair) {
 		}
 	}
 	for w := range each(writer) {
+		// Add w if the loop above has not paired it, and if its name is still free.
 		if r := reader.ByNumber(w.Number()); reader.ByName(w.Name()) == nil && (r == nil || !convertible(w, r)) {
 			matched = append(matched, fieldPair{writer: w})
 		}
@@ -109,7 +116,9 @@ func matchFields(messages messagePair) (matched []fieldPair) {
 	return matched
 }
 
-// selectFields returns the wanted fields, and the other members of their oneofs.
+// selectFields returns the wanted fields as shown, or all fields if wanted is nil. hidden has the
+// unwanted members of their oneofs. The decoder must scan those too, because a later member of a
+// oneof in the payload clears an earlier one.
 func selectFields(messages messagePair, wanted []string) (shown []fieldPair, hidden []protoreflect.FieldDescriptor) {
 	isShown := map[protoreflect.Descriptor]bool{}
 	for _, fields := range matchFields(messages) {
@@ -194,6 +203,10 @@ type conflicts struct {
 	seen map[messagePair]bool
 }
 
+// messages adds the reasons why the reader cannot read the writer's payloads, and descends into
+// nested messages. Fields are matched by number. path is the path of the message. A pair that was
+// compared before is skipped, which ends the recursion of recursive messages. The two limits bound
+// the work for huge schemas.
 func (c *conflicts) messages(path string, messages messagePair, depth int) {
 	if c.seen[messages] || depth > schema.MaxDepth || len(c.seen) > maxPlannedFields {
 		return
@@ -216,7 +229,8 @@ func (c *conflicts) messages(path string, messages messagePair, depth int) {
 	}
 }
 
-// oneof reports the members of o that the writer can set together.
+// oneof adds a reason for members of the reader's oneof o that the writer can set together, because
+// they are not in one oneof there. The reader would keep only one of the values.
 func (c *conflicts) oneof(path string, o protoreflect.OneofDescriptor, writer protoreflect.MessageDescriptor) {
 	var first protoreflect.FieldDescriptor
 	for r := range each(o.Fields()) {

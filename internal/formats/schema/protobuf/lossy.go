@@ -34,6 +34,10 @@ func (m *message) Merge(dst, original, before, after []byte) []byte {
 	return merge(dst, m.descriptor, original, before, after)
 }
 
+// merge appends the edited payload of m. original is the payload that the value came from. before
+// and after are the encodings of its JSON before and after the edit. A field that is equal in those
+// two keeps its bytes from original. That includes unknown fields, which both lack. An edited field
+// gets its bytes from after.
 func merge(dst []byte, m protoreflect.MessageDescriptor, original, before, after []byte) []byte {
 	if bytes.Equal(before, after) {
 		return append(dst, original...)
@@ -41,6 +45,7 @@ func merge(dst []byte, m protoreflect.MessageDescriptor, original, before, after
 	if shapeOf(m) != recordShape {
 		return append(dst, after...)
 	}
+	// had, was and is hold the fields of original, before and after.
 	had, was, is := byNumber(original), byNumber(before), byNumber(after)
 	numbers := slices.AppendSeq(slices.Collect(maps.Keys(had)), maps.Keys(is))
 	slices.Sort(numbers)
@@ -51,6 +56,8 @@ func merge(dst []byte, m protoreflect.MessageDescriptor, original, before, after
 			dst = append(dst, had[n]...)
 		case f.Kind() == protoreflect.MessageKind && f.Cardinality() != protoreflect.Repeated &&
 			was[n] != nil && is[n] != nil:
+			// A single nested message was edited, and neither added nor removed. Merging it keeps
+			// its own unedited and unknown fields.
 			dst = openDelimited(dst, n)
 			start := len(dst)
 			dst = closeDelimited(merge(dst, f.Message(), contents(had[n], n), contents(was[n], n), contents(is[n], n)), start)

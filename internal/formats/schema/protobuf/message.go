@@ -17,7 +17,7 @@ import (
 // maxListBytes is the size of the longest path or list of names in an error.
 const maxListBytes = 300
 
-// file implements schema.Schema.
+// file is a parsed .proto file. It implements schema.Schema.
 type file struct {
 	descriptor protoreflect.FileDescriptor
 	// hasEntries is true if the schema spells out the entry messages of maps, as a descriptor does.
@@ -85,7 +85,9 @@ func each[T any](list interface {
 	}
 }
 
-// At implements schema.Schema. No indexes mean the first message.
+// At implements schema.Schema. No indexes mean the first message. The indexes are the path that
+// follows the schema ID in a record: [1, 0] is the first message nested in the second top-level
+// message.
 func (f *file) At(indexes []int) (schema.Message, error) {
 	if len(indexes) == 0 {
 		indexes = []int{0}
@@ -102,8 +104,10 @@ func (f *file) At(indexes []int) (schema.Message, error) {
 	return f.message(m), nil
 }
 
-// NameCountingEntries returns the full name of the message that indexes select if every map entry
-// counts, or "" if they select none.
+// NameCountingEntries returns the full name of the message that indexes select for a client that
+// also counts the entry message which Protobuf generates for each map field. It returns "" if an
+// index is out of range or selects such an entry message. Package serde uses it to warn of ambiguous
+// indexes.
 func (f *file) NameCountingEntries(indexes []int) (name string) {
 	messages := f.descriptor.Messages()
 	for _, i := range indexes {
@@ -124,8 +128,10 @@ func (f *file) counted(messages protoreflect.MessageDescriptors) []protoreflect.
 	return declared(messages)
 }
 
-// messageAt returns the message with index i, or nil. Other clients count map entries even if the
-// schema hides them, or the reverse. An index that has no message by the schema's count is theirs.
+// messageAt returns the message with index i, or nil. Clients disagree on whether the entry messages
+// of maps count. messageAt first counts as the registered schema does. If that selects nothing or an
+// entry message, the index must come from another client, so it tries counting with and then without
+// the entries.
 func (f *file) messageAt(messages protoreflect.MessageDescriptors, i int) protoreflect.MessageDescriptor {
 	for _, list := range [][]protoreflect.MessageDescriptor{
 		f.counted(messages), slices.Collect(each(messages)), declared(messages),

@@ -50,6 +50,7 @@ func (format) Parse(source schema.Source) (schema.Schema, error) {
 	if name == "" {
 		name = unnamed
 	}
+	// The schema needs a path that none of its references has.
 	for _, taken := texts[name]; taken; _, taken = texts[name] {
 		name = "_" + name
 	}
@@ -61,6 +62,8 @@ func (format) Parse(source schema.Source) (schema.Schema, error) {
 	return f, nil
 }
 
+// compile compiles and links the file called name. texts holds that file and its references by path.
+// An import that texts lacks is taken from standardFiles, or from the compiler's own files.
 func compile(name string, texts map[string]string) (*file, error) {
 	root := &file{}
 	resolve := func(path string) (protocompile.SearchResult, error) {
@@ -76,6 +79,7 @@ func compile(name string, texts map[string]string) (*file, error) {
 		case err != nil:
 			return protocompile.SearchResult{}, err
 		case parsed.AST() == nil:
+			// The file is a descriptor, or text that spells out its map entries; see readText.
 			if path == name {
 				root.hasEntries = true
 			}
@@ -157,6 +161,8 @@ func readText(path, text string) (parser.Result, error) {
 	if err == nil {
 		return parsed, nil
 	}
+	// The parser's validation refuses spelled-out map entries. Parse again without it, and keep the
+	// first error unless the text has such entries.
 	parsed, lenientErr := parser.ResultFromAST(tree, false, reporter.NewHandler(nil))
 	if lenientErr != nil || !markMapEntries(parsed.FileDescriptorProto().GetMessageType()) {
 		return nil, err

@@ -36,9 +36,11 @@ type plan struct {
 	// dense and sparse give 1 + the index in fields for a field number, or 0.
 	dense  []int32
 	sparse map[uint64]int32
-	// shortNumbers has a bit for each number in fields whose tag has one byte.
+	// shortNumbers has bit n set if fields has the number n, for n up to 15. These are the numbers
+	// whose tag has one byte. skipShort uses it.
 	shortNumbers uint16
-	byName       map[string]int
+	// byName gives the index in fields for the JSON name of a field that the writer has.
+	byName map[string]int
 	// byNumber holds the indexes of the writer's fields in the order of their numbers.
 	byNumber []int
 }
@@ -58,10 +60,14 @@ type field struct {
 	// oneof is the slot of the field's oneof, or 0.
 	oneof int
 
+	// list is true if the JSON is an array, which follows the reader. The others describe the
+	// writer's field.
 	list, isMap, packed, required, presence bool
-	// hidden is true for an unwanted member of a oneof. It still displaces the wanted members.
+	// hidden is true for a member of a oneof that the job does not read. It is scanned but not
+	// written, because its occurrence clears an earlier member of the oneof.
 	hidden bool
 
+	// enum and message are nil unless the field has such a type. digits limits a decimal.
 	enum    *enum
 	message *plan
 	digits  digits
@@ -69,12 +75,15 @@ type field struct {
 
 // enum holds the values of an enum.
 type enum struct {
-	name    protoreflect.FullName
-	closed  bool
+	name protoreflect.FullName
+	// closed is true if the enum allows only its declared numbers, as in proto2.
+	closed bool
+	// quoted gives the name of a number as a JSON string, and numbers gives the number of a name.
 	quoted  map[int64]string
 	numbers map[string]int64
 }
 
+// index returns the index in p.fields of the field with the given number, or -1.
 func (p *plan) index(number uint64) int {
 	if number < uint64(len(p.dense)) {
 		return int(p.dense[number]) - 1
@@ -96,8 +105,9 @@ type (
 
 // planner compiles each pair once.
 type planner struct {
-	plans  map[messagePair]*plan
-	enums  map[enumPair]*enum
+	plans map[messagePair]*plan
+	enums map[enumPair]*enum
+	// fields counts the planned fields and enum values, for maxPlannedFields.
 	fields int
 }
 
@@ -112,6 +122,8 @@ func newPlan(messages messagePair, wanted []string) (*plan, error) {
 	return root, nil
 }
 
+// plan returns the plan of a nested message. A plan is cached before it is filled, so a recursive
+// message finds its own. Beyond maxPlannedFields the result may be nil, and newPlan fails.
 func (c *planner) plan(messages messagePair) *plan {
 	p := c.plans[messages]
 	if p == nil && c.fields <= maxPlannedFields {
@@ -122,6 +134,9 @@ func (c *planner) plan(messages messagePair) *plan {
 	return p
 }
 
+// fill compiles messages into p, for the fields in wanted or for all if wanted is nil. A well-known
+// message needs all of its fields to make its one JSON value. Fields are paired with the reader's
+// only if both messages are records. Otherwise the writer's message is used alone.
 func (c *planner) fill(p *plan, messages messagePair, wanted []string) {
 	p.name, p.shape = messages.writer.FullName(), shapeOf(messages.writer)
 	if p.shape != recordShape {
@@ -143,7 +158,9 @@ func (c *planner) fill(p *plan, messages messagePair, wanted []string) {
 	slices.SortFunc(p.byNumber, func(a, b int) int { return int(p.fields[a].number - p.fields[b].number) })
 }
 
-// add appends f, which is writer in payloads. The slots of oneofs begin at firstOneof.
+// add appends f to the plan and indexes it by name and number. writer is the field's descriptor in
+// the writer's message, or nil if only the reader has the field. The slots of oneofs begin at
+// firstOneof.
 func (p *plan) add(f field, writer protoreflect.FieldDescriptor, firstOneof int) {
 	i := len(p.fields)
 	if o := oneofOf(writer); o != nil {
@@ -169,7 +186,8 @@ func (p *plan) add(f field, writer protoreflect.FieldDescriptor, firstOneof int)
 	p.sparse[uint64(f.number)] = int32(i + 1)
 }
 
-// oneofOf returns the oneof that f is declared in, or nil. f may be nil.
+// oneofOf returns the oneof that f is declared in, or nil. f may be nil. The synthetic oneof that
+// proto3 generates for an optional field does not count.
 func oneofOf(f protoreflect.FieldDescriptor) protoreflect.OneofDescriptor {
 	if f == nil || f.ContainingOneof() == nil || f.ContainingOneof().IsSynthetic() {
 		return nil
@@ -177,6 +195,8 @@ func oneofOf(f protoreflect.FieldDescriptor) protoreflect.OneofDescriptor {
 	return f.ContainingOneof()
 }
 
+// field compiles one field. The writer's descriptor says how to read the bytes, and the reader's
+// gives the JSON name and form. A field that only the reader has always gets its default.
 func (c *planner) field(fields fieldPair) field {
 	w, r := fields.writer, fields.reader
 	name := nameOf(fields)
@@ -199,7 +219,8 @@ func (c *planner) field(fields fieldPair) field {
 	if w.Message() != nil {
 		f.message, f.digits = c.plan(messagePair{w.Message(), r.Message()}), digitsOf(w)
 	}
-	// The writer's schema says what an absent field means, unless it leaves that open.
+	// The writer's schema says what an absent field means. If that is null, the reader's default
+	// applies. It also applies to a list, because the writer's field may be a single value.
 	f.absent = f.defaultOf(w)
 	if f.absent == "null" || f.list {
 		f.absent = c.field(fieldPair{reader: r}).absent
@@ -257,7 +278,8 @@ func (f *field) defaultText(text []byte) string {
 	return string(lazyjson.AppendQuoted(nil, text))
 }
 
-// enum joins the values of two enums. The reader's name of a number wins, and the first of aliases.
+// enum joins the values of the writer's and the reader's enum, and returns nil if there is neither.
+// If a number has several names, the reader's name wins, and among aliases the first one.
 func (c *planner) enum(enums enumPair) *enum {
 	if e := c.enums[enums]; e != nil || enums == (enumPair{}) {
 		return e

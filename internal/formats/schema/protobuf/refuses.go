@@ -9,12 +9,14 @@ import (
 	"github.com/weirstream/weir/internal/formats/schema"
 )
 
-// Refuses implements schema.Message.
+// Refuses implements schema.Message. It checks at startup whether a sink can encode a stream of type
+// t, and returns a reason for each field that does not fit.
 func (m *message) Refuses(t *schema.Type) []string {
 	var r reasons
 	switch fields := m.descriptor.Fields(); {
 	case isUnknown(t):
 	case shapeOf(m.descriptor) == recordShape && fields.Len() == 1 && isScalar(t):
+		// The encoder takes a scalar as the only field of a message.
 		r.checkField(string(fields.Get(0).Name()), fields.Get(0), t)
 	default:
 		r.checkMessage("", m.descriptor, digits{scale: anyScale}, t)
@@ -32,6 +34,8 @@ func (r *reasons) mismatch(path string, t *schema.Type, want any) {
 	r.add(path, "the stream has %s, but the schema has %s", describe(t), want)
 }
 
+// checkField adds the reasons why values of type t do not fit f, which may be a list or a map. A map
+// field also takes a record, whose field names become the keys.
 func (r *reasons) checkField(path string, f protoreflect.FieldDescriptor, t *schema.Type) {
 	switch {
 	case isUnknown(t):
@@ -48,6 +52,7 @@ func (r *reasons) checkField(path string, f protoreflect.FieldDescriptor, t *sch
 	}
 }
 
+// checkValue is checkField for a single value of f, such as one element of a list.
 func (r *reasons) checkValue(path string, f protoreflect.FieldDescriptor, t *schema.Type) {
 	switch {
 	case isUnknown(t):
@@ -58,6 +63,8 @@ func (r *reasons) checkValue(path string, f protoreflect.FieldDescriptor, t *sch
 	}
 }
 
+// checkMessage adds the reasons why values of type t do not fit m. limits applies if m is a decimal.
+// A google.protobuf.Value takes every type.
 func (r *reasons) checkMessage(path string, m protoreflect.MessageDescriptor, limits digits, t *schema.Type) {
 	switch s := shapeOf(m); {
 	case s == bareShape:
@@ -67,6 +74,7 @@ func (r *reasons) checkMessage(path string, m protoreflect.MessageDescriptor, li
 	case !slices.Contains(shapeKinds[s], t.Kind) && s != valueShape:
 		r.mismatch(path, t, m.FullName())
 	case t.Kind == schema.Decimal && limits.scale != anyScale && t.Scale > limits.scale:
+		// The stream has more digits after the point than the field, and the encoder never rounds.
 		r.mismatch(path, t, fmt.Sprintf("a decimal of scale %d", limits.scale))
 	}
 }
@@ -99,7 +107,9 @@ var shapeKinds = map[shape][]schema.Kind{
 	binaryDecimalShape: decimalKinds,
 }
 
-// classTakes refuses a decimal for a float, which would round it.
+// classTakes reports whether a scalar field of class c can hold values of type t. An enum takes a
+// number or a name. A float does not take a decimal, which it would round. The kinds without a case,
+// such as timestamps and UUIDs, are strings in JSON.
 func classTakes(c class, t *schema.Type) bool {
 	switch t.Kind {
 	case schema.Bool:

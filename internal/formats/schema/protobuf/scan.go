@@ -16,7 +16,8 @@ import (
 type part struct {
 	start, end int32
 	// next is 1 + the index in decoder.parts of the field's next occurrence, or 0.
-	next   int32
+	next int32
+	// packed is true if the value is a packed run of numbers of a repeated field.
 	packed bool
 }
 
@@ -39,9 +40,9 @@ func (d *decoder) following(p part) (part, bool) {
 	return d.parts[p.next-1], true
 }
 
-// scan finds the wanted fields of a message. If the message occurs several times, its occurrences
-// are merged. It pushes their slots onto d.slots and returns them. They stay readable when d.slots
-// grows.
+// scan finds the wanted fields of the message that lies at the given part of the payload. If the
+// message occurs several times, its occurrences are merged. scan pushes a slot for each field and
+// oneof of p onto d.slots, and returns those slots. They stay readable when d.slots grows.
 func (d *decoder) scan(p *plan, at part, depth int) ([]slot, error) {
 	base := len(d.slots)
 	d.slots = slices.Grow(d.slots, p.slots)[:base+p.slots]
@@ -55,6 +56,8 @@ func (d *decoder) scan(p *plan, at part, depth int) ([]slot, error) {
 	return slots, nil
 }
 
+// scanPart scans one occurrence of a message, which is data[at:], and notes its wanted fields in
+// slots. A tag is the field number shifted left by three bits, with the wire type in those bits.
 func (d *decoder) scanPart(p *plan, slots []slot, data []byte, at, depth int) error {
 	for at = p.skipShort(data, at); at < len(data); {
 		tag, start := varint(data, at)
@@ -86,6 +89,7 @@ func (d *decoder) scanPart(p *plan, slots []slot, data []byte, at, depth int) er
 func (p *plan) skipShort(data []byte, at int) int {
 	for at+1 < len(data) {
 		tag, first := data[at], data[at+1]
+		// Stop at a varint of several bytes, at the invalid field number 0, and at a wanted field.
 		if (tag|first) >= 0x80 || tag < 1<<3 || p.shortNumbers>>(tag>>3)&1 != 0 {
 			break
 		}
@@ -106,16 +110,20 @@ func (p *plan) skipShort(data []byte, at int) int {
 func (d *decoder) note(p *plan, slots []slot, i int, wire protowire.Type, at part) error {
 	f, s := &p.fields[i], &slots[i]
 	if wire != f.wire {
+		// A repeated number may arrive packed, whatever the schema declares.
 		if at.packed = wire == protowire.BytesType && f.list && isNumeric(f.wire); !at.packed {
 			return fmt.Errorf("the payload has wire type %d where the schema has %d", wire, f.wire)
 		}
 	}
+	// The last member of a oneof in the payload wins, and clears the member before it.
 	if f.oneof != 0 {
 		if member := int(slots[f.oneof].last) - 1; member >= 0 && member != i {
 			slots[member] = slot{}
 		}
 		slots[f.oneof].last = int32(i + 1)
 	}
+	// The first occurrence goes into the slot itself, and a later one of a single scalar replaces
+	// it. The occurrences of a list, a map or a message all count, so they are chained below.
 	if !s.isSet() || !f.list && f.message == nil {
 		s.part = at
 		return nil

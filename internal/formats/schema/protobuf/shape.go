@@ -69,7 +69,8 @@ const (
 	listValue
 )
 
-// shapeOf returns recordShape also for a message that has a known name but other fields.
+// shapeOf returns the JSON form of m. A message has a special shape only if both its name and its
+// fields match an entry of knownShapes. Every other message is a record.
 func shapeOf(m protoreflect.MessageDescriptor) shape {
 	known := knownShapes[m.FullName()]
 	if m.Fields().Len() != len(known.fields) {
@@ -100,7 +101,8 @@ type digits struct {
 
 const anyScale = -1
 
-// digitsOf reads the parameters precision and scale of the option confluent.field_meta.
+// digitsOf reads the parameters precision and scale of the option confluent.field_meta. Without a
+// usable scale the field has no limits. A precision below the scale is ignored.
 func digitsOf(f protoreflect.FieldDescriptor) digits {
 	params := confluentParams(f)
 	scale, err := strconv.Atoi(params["scale"])
@@ -117,6 +119,7 @@ func digitsOf(f protoreflect.FieldDescriptor) digits {
 // confluentParams reads the option from its bytes, because it is an unknown field of the options in
 // a descriptor and a known extension in compiled text.
 func confluentParams(f protoreflect.FieldDescriptor) map[string]string {
+	// These are the field numbers in confluent/meta.proto; see standardFiles.
 	const fieldMeta, params, key, value = 1088, 2, 1, 2
 	options, err := proto.Marshal(f.Options())
 	if err != nil {

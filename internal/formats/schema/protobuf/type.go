@@ -15,15 +15,20 @@ const uint64Digits = 20
 
 // typer builds the type of one message.
 type typer struct {
-	open   map[protoreflect.FullName]bool
+	// open holds the messages that enclose the current one, to detect recursion.
+	open map[protoreflect.FullName]bool
+	// fields counts the fields so far, for maxTypeFields.
 	fields int
 }
 
+// typeOf returns the type of the JSON that m is decoded to.
 func typeOf(m protoreflect.MessageDescriptor) *schema.Type {
 	b := typer{open: map[protoreflect.FullName]bool{}}
 	return b.message(m, digits{scale: anyScale}, 0)
 }
 
+// message returns the type of m by its shape. limits applies if m is a decimal. depth is the number
+// of objects and arrays around m. A google.protobuf.Value is Any.
 func (b *typer) message(m protoreflect.MessageDescriptor, limits digits, depth int) *schema.Type {
 	switch shapeOf(m) {
 	case recordShape:
@@ -33,6 +38,7 @@ func (b *typer) message(m protoreflect.MessageDescriptor, limits digits, depth i
 	case timestampShape:
 		return &schema.Type{Kind: schema.Timestamp, Scale: nanosScale}
 	case durationShape:
+		// maxDuration has 12 digits, and 9 follow the point.
 		const durationDigits = 21
 		return &schema.Type{Kind: schema.Decimal, Precision: durationDigits, Scale: nanosScale}
 	case dateShape:
@@ -45,6 +51,8 @@ func (b *typer) message(m protoreflect.MessageDescriptor, limits digits, depth i
 	return &schema.Type{Kind: schema.Any, Nullable: true}
 }
 
+// record returns the type of a message that is an object. A type is a finite tree, so a message that
+// contains itself is Any at the point of recursion. So is one beyond the limits of size and depth.
 func (b *typer) record(m protoreflect.MessageDescriptor, depth int) *schema.Type {
 	if b.open[m.FullName()] || b.fields > maxTypeFields || depth >= schema.MaxDepth {
 		return &schema.Type{Kind: schema.Any}
@@ -71,6 +79,8 @@ func (b *typer) field(f protoreflect.FieldDescriptor, depth int) *schema.Type {
 	return t
 }
 
+// value returns the type of a single value of f. An unsigned 64-bit int is a decimal, because it may
+// exceed the range of schema.Int.
 func (b *typer) value(f protoreflect.FieldDescriptor, depth int) *schema.Type {
 	switch {
 	case f.Message() != nil:

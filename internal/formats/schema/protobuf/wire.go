@@ -71,6 +71,7 @@ func isNumeric(wire protowire.Type) bool {
 func varint(data []byte, at int) (v uint64, next int) {
 	for shift := uint(0); at < len(data); shift += 7 {
 		c := data[at]
+		// The tenth byte has room for only one more bit of a uint64.
 		if shift == 63 && c > 1 {
 			break
 		}
@@ -115,6 +116,8 @@ func extent(data []byte, at int, tag uint64, depth int) (start, end, next int, e
 	return at, end, end, nil
 }
 
+// groupEnd finds the end of a group, proto2's nested message without a length. The group's fields
+// begin at data[at], after startTag. The end tag is at data[end], and the next tag at data[next].
 func groupEnd(data []byte, at int, startTag uint64, depth int) (end, next int, err error) {
 	if depth > schema.MaxDepth {
 		return 0, 0, errTooDeep
@@ -126,6 +129,8 @@ func groupEnd(data []byte, at int, startTag uint64, depth int) (end, next int, e
 			return 0, 0, errTruncated
 		case !validTag(tag):
 			return 0, 0, errBadTag
+		// The end tag has the field number of the start tag, and another wire type in the low 3
+		// bits.
 		case tag == startTag&^7|uint64(protowire.EndGroupType):
 			return at, next, nil
 		}
@@ -135,7 +140,8 @@ func groupEnd(data []byte, at int, startTag uint64, depth int) (end, next int, e
 	}
 }
 
-// delimited iterates over the length-delimited values of a field, up to the first fault in data.
+// delimited iterates over the length-delimited values of the field with the given number in the
+// message data. It stops silently at the first malformed field.
 func delimited(data []byte, number protowire.Number) iter.Seq[[]byte] {
 	return func(yield func([]byte) bool) {
 		for tag, at := varint(data, 0); at >= 0; {

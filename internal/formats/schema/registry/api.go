@@ -129,14 +129,18 @@ func (c *Client) Register(ctx context.Context, subject string, s Schema) (Entry,
 	switch {
 	case err == nil:
 		return entry, nil
+	// The registration's own error says more than the lookup's. ErrNotFound is left to the cases
+	// below, so that Register never returns it.
 	case failure != nil && !errors.Is(failure, ErrNotFound):
 		return Entry{}, failure
 	case errors.Is(err, ErrNotFound):
+		// The lookup may have reached a replica that lags.
 		return Entry{}, c.Unavailablef("it does not show the new version of subject %s yet", subject)
 	}
 	return Entry{}, err
 }
 
+// verdict is the response to a compatibility check.
 type verdict struct {
 	Compatible *bool    `json:"is_compatible"`
 	Messages   []string `json:"messages"`

@@ -154,8 +154,9 @@ func (c *Client) URL() string { return strings.Join(c.options.URLs, ",") }
 // Close closes idle connections. The client stays usable.
 func (c *Client) Close() { c.transport.CloseIdleConnections() }
 
-// call sends a request to one server after another until one of them answers. ErrNotFound is the
-// result only if no other server knows better, because a replica may lag.
+// call sends a request to one server after another, beginning with the one that last succeeded,
+// until one succeeds or refuses the schema. After ErrNotFound it goes on, because that server may be
+// a replica that lags. From then on, only a success changes the result.
 func call[T response](ctx context.Context, c *Client, method, path string, body any) (T, error) {
 	var result error
 	first := int(c.preferred.Load())
@@ -188,7 +189,8 @@ type response interface {
 	complete() bool
 }
 
-// sameServer follows only redirects that keep the credentials at the configured server.
+// sameServer is the redirect policy. It follows at most five redirects, and only to the same host
+// and scheme, so that the credentials never reach another server.
 func sameServer(next *http.Request, via []*http.Request) error {
 	if first := via[0].URL; len(via) > 5 || next.URL.Host != first.Host || next.URL.Scheme != first.Scheme {
 		return http.ErrUseLastResponse

@@ -68,7 +68,8 @@ func (c *Client) Unavailablef(format string, args ...any) error {
 	return &UnavailableError{URL: c.URL(), Cause: fmt.Errorf(format, args...)}
 }
 
-// classify puts the error of a request to the server at base into one of the three classes.
+// classify turns the error of a request to the server at base into ErrNotFound, a [*RefusedError] or
+// an [*UnavailableError].
 func (c *Client) classify(base string, err error) error {
 	answer, ok := errors.AsType[*sr.ResponseError](err)
 	if !ok {
@@ -78,6 +79,8 @@ func (c *Client) classify(base string, err error) error {
 	switch {
 	case status == http.StatusNotFound && isNotFoundCode(code):
 		return ErrNotFound
+	// Only a POST submits a schema, and only the registry's own error body can refuse one. Anything
+	// else, such as a proxy's page with the status 409, counts as unavailability.
 	case answer.Method != http.MethodPost || !hasErrorCode(answer.Raw):
 	case status == http.StatusConflict, status == http.StatusUnprocessableEntity:
 		return &RefusedError{Incompatible: status == http.StatusConflict, Message: c.quote(answer.Message)}
@@ -98,7 +101,9 @@ func hasErrorCode(body []byte) bool {
 	return json.Unmarshal(body, &e) == nil && e.Code != nil
 }
 
-// transportCause removes the method and the URL from err.
+// transportCause returns the cause to show for a request that got no error response from the
+// registry. It removes the method and the URL from err, and rewords the errors of a body that is too
+// large or is not the expected JSON.
 func transportCause(err error) error {
 	if e, ok := errors.AsType[*tokenError](err); ok {
 		return e
@@ -142,7 +147,8 @@ func (c *Client) describe(answer *sr.ResponseError) string {
 	return status
 }
 
-// quote prepares a message of the registry for a log line.
+// quote prepares a message of the registry for a log line. It masks credentials, joins the lines and
+// limits the length.
 func (c *Client) quote(message string) string {
 	for _, secret := range c.secrets() {
 		if secret != "" {

@@ -22,7 +22,9 @@ type Keeper struct {
 	bytes   int
 }
 
-// keptVersion names a version. One that is referenced may be soft-deleted.
+// keptVersion is the key of a cached version. referenced is true if the version was fetched as a
+// reference of another schema. That request also finds soft-deleted versions, so its result must not
+// answer a plain request.
 type keptVersion struct {
 	subject    string
 	version    int
@@ -51,6 +53,8 @@ func (k *Keeper) Source(ctx context.Context, s Schema) (schema.Source, error) {
 	})
 }
 
+// get returns the cached entry of v, or calls fetch and caches a success if there is room. It does
+// not hold the lock during fetch, so two goroutines may fetch the same version.
 func (k *Keeper) get(v keptVersion, fetch func() (Entry, error)) (Entry, error) {
 	k.mu.Lock()
 	entry, ok := k.entries[v]

@@ -38,7 +38,9 @@ type tokenSource struct {
 	current  atomic.Pointer[accessToken]
 }
 
-// accessToken has zero times if its lifetime is unknown. It is then used until the registry refuses it.
+// accessToken is a bearer token. renewal is the time from which a new one is fetched, and expiry is
+// the end of its validity. Both are zero if the lifetime is unknown. The token is then used until
+// the registry refuses it.
 type accessToken struct {
 	text            string
 	renewal, expiry time.Time
@@ -52,8 +54,8 @@ func newTokenSource(o OAuth, client *http.Client) *tokenSource {
 	return &tokenSource{OAuth: o, client: client, fetching: make(chan struct{}, 1)}
 }
 
-// get returns the cached token, or a new one if that is due. If the endpoint fails, the cached token
-// serves until it expires.
+// get returns the cached token until its renewal time, and a new token after that. If the token
+// endpoint fails, the cached token serves until it expires.
 func (s *tokenSource) get(ctx context.Context) (string, error) {
 	select {
 	case s.fetching <- struct{}{}:
@@ -90,7 +92,8 @@ func (s *tokenSource) fetch(ctx context.Context) (*accessToken, error) {
 	return token, nil
 }
 
-// forget drops the cached token if a request with it was refused.
+// forget drops the cached token if the refused request carried it. A newer token, which another
+// request has fetched meanwhile, stays.
 func (s *tokenSource) forget(refused *http.Request) {
 	if t := s.current.Load(); t != nil && strings.TrimPrefix(refused.Header.Get("Authorization"), "Bearer ") == t.text {
 		s.current.CompareAndSwap(t, nil)

@@ -43,12 +43,16 @@ func Resolve(s Schema, fetch func(Reference) (Schema, error)) (schema.Source, er
 	return schema.Source{Text: s.Text, References: r.sources}, nil
 }
 
+// resolver walks the references of a schema depth first.
 type resolver struct {
 	fetch func(Reference) (Schema, error)
-	seen  map[string]bool
+	// seen holds the names of the references that were fetched.
+	seen map[string]bool
 	// path holds the references that lead to the current schema.
-	path    []Reference
-	bytes   int
+	path []Reference
+	// bytes is the total size of the texts so far.
+	bytes int
+	// sources is the result. Each schema comes after those that it refers to.
 	sources []schema.Source
 }
 
@@ -65,6 +69,8 @@ func (r *resolver) visit(s Schema) error {
 	return nil
 }
 
+// follow fetches ref and its own references, and adds them to r.sources. It skips a name that it has
+// seen. It checks for a cycle first, because the name that closes a cycle may have been seen too.
 func (r *resolver) follow(ref Reference) error {
 	switch {
 	case slices.ContainsFunc(r.path, func(p Reference) bool {

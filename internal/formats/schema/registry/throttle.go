@@ -26,6 +26,7 @@ const (
 
 // server is one URL of the registry, with the pause that it has asked for.
 type server struct {
+	// api sends its requests through the server's RoundTrip, which passes them to next.
 	api  *sr.Client
 	next http.RoundTripper
 	// pausedUntil is nil before the first Retry-After.
@@ -52,7 +53,8 @@ func retryAfter(text string) time.Duration {
 	return 0
 }
 
-// pause never shortens a pause that is under way.
+// pause holds back the requests to the server for d. It never shortens a pause that is under way.
+// The loop repeats if another goroutine has changed the pause meanwhile.
 func (s *server) pause(d time.Duration) {
 	until := time.Now().Add(d)
 	for {

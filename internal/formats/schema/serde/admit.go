@@ -17,10 +17,14 @@ const maxNameBytes = 300
 
 // avroMessage has the methods that only the messages of Avro have.
 type avroMessage interface {
+	// Aliases returns the other names of a named type.
 	Aliases() []string
+	// IsBytes reports whether the whole schema is the type bytes.
 	IsBytes() bool
-	// Branches is nil unless the schema is a union. The branch null is nil.
+	// Branches returns the alternatives of a union, with nil for the alternative null. It returns
+	// nil if the schema is no union.
 	Branches() []schema.Message
+	// BranchOf returns the index in Branches that a payload selects. ok is false if there is none.
 	BranchOf(payload []byte) (index int, ok bool)
 }
 
@@ -61,12 +65,15 @@ func (r *Reader) typeNamed(writer schema.Message) schema.Message {
 	return r.types[i]
 }
 
-// typeOf returns the event type that writer is a version of, or nil. Without Options.Records, the
-// only event type may have another name, unless the reader's own schema has both names.
+// typeOf returns the event type that writer is a version of, or nil. It looks for the name first. If
+// the reader has only one event type, a writer with another name counts too if its fields resemble
+// that type, as after a producer has renamed its record.
 func (r *Reader) typeOf(writer schema.Message) schema.Message {
 	if t := r.typeNamed(writer); t != nil || len(r.types) != 1 {
 		return t
 	}
+	// Another name means another type if the user has listed the wanted names, or if the reader's
+	// schemas declare that name as a message of its own.
 	if name := writer.Name(); name != "" && (len(r.options.Records) > 0 || r.named(name) != nil) {
 		return nil
 	}
@@ -81,15 +88,19 @@ func (r *Reader) messageFor(writer schema.Message) schema.Message {
 	if m := r.named(writer.Name()); m != nil {
 		return m
 	}
-	// An Avro decoder matches each branch by itself. Any key is accepted, and keeps its old form.
+	// Two kinds of writers get the only reader message whatever their names. For an Avro union, the
+	// decoder matches each branch by itself. A key of another type is decoded with the reader's
+	// message so that its text, under which state is stored, stays the same.
 	if len(r.messages) == 1 && (r.options.Key || branchesOf(writer) != nil) {
 		return r.messages[0]
 	}
 	return r.typeOf(writer)
 }
 
-// admit returns the error of all records of writer, which is a message of k or a branch of one.
-// fields are the decoded fields.
+// admit decides whether the source accepts records of the type writer, which is a message of k or a
+// branch of an Avro union. It returns nil if so, and otherwise ErrSkipped or the record error that
+// each such record gets. fields are the fields that the job reads, or nil for all. admit warns if a
+// newer version of an event type lacks one of them.
 func (r *Reader) admit(k *knownSchema, writer schema.Message, fields []string) error {
 	if t := r.typeOf(writer); t != nil {
 		r.warnOfRemoved(k.id, t, writer, fields)
@@ -122,6 +133,7 @@ func (r *Reader) knowsTitle(s schema.Schema, title string) bool {
 	})
 }
 
+// otherType returns the record error for a type that the source does not expect.
 func (r *Reader) otherType(name string) error {
 	var names []string
 	for _, t := range r.types {

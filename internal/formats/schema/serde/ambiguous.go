@@ -8,13 +8,16 @@ import (
 	"github.com/weirstream/weir/internal/formats/schema/registry"
 )
 
-// entryCounter is a Protobuf schema.
+// entryCounter is implemented only by Protobuf schemas. Protobuf generates a nested entry message
+// for each map field, and clients disagree on whether message indexes count those.
 type entryCounter interface {
 	// NameCountingEntries returns the message that indexes select if map entries count, or "".
 	NameCountingEntries(indexes []int) string
 }
 
-// warnOfOtherCount warns if indexes, which select read in k, mean another message to some writers.
+// warnOfOtherCount warns if indexes would select another message of k for a producer that counts map
+// entries. read is the message that Weir has selected. The warning is logged once for each schema ID
+// and message; r.removed remembers all warnings of the reader.
 func (r *Reader) warnOfOtherCount(k *knownSchema, indexes []int, read schema.Message) {
 	s, ok := k.schema.(entryCounter)
 	if !ok {
@@ -29,7 +32,8 @@ func (r *Reader) warnOfOtherCount(k *knownSchema, indexes []int, read schema.Mes
 	}
 }
 
-// warnOfLength warns of a payload of bare bytes that begins with its own length.
+// warnOfLength warns, once for each schema ID, of a payload of the Avro schema bytes that begins
+// with its own length. Such payloads are expected without a length; see barebytes.go.
 func (r *Reader) warnOfLength(id registry.ID) {
 	if r.removed.first(removedField{id: id}) {
 		r.log.Warn("a payload of the Avro schema bytes begins with its own length, "+

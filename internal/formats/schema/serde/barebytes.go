@@ -15,7 +15,8 @@ func isBareBytes(m schema.Message) bool {
 	return ok && a.IsBytes()
 }
 
-// bareBytesDecoder gives a payload the length that sized expects.
+// bareBytesDecoder puts Avro's length before a payload, and passes it to sized, the ordinary Avro
+// decoder.
 type bareBytesDecoder struct {
 	sized schema.Decoder
 	buf   []byte
@@ -40,7 +41,7 @@ func hasLength(payload []byte) bool {
 	return size > 0 && length == int64(len(payload)-size)
 }
 
-// bareBytesEncoder removes the length that sized writes.
+// bareBytesEncoder encodes with sized, the ordinary Avro encoder, and removes the length.
 type bareBytesEncoder struct{ sized schema.Encoder }
 
 // Encode implements schema.Encoder.

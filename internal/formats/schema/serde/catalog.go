@@ -25,7 +25,8 @@ type timing struct {
 // only goroutines are the lookups of schema IDs.
 type Catalog struct {
 	registry *registry.Client
-	// kept serves the loading of readers and writers.
+	// kept caches the versions that are fetched while readers and writers are loaded. The lookups of
+	// schema IDs do not use it.
 	kept   *registry.Keeper
 	log    *slog.Logger
 	timing timing
@@ -36,6 +37,8 @@ type Catalog struct {
 	cancel  context.CancelFunc
 	lookups sync.WaitGroup
 
+	// outageLog and unknownLog limit the rate of the warnings about an unavailable registry and
+	// about unknown schema IDs.
 	outageLog, unknownLog seldom.Log
 
 	// mu guards the fields below, and orders the start of a lookup before Close.
@@ -67,7 +70,8 @@ func (c *Catalog) AddRemote(cluster string, r *registry.Client) {
 	c.remotes[cluster] = NewCatalog(r, c.log)
 }
 
-// Close ends the lookups and waits for them. No wake function is called after it returns.
+// Close ends the lookups and waits for them. After it returns, no wake function that was passed to
+// [Reader.NewDecoder] is called.
 func (c *Catalog) Close() {
 	c.mu.Lock()
 	c.cancel()
@@ -105,7 +109,8 @@ func (c *Catalog) start(lookup func(context.Context)) {
 	}
 }
 
-// failed records a failed try of a lookup. After its first one, the lookup must call recovered.
+// failed records a failed try to look up id. first is true for the lookup's first failure. A lookup
+// that has failed must call recovered once when it ends.
 func (c *Catalog) failed(id registry.ID, cause error, first bool) {
 	c.mu.Lock()
 	if first {
@@ -119,6 +124,8 @@ func (c *Catalog) failed(id registry.ID, cause error, first bool) {
 	c.outageLog.Warn(c.log, "records wait for the schema registry", "schema_id", id.String(), "error", cause)
 }
 
+// recovered ends the failure of one lookup. The last one logs the end of the outage, unless the
+// lookups end because the catalog is closed.
 func (c *Catalog) recovered() {
 	c.mu.Lock()
 	c.failing--

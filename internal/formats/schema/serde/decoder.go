@@ -21,6 +21,7 @@ var errNoSchema = errors.New("there is no schema for the record; set schema_regi
 type Decoder struct {
 	reader *Reader
 	key    bool
+	// fields and wake are the arguments of NewDecoder.
 	fields []string
 	wake   func()
 	// copiedTo identifies each message that sinks write these records with. Such a record may need
@@ -29,6 +30,7 @@ type Decoder struct {
 
 	// fixed is the writer schema of all records if the reader looks up no IDs.
 	fixed *knownSchema
+	// known holds the schemas that Ready has loaded. It is nil if fixed is set.
 	known map[registry.ID]*knownSchema
 	// last is the entry of known that was used last, and lastID is its key. lastNumber is the
 	// unsigned number in lastID, or noNumber.
@@ -37,16 +39,19 @@ type Decoder struct {
 	lastNumber int64
 	// batch counts the calls of Ready, and lastReady is the last one that returned true.
 	batch, lastReady uint64
-	indexes          []int
+	// indexes is a reused buffer for the message indexes of a record.
+	indexes []int
 }
 
 // knownSchema is a writer schema with the decoders of its messages.
 type knownSchema struct {
 	*writerSchema
 	messages []*messageDecoder
-	// first is the one of messages without indexes or with the indexes [0], or nil.
+	// first is the decoder of the schema's first message, for the fast path of Decode. It is nil
+	// until a record has used that message.
 	first *messageDecoder
-	// firstBatch and lastBatch are calls of Ready that saw the ID.
+	// firstBatch and lastBatch are the numbers of the first and the latest call of Ready that used
+	// this entry.
 	firstBatch, lastBatch uint64
 }
 
@@ -78,9 +83,12 @@ func (d *Decoder) Ready(records []record.Record) bool {
 	for i := range records {
 		r := &records[i]
 		data := d.data(r)
+		// A null key or value needs no schema, and the ID of the previous record is loaded already.
+		// With headers the shortcut is not safe, because an ID in a header overrides the prefix.
 		if data == nil || len(r.Headers) == 0 && d.hasLastPrefix(data) {
 			continue
 		}
+		// A record without a valid ID needs no lookup. Decode reports its error.
 		if id, _, err := d.frame(r, data); err == nil && !d.load(parseID(id)) {
 			ready = false
 		}
@@ -101,6 +109,7 @@ func (d *Decoder) data(r *record.Record) []byte {
 	return r.Value
 }
 
+// hasLastPrefix reports whether data begins with the schema ID of d.last.
 func (d *Decoder) hasLastPrefix(data []byte) bool {
 	return len(data) >= numberSize && data[0] == numberMagic && int64(binary.BigEndian.Uint32(data[1:])) == d.lastNumber
 }
@@ -125,8 +134,10 @@ func (d *Decoder) load(id registry.ID) bool {
 		return true
 	}
 	k := d.known[id]
-	// "Not found" stays valid until a batch has used it. Otherwise a batch with many unknown IDs
-	// would never be ready, because the first answer expires before the last one arrives.
+	// The answer "not found" expires, and the ID is then looked up again. But the answer is kept
+	// until a call of Ready has succeeded with it, and for the rest of a call that has used it.
+	// Otherwise a batch with many unknown IDs would never be ready, because the first answer expires
+	// before the last one arrives.
 	if k == nil || k.firstBatch <= d.lastReady && k.lastBatch != d.batch && k.expired() {
 		delete(d.known, id)
 		w := d.reader.writers.get(id, d)
@@ -202,6 +213,8 @@ func (d *Decoder) open(r *record.Record) (*messageDecoder, []byte, error) {
 	return m, rest, err
 }
 
+// bare returns the decoder for a payload without a schema ID, and the payload unchanged. All such
+// payloads have the reader's only message.
 func (d *Decoder) bare(payload []byte) (*messageDecoder, []byte, error) {
 	k := d.fixed
 	if k.err != nil {
@@ -213,6 +226,7 @@ func (d *Decoder) bare(payload []byte) (*messageDecoder, []byte, error) {
 	return k.messages[0], payload, nil
 }
 
+// schemaOf returns the writer schema of id, which Ready must have loaded.
 func (d *Decoder) schemaOf(id registry.ID) *knownSchema {
 	switch {
 	case d.fixed != nil:
@@ -230,6 +244,7 @@ func (d *Decoder) schemaOf(id registry.ID) *knownSchema {
 }
 
 // message returns the decoder for b, the bytes after the schema ID, and b without message indexes.
+// It creates the decoder at the first record of each message.
 func (d *Decoder) message(k *knownSchema, b []byte) (*messageDecoder, []byte, error) {
 	if k.err != nil {
 		return nil, nil, k.err

@@ -11,13 +11,17 @@ import (
 // Encoder turns JSON into the keys or the values of records. It belongs to one goroutine.
 type Encoder struct {
 	payload schema.Encoder
-	prefix  []byte
-	header  record.Header
-	// restorer is nil if the JSON of the message loses nothing.
+	// prefix precedes each payload with PrefixFraming, and header goes with each record with
+	// HeaderFraming. Either holds the schema ID and the message indexes.
+	prefix []byte
+	header record.Header
+	// restorer lets EncodeCopy keep the bytes of a source's payload; see original.go. It is nil if
+	// the JSON form of the message loses nothing.
 	restorer *restorer
 }
 
-// NewEncoder returns an encoder.
+// NewEncoder returns an encoder of w's message. If records carry a schema ID, the schema must be
+// registered first.
 func (w *Writer) NewEncoder() (*Encoder, error) {
 	frame, err := w.frame()
 	if err != nil {

@@ -14,6 +14,7 @@ func eventTypes(s schema.Schema) ([]schema.Message, error) {
 	if err != nil {
 		return nil, err
 	}
+	// Only Protobuf has message indexes. In the other formats, a schema is one message.
 	if first.Indexes() == nil {
 		return []schema.Message{first}, nil
 	}
@@ -21,6 +22,7 @@ func eventTypes(s schema.Schema) ([]schema.Message, error) {
 	roots := slices.DeleteFunc(slices.Clone(all), func(part schema.Message) bool {
 		return slices.ContainsFunc(all, func(whole schema.Message) bool { return contains(whole.Type(), part.Type()) })
 	})
+	// Each message seems to be part of another one, so none can be ruled out.
 	if len(roots) == 0 {
 		return all, nil
 	}
@@ -50,7 +52,9 @@ func contains(whole, part *schema.Type) bool {
 	})
 }
 
-// union returns the narrowest type that holds the values of a and b.
+// union returns the narrowest type that holds the values of a and b. Different kinds give Any, the
+// zero Kind. A field that only one of two records has becomes nullable. A decimal gets the most
+// digits of either on each side of the point, and no precision if either has none.
 func union(a, b *schema.Type) *schema.Type {
 	if a == b {
 		return a

@@ -19,11 +19,14 @@ type localSchema struct {
 	schema schema.Schema
 }
 
-// fileLoader reads the files of one schema. In its references, Subject is the path of a file.
+// fileLoader reads a schema file and the files that it refers to. It reuses the registry's types for
+// them, so the Subject of a reference is the path of a file here.
 type fileLoader struct {
 	format format
-	root   string
-	files  map[string]registry.Schema
+	// root is the path of the file that the options name.
+	root string
+	// files holds the schemas that were read, by path.
+	files map[string]registry.Schema
 	// paths holds the file of each reference name.
 	paths map[string]string
 	// importDirs are the directories of Protobuf imports, and avroTypes holds the file of each
@@ -32,6 +35,8 @@ type fileLoader struct {
 	avroTypes  map[string]string
 }
 
+// loadFile reads and parses the local schema of o, which is o.Text or else o.File with its
+// references. It does not use the registry. Its error is an [*OptionError].
 func loadFile(o Options) (*localSchema, error) {
 	f, err := formatNamed(o.Format)
 	if err != nil {
@@ -59,6 +64,7 @@ func loadFile(o Options) (*localSchema, error) {
 	return &localSchema{draft{root, l.files}, s}, nil
 }
 
+// loadText parses a schema that is written into the pipeline. It can have no references.
 func loadText(f format, text string) (*localSchema, error) {
 	root := registry.Schema{Text: text, Type: f.registryType}
 	if f.name == Avro {
@@ -76,6 +82,8 @@ func loadText(f format, text string) (*localSchema, error) {
 	return &localSchema{draft{root, nil}, s}, nil
 }
 
+// load reads one file and finds its direct references, without reading those. A reference's name
+// becomes a subject in the registry, so one name must not stand for two files.
 func (l *fileLoader) load(path string) (registry.Schema, error) {
 	text, err := readSchemaFile(path)
 	if err != nil {
@@ -103,6 +111,7 @@ func (l *fileLoader) load(path string) (registry.Schema, error) {
 	return s, err
 }
 
+// readSchemaFile returns the text of a regular file as valid UTF-8, with LF line ends.
 func readSchemaFile(path string) (string, error) {
 	info, err := os.Stat(path)
 	switch {

@@ -37,7 +37,8 @@ var (
 	errIndexes  = errors.New("the Protobuf message indexes after the schema ID are corrupt")
 )
 
-// missingID returns the error for a key or a value without a schema ID.
+// missingID returns the error for a key or a value without a schema ID. If data is a JSON object,
+// array or string, the topic probably has plain JSON, and the error suggests that format.
 func missingID(data []byte, key bool) error {
 	text := bytes.TrimSpace(data)
 	switch {
@@ -112,6 +113,7 @@ func readIndexes(dst []int, b []byte) (indexes []int, rest []byte, err error) {
 	b = b[size:]
 	for range count {
 		index, size := binary.Varint(b)
+		// A schema has fewer messages than bytes, so a larger index is corrupt.
 		if size <= 0 || index < 0 || index > schema.MaxSchemaBytes {
 			return dst, nil, errIndexes
 		}

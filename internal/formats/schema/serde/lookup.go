@@ -53,7 +53,9 @@ type landmark struct {
 type writerSchemas struct {
 	catalog *Catalog
 	options Options
-	// subjects stand in for the landmark until there is one. With neither, the registry is trusted.
+	// subjects are the topic's subjects if the reader schema is a local file, which gives no
+	// landmark. Until a lookup has found one, the registry must have one of these subjects. With
+	// neither a landmark nor subjects, the registry is trusted.
 	subjects []string
 
 	// mu guards the fields below.
@@ -61,7 +63,8 @@ type writerSchemas struct {
 	landmark landmark
 	cached   map[registry.ID]*writerSchema
 	bytes    int
-	pending  map[registry.ID]bool
+	// pending holds the IDs whose lookups are running.
+	pending map[registry.ID]bool
 	// waiting holds the decoders to wake when the next lookup ends.
 	waiting map[*Decoder]bool
 }
@@ -73,7 +76,8 @@ func newWriterSchemas(c *Catalog, o Options) *writerSchemas {
 	}
 }
 
-// get returns the schema of id. If it returns nil, d is woken when it should ask again.
+// get returns the cached schema of id. Otherwise it returns nil, and starts a lookup unless one is
+// running for id or maxLookups are. d is woken when any lookup ends, and must then ask again.
 func (s *writerSchemas) get(id registry.ID, d *Decoder) *writerSchema {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -92,6 +96,7 @@ func (s *writerSchemas) get(id registry.ID, d *Decoder) *writerSchema {
 	return nil
 }
 
+// finish caches the result of a lookup, and wakes all waiting decoders.
 func (s *writerSchemas) finish(id registry.ID, w *writerSchema) {
 	s.mu.Lock()
 	delete(s.pending, id)
@@ -144,7 +149,9 @@ func (s *writerSchemas) lookUp(ctx context.Context, id registry.ID) *writerSchem
 	}
 }
 
-// try returns an error only if the registry is unavailable.
+// try makes one attempt to look up id. It returns an error only if the registry is unavailable or
+// cannot be trusted, and the caller then retries. An unknown ID or an unusable schema is a result,
+// whose field err becomes the error of its records.
 func (s *writerSchemas) try(ctx context.Context, id registry.ID) (*writerSchema, error) {
 	c := s.catalog
 	entry, err := c.registry.ByID(ctx, id)
@@ -164,8 +171,8 @@ func (s *writerSchemas) try(ctx context.Context, id registry.ID) (*writerSchema,
 	return s.accept(ctx, id, entry.Schema)
 }
 
-// accept parses the schema of id. Another registry has other schemas under the same IDs, so accept
-// checks the registry too. A landmark that is merely gone does not hold up a usable schema.
+// accept parses the schema that the registry has returned for id. Another registry would have other
+// schemas under the same IDs, so accept checks the registry too.
 func (s *writerSchemas) accept(ctx context.Context, id registry.ID, found registry.Schema) (*writerSchema, error) {
 	w, unusable := parse(ctx, s.catalog.registry, found, s.options.Format)
 	if registry.Unavailable(unusable) {
@@ -173,6 +180,8 @@ func (s *writerSchemas) accept(ctx context.Context, id registry.ID, found regist
 	}
 	err := s.checkRegistry(ctx, id)
 	switch {
+	// A failed check makes the records wait, with one exception: the schema is usable, and the
+	// landmark or the subjects are merely missing (errNoEvidence).
 	case err != nil && (unusable != nil || !errors.Is(err, errNoEvidence)):
 		return nil, err
 	case unusable != nil:
@@ -195,7 +204,7 @@ func (s *writerSchemas) confirm(ctx context.Context, id registry.ID) (registry.E
 	return s.catalog.registry.ByID(ctx, id)
 }
 
-// offerLandmark keeps the first landmark.
+// offerLandmark makes l the landmark, unless there is one already.
 func (s *writerSchemas) offerLandmark(l landmark) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -227,6 +236,8 @@ func (s *writerSchemas) checkRegistry(ctx context.Context, id registry.ID) error
 	return err
 }
 
+// checkSubjects is checkRegistry before there is a landmark. It passes if the registry has any of
+// s.subjects, or if that list is empty.
 func (s *writerSchemas) checkSubjects(ctx context.Context, id registry.ID) error {
 	if len(s.subjects) == 0 {
 		return nil

@@ -11,20 +11,25 @@ import (
 // messageDecoder decodes the payloads of one writer message, and adds Options.TypeField.
 type messageDecoder struct {
 	// writer is the message, and format is that of its schema.
-	writer  schema.Message
-	format  string
+	writer schema.Message
+	format string
+	// indexes are the Protobuf message indexes that select writer, and nil in other formats.
 	indexes []int
 	decoder schema.Decoder
 	// err is the error of every record of this message.
 	err error
-	// loss is nil unless a sink writes these records with the same message.
+	// loss finds the payloads that must travel with their records; see original.go. It is nil unless
+	// a sink writes these records with the same message.
 	loss *lossDetector
 
-	// typeField is empty if the field is not wanted. members holds its JSON member for each name.
+	// typeField is the name of the added field that holds the record's type name. It is empty if the
+	// job does not read such a field. members caches the text "field":"name" for each type name, and
+	// name is the full name of writer.
 	typeField string
 	members   map[string][]byte
 	name      string
-	// union is the decoder if the name differs between payloads.
+	// union is set if the decoder can tell the type name of each payload, which differs between the
+	// branches of an Avro union. It then supplies the value of the type field.
 	union brancher
 
 	// admit returns the error for a payload of an unwanted type. It is nil unless the writer is an Avro
@@ -38,8 +43,13 @@ type brancher interface {
 	Branch() string
 }
 
+// newMessageDecoder returns the decoder for payloads of writer, a message of k. fields are the
+// top-level fields to decode, or nil for all. If the message is not accepted or cannot be decoded,
+// the result has err set, and returns that error for each record.
 func (r *Reader) newMessageDecoder(k *knownSchema, writer schema.Message, fields []string) *messageDecoder {
 	m := &messageDecoder{writer: writer, format: k.format, name: writer.Name()}
+	// The type of an Avro union differs between payloads, so each payload is checked. Any other
+	// message is checked once, here.
 	if m.admit = r.branchFilter(k, writer, fields); m.admit == nil {
 		if m.err = r.admit(k, writer, fields); m.err != nil {
 			return m
@@ -63,6 +73,8 @@ func (r *Reader) newMessageDecoder(k *knownSchema, writer schema.Message, fields
 	return m
 }
 
+// decode appends the JSON of payload to dst. If the type field is wanted and the JSON is an object,
+// the field becomes its last member.
 func (m *messageDecoder) decode(dst, payload []byte) ([]byte, error) {
 	if m.err != nil {
 		return dst, m.err

@@ -19,8 +19,10 @@ import (
 	"github.com/weirstream/weir/internal/formats/schema/registry"
 )
 
-// protobufReferences resolves imports against the directory of the root file and those above it:
-// one for each part of its package name, since the directories usually repeat that name.
+// protobufReferences returns the files that a .proto file imports. It searches the directory of the
+// root file, and one more directory above it for each part of the root's package name. For the
+// package shop.v1 in protos/shop/v1, the search thus ends at protos. Imports below google/ and
+// confluent/ need no file, because package protobuf has the standard ones built in.
 func (l *fileLoader) protobufReferences(path, text string) ([]registry.Reference, error) {
 	scanned, _ := fastscan.Scan(path, strings.NewReader(text))
 	if l.importDirs == nil {
@@ -59,6 +61,8 @@ func jsonReferences(path, text string) []registry.Reference {
 	var found []registry.Reference
 	for _, name := range slices.Sorted(maps.Keys(refs)) {
 		u, err := url.Parse(name)
+		// These name no neighbouring file: the $id of a schema within this file, a URL, a reference
+		// that is only a fragment, and an absolute path.
 		if err != nil || ids[name] || u.Scheme != "" || u.Host != "" || u.Path == "" || strings.HasPrefix(u.Path, "/") {
 			continue
 		}
@@ -103,6 +107,8 @@ func (l *fileLoader) avroReferences(path, text string) []registry.Reference {
 			l.avroTypes = avroTypesIn(filepath.Dir(l.root))
 		}
 		file := l.avroTypes[name]
+		// A type without a file is left for the parser to report. A type may be used several times,
+		// but needs only one reference.
 		if file != "" && file != path &&
 			!slices.ContainsFunc(refs, func(r registry.Reference) bool { return r.Name == name }) {
 			refs = append(refs, registry.Reference{Name: name, Subject: file})
@@ -142,6 +148,8 @@ func scanAvro(text string) avroNames {
 	return names
 }
 
+// scan collects the names in the JSON of an Avro type: a string names a type, an array is a union,
+// and an object defines a type. namespace is that of the enclosing named type.
 func (n *avroNames) scan(node any, namespace string) {
 	switch node := node.(type) {
 	case string:

@@ -1,5 +1,18 @@
 // Package serde reads and writes the keys or values of one topic with schemas. It handles the
 // framing, the subjects, and the schemas that come from a registry or from files.
+//
+// A [Catalog] makes a [Reader] for a source and a [Writer] for a sink. Those are shared, and make a
+// [Decoder] or an [Encoder] for each goroutine. The package uses these terms:
+//
+// A message is the type of a payload: an Avro schema, a JSON schema, or one message of a Protobuf
+// file. Options and errors call it a record. Message indexes follow the schema ID of a Protobuf
+// payload, and select its message within the file. The framing is the place of the schema ID: before
+// the payload, in a header, or nowhere.
+//
+// A writer schema is the schema that a record was produced with. The reader schemas are those that a
+// source loads at startup, and that expressions are checked against. Their messages that the source
+// expects in the topic are its event types. A derived schema is one that a sink generates from the
+// type of its stream.
 package serde
 
 import "errors"
@@ -43,7 +56,8 @@ type Options struct {
 	// Records are full names of records or messages. They name the subjects of the record strategies
 	// and select messages of a Protobuf file. A source accepts no other type. A sink has one at most.
 	Records []string
-	// KeepsUnits gives no timestamp of a derived Avro schema more digits than the subject has for it.
+	// KeepsUnits limits each timestamp of a derived Avro schema to the unit that the subject's
+	// latest version has for it. A field in milliseconds then does not change to microseconds.
 	KeepsUnits bool
 	// SkipOthers makes a source return ErrSkipped, and no record error, for a record of another type.
 	SkipOthers bool

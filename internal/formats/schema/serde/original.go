@@ -26,7 +26,8 @@ func originalPrefix(m schema.Message) string {
 	return ""
 }
 
-// lossDetector finds the payloads of one writer message that decoding and encoding would change.
+// lossDetector holds what Original needs to find the payloads of one writer message that decoding
+// and encoding would change. prefix is the result of originalPrefix for the message.
 type lossDetector struct {
 	prefix  string
 	encoder schema.Encoder
@@ -43,7 +44,8 @@ func (d *Decoder) KeepOriginalsFor(writers []*Writer) {
 	}
 }
 
-// newMessageDecoder returns the decoder of writer, which is a message of k.
+// newMessageDecoder returns the decoder of writer, which is a message of k. It adds a lossDetector
+// if a sink writes with a message of the same fingerprint.
 func (d *Decoder) newMessageDecoder(k *knownSchema, writer schema.Message) *messageDecoder {
 	m := d.reader.newMessageDecoder(k, writer, d.fields)
 	if d.copiedTo == nil {
@@ -57,8 +59,9 @@ func (d *Decoder) newMessageDecoder(k *knownSchema, writer schema.Message) *mess
 	return m
 }
 
-// Original returns the internal header with the payload of r, if a sink needs it. decoded is the
-// result of Decode for r. The value of the header is in the memory of b.
+// Original returns the internal header with the payload of r, if a sink needs it. That is the case
+// if encoding the JSON again fails or gives other bytes. decoded is the result of Decode for r. The
+// header is in the memory of b.
 func (d *Decoder) Original(b *record.Batch, r *record.Record, decoded []byte) (h record.Header, needed bool) {
 	if d.copiedTo == nil {
 		return h, false
@@ -116,6 +119,7 @@ func (e *Encoder) EncodeCopy(dst, value []byte, headers []record.Header) ([]byte
 	if dst == nil {
 		dst = []byte{} // nil is a tombstone
 	}
+	// The value was not edited.
 	if bytes.Equal(r.text, value) {
 		return append(append(dst, e.prefix...), original...), nil
 	}

@@ -14,7 +14,8 @@ import (
 // Reader holds the schemas for reading the keys or the values of a topic. Any goroutine may use it.
 type Reader struct {
 	options Options
-	framed  bool
+	// framed is true if records carry a schema ID, as a prefix or in a header.
+	framed bool
 	// messages are the event types that expressions are checked against, and typ is their union.
 	messages []schema.Message
 	typ      *schema.Type
@@ -23,8 +24,10 @@ type Reader struct {
 	types []schema.Message
 	// schemas hold the messages.
 	schemas []schema.Schema
-	// writers is nil if there is no registry or no schema ID. The writer schema is then schemas[0].
+	// writers looks up the schema IDs of records. It is nil if there is no registry or no schema ID.
+	// The writer schema is then schemas[0].
 	writers *writerSchemas
+	// removed remembers the warnings that were logged.
 	removed removedFields
 	log     *slog.Logger
 }
@@ -83,6 +86,8 @@ const missingSubjectFixes = "register the schema or start the producer first, " 
 	"set subject or strategy as the producer does, " +
 	"or set file to a local copy of the schema"
 
+// loadFile takes the event types from the local schema. If IDs are looked up, it also notes the
+// subjects of those types, by which lookup.go recognizes the right registry.
 func (r *Reader) loadFile() error {
 	local, err := loadFile(r.options)
 	if err != nil {
@@ -104,10 +109,12 @@ func (r *Reader) loadFile() error {
 	return nil
 }
 
-// loadSubjects loads one subject for each record.
+// loadSubjects loads the subject of each name in Options.Records, for the strategies that name
+// subjects after records.
 func (r *Reader) loadSubjects(ctx context.Context, c *Catalog) error {
 	o := r.options
 	if len(o.Records) == 0 {
+		// Without a name, subject returns the error that asks for one.
 		_, err := o.subject("")
 		return err
 	}
@@ -142,6 +149,8 @@ func (r *Reader) loadSubject(ctx context.Context, c *Catalog) error {
 	if err != nil {
 		return err
 	}
+	// The history is not needed if a version is pinned, if records have no ID and thus only one
+	// type, or if the subject has only its first version.
 	if version, _ := o.version(); version != registry.Latest || !r.framed || v.Version == 1 {
 		return r.addAll(v.schema, o.Records)
 	}
@@ -160,12 +169,16 @@ func (r *Reader) loadSubject(ctx context.Context, c *Catalog) error {
 			}
 		}
 	}
+	// The history lacks a listed name, or gave no event type. The latest version either supplies it
+	// or gives the error.
 	if len(missing) > 0 || len(r.messages) == 0 {
 		return r.addAll(v.schema, missing)
 	}
 	return nil
 }
 
+// chosenVersion fetches the version of a subject that the options name. It also offers the version
+// as the landmark by which later lookups recognize the registry; see lookup.go.
 func (r *Reader) chosenVersion(ctx context.Context, c *Catalog, subject string) (registered, error) {
 	v, err := c.chosenVersion(ctx, r.options, subject, missingSubjectFixes)
 	if err == nil && r.writers != nil {
@@ -206,7 +219,9 @@ func (r *Reader) addFound(s schema.Schema, names []string) []string {
 	})
 }
 
-// addNew adds the event types of s that are not event types of a newer schema.
+// addNew adds the event types of s, an older version, whose names are not event types yet. If a
+// newer schema still declares such a message, for example as a part of another one, that newer
+// declaration is used.
 func (r *Reader) addNew(s schema.Schema) {
 	messages, _ := eventTypes(s) // an old version without messages adds nothing
 	for _, m := range messages {
@@ -238,7 +253,7 @@ func (r *Reader) named(name string) schema.Message {
 
 func (r *Reader) names() string { return strings.Join(r.Records(), ", ") }
 
-// describe computes r.typ.
+// describe sets r.typ to the union of the event types, and adds Options.TypeField to it.
 func (r *Reader) describe() error {
 	r.typ = r.messages[0].Type()
 	for _, m := range r.messages[1:] {

@@ -9,21 +9,25 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
-// Recoder gives values with other schema IDs the bytes that a Writer has for them, so that equal values
-// have equal bytes. It belongs to one goroutine.
+// Recoder encodes the records of a sink's topic again with the sink's current schema, if they were
+// written under another schema ID. Equal values then have equal bytes, so a rebuild can compare the
+// topic's old records with new results. It belongs to one goroutine.
 type Recoder struct {
 	writer  *Writer
 	encoder *Encoder
 	// own decodes the payloads of writer, and others those of any ID.
 	own    schema.Decoder
 	others *Decoder
-	woken  chan struct{}
-	// formers has the encoder of each other message, or nil if its values cannot equal those of writer.
-	formers     map[*messageDecoder]schema.Encoder
+	// woken signals that a schema lookup of others has ended.
+	woken chan struct{}
+	// formers caches the results of encoderOf.
+	formers map[*messageDecoder]schema.Encoder
+	// text is the JSON of the current record. again holds the result of a round trip.
 	text, again []byte
 }
 
-// NewRecoder returns nil if the values of w have no schema ID. w may be nil.
+// NewRecoder returns a Recoder for the values of w. It returns nil if w is nil, writes no schema ID,
+// or has a schema that is not registered yet.
 func (w *Writer) NewRecoder() (c *Recoder, err error) {
 	if w == nil || w.framing == NoFraming || !w.Registered() {
 		return nil, nil
@@ -43,8 +47,9 @@ func (w *Writer) NewRecoder() (c *Recoder, err error) {
 	return c, err
 }
 
-// Recode replaces each value that means the same in the schema of the writer. It fails only if ctx ends
-// while it waits for the registry.
+// Recode replaces the value of each record that has another schema ID, if the writer's schema can
+// hold exactly the same value. Other records stay as they are. It fails only if ctx ends while it
+// waits for the registry.
 func (c *Recoder) Recode(ctx context.Context, records []record.Record) error {
 	for i := range records {
 		if !c.hasOtherID(&records[i]) {
@@ -71,6 +76,8 @@ func (c *Recoder) hasOtherID(r *record.Record) bool {
 	return r.Value != nil && id == nil && !bytes.HasPrefix(r.Value, c.encoder.prefix)
 }
 
+// recode gives r the writer's encoding and schema ID. It leaves r unchanged unless the new payload
+// decodes to the same JSON as the old one.
 func (c *Recoder) recode(r *record.Record) {
 	if !c.decodeExactly(r) {
 		return
@@ -91,7 +98,9 @@ func (c *Recoder) recode(r *record.Record) {
 	}
 }
 
-// decodeExactly sets c.text, and reports whether that has all of the value; see schema.Lossy.
+// decodeExactly decodes the value of r into c.text. It reports whether that JSON holds all of the
+// value, which is so if encoding it with the record's own schema gives the same payload. An unknown
+// Protobuf field, for example, would be lost; see schema.Lossy.
 func (c *Recoder) decodeExactly(r *record.Record) bool {
 	m, payload, err := c.others.open(r)
 	if err != nil {
@@ -108,6 +117,9 @@ func (c *Recoder) decodeExactly(r *record.Record) bool {
 	return err == nil && bytes.Equal(c.again, payload)
 }
 
+// encoderOf returns an encoder of m, the message that an old record was written with. It returns nil
+// if values of m cannot equal those of the writer, because the format, the name or the kind of a
+// field differs.
 func (c *Recoder) encoderOf(m *messageDecoder) schema.Encoder {
 	if former, known := c.formers[m]; known {
 		return former
@@ -126,7 +138,8 @@ func (c *Recoder) encoderOf(m *messageDecoder) schema.Encoder {
 	return c.formers[m]
 }
 
-// sameKinds reports whether a JSON text that fits both types means the same in them.
+// sameKinds reports whether a JSON text that fits both types means the same in them. For example, a
+// string and a timestamp can have the same text. A field that only one type has is not compared.
 func sameKinds(a, b *schema.Type) bool {
 	if a == nil || b == nil {
 		return true

@@ -54,8 +54,9 @@ func (d *draft) link(
 	return linked, nil
 }
 
-// propose looks d up in the subject, and checks its compatibility if it is new. The lookup comes
-// first because an old version stays usable even if it could not follow the latest one.
+// propose makes d the schema that Register will add. It looks d up in the subject, and checks its
+// compatibility if it is new. The lookup comes first because an old version stays usable even if it
+// could not follow the latest one.
 func (w *Writer) propose(ctx context.Context, d *draft) error {
 	r := w.catalog.registry
 	w.draft = d
@@ -117,7 +118,9 @@ func (w *Writer) adopt(ctx context.Context, entry registry.Entry) error {
 	return nil
 }
 
-// describes reports whether the schema with the given ID has a message like m.
+// describes reports whether the registered schema with the given ID, with the references that the
+// registry has for it, has a message like m: one with the same type and no conflict in either
+// direction.
 func (c *Catalog) describes(ctx context.Context, id int32, m schema.Message) (bool, error) {
 	entry, err := c.registry.ByID(ctx, registry.ID{Number: id})
 	if errors.Is(err, registry.ErrNotFound) {
@@ -185,7 +188,8 @@ func Counterpart(s schema.Schema, name string) schema.Message {
 }
 
 // Conflicts tells why next cannot follow earlier in a subject with the given compatibility level.
-// earlier may be nil.
+// earlier may be nil. BACKWARD requires that next can read the payloads of earlier, FORWARD requires
+// the reverse, and FULL both. The reasons of only one direction are returned.
 func Conflicts(level string, next, earlier schema.Message) []string {
 	if earlier == nil {
 		return nil

@@ -23,12 +23,14 @@ type removedFields struct {
 	warned map[removedField]bool
 }
 
-// removedField names a warning. Without a field it is one of ambiguous.go.
+// removedField identifies a warning, so that it is logged once. The warnings of ambiguous.go use it
+// too, with an empty field.
 type removedField struct {
 	id            registry.ID
 	record, field string
 }
 
+// loaded notes a version that the reader has loaded at startup.
 func (f *removedFields) loaded(e registry.Entry) {
 	f.newest = max(f.newest, e.ID)
 	if guid, ok := registry.ParseGUID(e.GUID); ok {
@@ -45,7 +47,8 @@ func (f *removedFields) mayBeNewer(id registry.ID) bool {
 	return id.Number > f.newest
 }
 
-// first reports whether the warning is still due, and records it.
+// first reports whether a warning is to be logged: it is new, and maxWarnings is not reached. It
+// records the warning.
 func (f *removedFields) first(field removedField) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -59,7 +62,9 @@ func (f *removedFields) first(field removedField) bool {
 	return true
 }
 
-// warnOfRemoved logs each decoded field of reader that writer lacks. id is the ID of writer.
+// warnOfRemoved logs each field of reader that the job reads and that writer lacks. id is the schema
+// ID of writer. fields are the fields that the job reads, or nil for all. An older schema gives no
+// warning, because it is normal for old records to lack a field that was added later.
 func (r *Reader) warnOfRemoved(id registry.ID, reader, writer schema.Message, fields []string) {
 	if r.writers == nil || !r.removed.mayBeNewer(id) {
 		return

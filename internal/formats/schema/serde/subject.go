@@ -148,6 +148,8 @@ func (c *Catalog) chosenVersion(ctx context.Context, o Options, subject, fixes s
 	case registry.Unavailable(err):
 		return r, err
 	case len(versions) > 0 && version == registry.Latest:
+		// The registry did not find "latest", but lists versions. Ask for the highest one by its
+		// number.
 		return c.chosenVersion(ctx, Options{Format: o.Format, Version: strconv.Itoa(max(versions[0], 1))}, subject, fixes)
 	case len(versions) > 0:
 		return r, optionErrorf("version", "subject %s has no version %d; its latest is %d", subject, version, versions[0])
@@ -165,7 +167,8 @@ func (c *Catalog) recordsHint(ctx context.Context, o Options) string {
 	subjects, _ := c.registry.Subjects(ctx, o.Topic+"-")
 	var records []string
 	for _, subject := range subjects {
-		// Another hyphen means a topic with a longer name.
+		// TOPIC-key and TOPIC-value belong to TopicStrategy. Another hyphen means a topic with a
+		// longer name.
 		if name := subject[len(o.Topic)+1:]; name != "key" && name != "value" && !strings.Contains(name, "-") {
 			records = append(records, name)
 		}

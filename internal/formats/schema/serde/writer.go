@@ -20,7 +20,7 @@ type Writer struct {
 	// message is part of schema.
 	message schema.Message
 	schema  schema.Schema
-	// subject is empty if the registry has no part in writing.
+	// subject is empty if the registry is not used: the schema is local, and records carry no ID.
 	subject string
 	// draft is the schema to register, and nil if the registry had it at the start.
 	draft *draft
@@ -77,9 +77,12 @@ func (w *Writer) record() string {
 	return w.options.Records[0]
 }
 
-// choose sets the message of a given schema, and checks t against it. origin names the schema.
+// choose selects the message of s that the sink writes, and checks that a stream of type t fits it.
+// t may be nil. origin names the schema in errors.
 func (w *Writer) choose(s schema.Schema, origin string, t *schema.Type) error {
 	name := w.record()
+	// The first message of a Protobuf file may be only a part of another one, so the default is the
+	// first event type. Only Protobuf messages have indexes.
 	if events, _ := eventTypes(s); name == "" && len(events) > 0 && events[0].Indexes() != nil {
 		name = events[0].Name()
 	}
@@ -97,6 +100,7 @@ func (w *Writer) choose(s schema.Schema, origin string, t *schema.Type) error {
 	return nil
 }
 
+// useVersion takes the registered version that the options name. Nothing is left to register.
 func (w *Writer) useVersion(ctx context.Context, t *schema.Type) (err error) {
 	if w.subject, err = w.options.subject(w.record()); err != nil {
 		return err
@@ -110,6 +114,8 @@ func (w *Writer) useVersion(ctx context.Context, t *schema.Type) (err error) {
 	return w.choose(v.schema, "subject "+w.subject, t)
 }
 
+// useFile takes the local schema. If records carry a schema ID, it also checks that the registry
+// would accept the schema.
 func (w *Writer) useFile(ctx context.Context, t *schema.Type) error {
 	local, err := loadFile(w.options)
 	if err != nil {
@@ -125,6 +131,9 @@ func (w *Writer) useFile(ctx context.Context, t *schema.Type) error {
 	return w.propose(ctx, &local.draft)
 }
 
+// derive generates a schema for a stream of type t, with the record name name. It reuses a
+// registered version that was derived from the same type. Otherwise it derives a successor of the
+// subject's latest version, and checks that the registry would accept it.
 func (w *Writer) derive(ctx context.Context, name string, t *schema.Type) error {
 	if t == nil || t.Kind == schema.Any {
 		return optionErrorf("",
@@ -145,6 +154,7 @@ func (w *Writer) derive(ctx context.Context, name string, t *schema.Type) error 
 	if earlier := Counterpart(latest.schema, name); earlier != nil && w.options.KeepsUnits && f.name == Avro {
 		t = withUnitsOf(earlier.Type(), t)
 	}
+	// With a single version there is no history to search: propose makes the same lookup.
 	if latest.Version > 1 {
 		if found, err := w.findDerived(ctx, f, name, t); found || err != nil {
 			return err
@@ -175,8 +185,10 @@ func withUnitsOf(earlier, t *schema.Type) *schema.Type {
 	return &kept
 }
 
-// findDerived searches the subject for a schema that was derived from t. A derived schema depends on
-// the version before it, so an older pipeline would not derive its old text from the latest one.
+// findDerived searches the subject for a schema that was derived from t, and reports whether it
+// found one and made it the writer's. A derived schema depends on the version before it, for example
+// in its Protobuf field numbers. A pipeline that was rolled back would therefore not get its old
+// text from the latest version, so findDerived derives from each version in turn.
 func (w *Writer) findDerived(ctx context.Context, f format, name string, t *schema.Type) (bool, error) {
 	for v, err := range w.catalog.history(ctx, f.name, w.subject) {
 		if err != nil {
@@ -198,7 +210,8 @@ func (w *Writer) findDerived(ctx context.Context, f format, name string, t *sche
 	return false, nil
 }
 
-// deriveAfter sets the message to one derived from t. earlier is a version of the subject, or nil.
+// deriveAfter derives a schema from t as the successor of earlier, which is a version of the subject
+// or nil. It sets the schema and the message of w, and returns the schema to register.
 func (w *Writer) deriveAfter(f format, name string, t *schema.Type, earlier schema.Schema) (registry.Schema, error) {
 	text, err := f.Derive(name, t, Counterpart(earlier, name))
 	if err != nil {

@@ -28,6 +28,8 @@ func KeyOptions(topic string, t *connector.Table, dir string) serde.Options {
 	return o
 }
 
+// optionsIn reads the table's settings below section, which is schema or key_schema, and expands the
+// environment variables in them.
 func optionsIn(section, topic string, t *connector.Table, dir string) serde.Options {
 	key := func(name string) string {
 		value, _ := envref.Expand(t.SourceKey(section + "." + name)) // loading the job reports an unset variable
@@ -59,8 +61,9 @@ func OfFile(ctx context.Context, o serde.Options) ([]syntax.ColumnDef, error) {
 	return Of(reader.Type()), nil
 }
 
-// Of returns a column for each field of a record. The state of jobs depends on the types, so they
-// must stay the same from one release to the next, except as syntax.Digits provides.
+// Of returns a column for each field of a record. The state of jobs depends on the column types, so
+// they must stay the same from one release to the next. The only exception is the precision of
+// timestamps, which syntax.Digits governs.
 func Of(t *schema.Type) (columns []syntax.ColumnDef) {
 	for _, f := range t.Fields {
 		columns = append(columns, syntax.ColumnDef{Name: syntax.Name{Text: f.Name}, Type: typeOf(f.Type)})
@@ -73,7 +76,10 @@ var kinds = map[schema.Kind]types.Kind{
 	schema.Timestamp: types.TimestampLTZ, schema.LocalTimestamp: types.Timestamp, schema.Date: types.Date,
 }
 
-// typeOf returns STRING for the types that kinds lacks, which loses nothing of their JSON form.
+// typeOf returns the SQL type for a schema type. A timestamp has at least three digits after the
+// seconds. A type without a SQL counterpart here becomes STRING, which loses nothing of its JSON
+// form. That includes a decimal whose precision is unknown or too large, and a record without
+// fields.
 func typeOf(t *schema.Type) types.Type {
 	switch {
 	case t.Kind == schema.Decimal && t.Precision > 0 && t.Precision <= types.MaxPrecision:
