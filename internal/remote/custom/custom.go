@@ -15,17 +15,19 @@ type Destination interface {
 	Close() error
 }
 
-// Kind is a registered destination.
+// Kind is a type of destination that the program has registered. Name selects it in a pipeline, and
+// Open gets the options that the sink gives.
 type Kind struct {
 	Name string
 	Open func(ctx context.Context, options map[string]string) (Destination, error)
 }
 
-// Target is the compiled key destination of a sink.
+// Target is the compiled form of a sink's section "destination".
 type Target struct {
 	Kind
 	// Options may hold secrets.
 	Options map[string]string
-	// OnlyTables is true if the sink writes no stream.
+	// OnlyTables is true if every input of the sink is a table, and none is a stream. The
+	// destination then needs only the last record of each key.
 	OnlyTables bool
 }

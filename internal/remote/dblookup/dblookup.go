@@ -18,11 +18,11 @@ type Database interface {
 	Label() string
 	// CheckColumn returns an error unless a column can have the name.
 	CheckColumn(name string) error
-	// Supports reports whether an Expr can have a SQL operator.
+	// Supports reports whether the server can evaluate the SQL operator in an Expr.
 	Supports(operator string) bool
 	// Connect opens a connection for one lookup.
 	Connect(ctx context.Context, o *Options) (Conn, error)
-	// Scan implements the function Scan.
+	// Scan reads all rows of the table. The function [Scan] of this package has the contract.
 	Scan(ctx context.Context, o *Options, visit func(object []byte) error) error
 	// Describe adds the fix to an error of the server, and marks a message that may quote a key.
 	Describe(err error) error
@@ -46,9 +46,11 @@ type Options struct {
 	// LocalTimes names the columns that are read and compared as clock times in the zone of the
 	// connection. Other times are instants.
 	LocalTimes []string
-	// Dates names the columns without a type whose reader takes them for dates or timestamps.
+	// Dates names the columns without a declared type that the query uses as dates or timestamps.
+	// MySQL's YEAR is then read as a date, as its JDBC driver does.
 	Dates []string
-	// Conditions narrow the rows of a key, as far as the server can check them.
+	// Conditions are filters of the query that are offered to the server, so that it returns fewer
+	// rows. Result.Decided tells which of them it has applied.
 	Conditions []*Expr
 	// Timeout limits one Find.
 	Timeout time.Duration
@@ -59,8 +61,8 @@ type Options struct {
 // Title names the table in a message.
 func (o *Options) Title() string { return o.Database.Label() + " table " + o.Name.String() }
 
-// Key has the text of each of Options.Key. The arguments of the conditions may follow, with nil for
-// NULL.
+// Key holds the values to look up: the text for each column of Options.Key, in that order. The
+// arguments of the conditions may follow, with nil for NULL.
 type Key [][]byte
 
 // Row has the JSON text of each column, and nil for NULL.

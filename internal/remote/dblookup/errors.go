@@ -28,7 +28,9 @@ func (e KeyError) Error() string { return "the query fails for this key: " + e.C
 // Unwrap returns the cause.
 func (e KeyError) Unwrap() error { return e.Cause }
 
-// IsOfKeys reports whether Find may succeed with fewer keys. If there was one key, it is at fault.
+// IsOfKeys reports whether err is caused by the keys of a Find and not by the connection: their
+// result is too large, or the query fails for one of them. Find may then succeed with fewer keys. If
+// there was only one key, that key is the cause.
 func IsOfKeys(err error) bool { return errors.Is(err, ErrTooLarge) || errors.As(err, new(KeyError)) }
 
 // TimeoutError is a query that has taken too long. The zero value means that the server has ended it.

@@ -19,9 +19,9 @@ func (d Decided) Has(i int) bool { return d>>i&1 == 1 }
 const (
 	// Column reads the column Name.
 	Column = "column"
-	// Constant has its value in Text, in the form of a part of a Key.
+	// Constant has its value in Text, written as a value in a Key is.
 	Constant = "constant"
-	// Argument is the part of a Key at Index.
+	// Argument is a value that differs between lookups. It is the element of the Key at Index.
 	Argument = "argument"
 )
 
@@ -31,12 +31,13 @@ type Expr struct {
 	Op   string
 	Args []*Expr
 	// Kind is the declared type.
-	Kind  schema.Kind
+	Kind schema.Kind
+	// Name is set for a Column, Text for a Constant, and Index for an Argument.
 	Name  string
 	Text  []byte
 	Index int
-	// Repeated marks a condition that the caller checks again by its own rules. The server gets it only
-	// if it has the same rules.
+	// Repeated marks a condition that a later filter of the job checks again by Weir's rules. The
+	// server gets it only if its own rules are the same.
 	Repeated bool
 }
 

@@ -9,7 +9,7 @@ import (
 )
 
 const (
-	// Connections is the most that a Table has.
+	// Connections is the greatest number of connections that a Table has.
 	Connections = 4
 	// idleTime is how long an unused connection stays open.
 	idleTime = time.Minute
@@ -52,6 +52,8 @@ func (t *Table) Find(ctx context.Context, keys []Key) ([]Result, error) {
 	return nil, t.options.describe(err)
 }
 
+// find waits until fewer than Connections are in use. It then runs the query on an idle connection,
+// or on a new one.
 func (t *Table) find(ctx context.Context, keys []Key) ([]Result, error) {
 	select {
 	case t.busy <- struct{}{}:
@@ -60,7 +62,9 @@ func (t *Table) find(ctx context.Context, keys []Key) ([]Result, error) {
 		return nil, ctx.Err()
 	}
 
-	// The server may have closed an idle connection, or the table may have other types by now.
+	// The server may have closed an idle connection, or the column types may have changed since it
+	// was opened. After a failure the query is therefore repeated on a new connection, unless the
+	// keys are the cause or ctx has ended.
 	if c := t.take(); c != nil {
 		rows, err := t.findWith(ctx, c, keys)
 		if err == nil || IsOfKeys(err) || ctx.Err() != nil {
@@ -75,7 +79,8 @@ func (t *Table) find(ctx context.Context, keys []Key) ([]Result, error) {
 	return t.findWith(ctx, &conn{Conn: opened}, keys)
 }
 
-// findWith uses c, and then closes it or returns it to the pool.
+// findWith runs the query on c, and returns c to the pool. After any error other than a KeyError it
+// closes c instead.
 func (t *Table) findWith(ctx context.Context, c *conn, keys []Key) ([]Result, error) {
 	rows, err := c.Find(ctx, keys)
 	if err != nil && !errors.As(err, new(KeyError)) {

@@ -4,6 +4,10 @@
 // Package deliver owns Kafka, the assignment of partitions, the retries and the status. A
 // destination owns its connections, the size of its writes, and the moment at which records become
 // durable. A destination may take records long before that moment, as one that rolls files does.
+//
+// A cursor is the position in a partition of the sink's topic before which all records are durable
+// in the destination. Delivery continues there after a restart. A writer has "taken" a record once
+// it is responsible for it, and "refuses" a record that it cannot write.
 package destination
 
 import (
@@ -27,16 +31,19 @@ type Destination interface {
 // OriginAware is a Destination that tells topics of the same name in different Kafka clusters apart.
 type OriginAware interface {
 	Destination
-	// SetOrigin precedes Resumer.Resume. No writer is in use meanwhile.
+	// SetOrigin tells the destination which Kafka cluster the topic is in. It is called before
+	// Resumer.Resume, while no writer is in use.
 	SetOrigin(Origin)
 }
 
 // KeyMerger is a Destination that may take different Kafka keys for one row.
 type KeyMerger interface {
 	Destination
-	// MergesKeys reports whether it can do so for this sink, as an integer column does with 070 and 70.
+	// MergesKeys reports whether different keys of this sink can become one row, as 070 and 70 do in
+	// an integer column.
 	MergesKeys(ctx context.Context) (bool, error)
-	// HasWritten reports whether all records before ends are durable. ends is not empty.
+	// HasWritten reports whether all records before the positions in ends are durable. ends is not
+	// empty.
 	HasWritten(ctx context.Context, ends []record.Position) (bool, error)
 }
 
@@ -97,12 +104,13 @@ type Batch struct {
 	// Starts has the offsets at which Kafka transactions begin, in order. It is empty unless the
 	// destination applies them atomically.
 	Starts []int64
-	// Checkpoint is the one that has committed the last of Records, or a later one. It is 0 if that is
-	// unknown, as without transactions.
+	// Checkpoint is the checkpoint that has committed the last of Records, or a later one. It is 0
+	// if that is unknown, as without transactions.
 	Checkpoint record.CheckpointID
 }
 
-// StartOf returns the index of the first record in the transaction of record i.
+// StartOf returns the index of the first record in the transaction of record i. It returns 0 if that
+// transaction began before the batch, or if Starts is empty.
 func (b Batch) StartOf(i int) int {
 	earlier, _ := slices.BinarySearch(b.Starts, b.Records[i].Offset+1)
 	if earlier == 0 {
@@ -111,8 +119,9 @@ func (b Batch) StartOf(i int) int {
 	return slices.IndexFunc(b.Records, func(r record.Record) bool { return r.Offset >= b.Starts[earlier-1] })
 }
 
-// Whole rounds a number of first records down to the end of a transaction. It returns n if none ends
-// among them.
+// Whole shortens a write of the first n records so that it ends with a Kafka transaction, and
+// returns the new count. It returns n if that is the whole batch, or if no transaction ends among
+// those records.
 func (b Batch) Whole(n int) int {
 	if n == len(b.Records) {
 		return n
@@ -120,8 +129,8 @@ func (b Batch) Whole(n int) int {
 	return cmp.Or(b.StartOf(n), n)
 }
 
-// Decodable counts the records before the first undecodable one, up to limit. If that is the first
-// record, it returns its error.
+// Decodable counts the records before the first undecodable one, up to limit. If the batch begins
+// with an undecodable record, it returns 0 and that record's error.
 func (b Batch) Decodable(limit int) (n int, err error) {
 	for n < min(len(b.Records), limit) && b.Undecodable[b.Records[n].Offset] == nil {
 		n++
@@ -149,14 +158,17 @@ type Progress struct {
 	Taken int
 	// Rejected is the number of records that the destination has set aside permanently.
 	Rejected int
-	// Deferred is the number of taken records that another Write counts as written or rejected. It is
-	// negative if this Write counts earlier records.
+	// Deferred is the number of taken records that are neither written nor rejected yet, such as
+	// parked ones (see Parks). A later Write counts them by returning a negative number. The status
+	// adds Taken - Rejected - Deferred to its count of written records.
 	Deferred int
 	// Cursor is the position before which all records are durable.
 	Cursor record.Position
-	// Parks is true while the writer has records that it tries again. It then gets an empty batch sooner.
+	// Parks is true while the writer has parked records: records that the destination has refused
+	// for now, and that the writer tries again while it takes later ones. The writer then gets an
+	// empty batch sooner.
 	Parks bool
-	// Conflict is nil unless such a record has waited so long that it needs attention.
+	// Conflict is nil unless a parked record has waited so long that it needs attention.
 	Conflict *Conflict
 }
 

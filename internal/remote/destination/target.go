@@ -12,7 +12,7 @@ import (
 
 // Target is all that an instance and the commands know about the destination of a sink.
 type Target struct {
-	// Key is the key of the sink that selects the destination. The compiler sets it.
+	// Key is the key in the sink's configuration that selects the destination. The compiler sets it.
 	Key string
 	// Label names the system on the web page, such as PostgreSQL.
 	Label string
@@ -29,7 +29,9 @@ type Target struct {
 	Atomic bool
 	// Keyed is true if the destination needs only the last record of each key.
 	Keyed bool
-	// NeedsAllKeys is true if a fill halts when the topic has lost its beginning. Otherwise it warns.
+	// NeedsAllKeys matters if a new destination starts on a topic whose first records were deleted.
+	// If it is true, delivery halts, because the keys that have not changed since would be missing.
+	// Otherwise the loss is only reported.
 	NeedsAllKeys bool
 
 	// Table is nil unless the destination is a table of a database. Such a table decodes the keys, and
@@ -39,8 +41,8 @@ type Target struct {
 
 	// Probe returns an error if this instance gets no answer from the destination. It may be nil.
 	Probe func(context.Context) error
-	// Open does no I/O. The writers of its result must be Resumers, because checkpoints store only
-	// the cursors of a sink with deliver.
+	// Open returns the destination, and does no I/O. Its writers must be Resumers, which store their
+	// own cursors. Checkpoints store cursors only for a sink that has the key "deliver".
 	Open func(Env) Destination
 }
 
@@ -56,6 +58,7 @@ type Env struct {
 	Files func(*files.Target) Destination
 	// Deliveries is nil without a checkpoint store.
 	Deliveries Deliveries
+	// Tombstones describes the deletions in Topic.
 	Tombstones Tombstones
 	// OpenLog connects to the sink's topic, for a writer that needs records of other partitions.
 	OpenLog func(context.Context) (Log, error)
@@ -75,9 +78,14 @@ type Log interface {
 	Close()
 }
 
-// Tombstones describes those that a job writes to a topic.
+// Tombstones describes the tombstones that a job writes to a topic.
+//
+// A query such as a join can remove a row and add it again while it processes one change. So that a
+// database does not delete the row, the tombstone is marked as provisional, and the destination
+// skips it. If the key still has no row at the next settled checkpoint, the job writes a second
+// tombstone, which does delete. See docs/reference/postgres.md.
 type Tombstones struct {
-	// Transient is true if the query can take a row away for a moment. OfErrors is true if an
+	// Transient is true if the query can remove a row for a moment. OfErrors is true if an
 	// expression can fail on a row, which gives a provisional tombstone.
 	Transient, OfErrors bool
 	// AllHeld is true if every tombstone is provisional first.
@@ -86,7 +94,9 @@ type Tombstones struct {
 	Shared bool
 }
 
-// Deliveries remembers, outside the destinations, which topics a job has begun to deliver.
+// Deliveries remembers in the checkpoint store which topics a job has begun to deliver. A
+// destination that finds no cursor for such a topic may be a copy that lacks its cursors, where
+// starting from the beginning would append the records twice.
 type Deliveries interface {
 	// Has reports whether any instance has added the topic of p.
 	Has(ctx context.Context, p record.Position) (bool, error)

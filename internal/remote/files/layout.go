@@ -11,7 +11,8 @@ import (
 // records from before. Those records may not fit the new definition. So the job stores each layout
 // that it has used, and this file derives from it the ways in which an older record may be written.
 
-// Layout is the part of a Target that depends on the fields of the records. It is a stored format.
+// Layout is the part of a Target that depends on the fields of the records. Its fields mean the same
+// as those of Target. It is a stored format.
 type Layout struct {
 	Path   string `json:"path"`
 	Format string `json:"format"`
@@ -54,7 +55,8 @@ func (t *Target) Layout() Layout {
 	}
 }
 
-// SetColumns sets Columns and Fields. t has its InPath.
+// SetColumns sets Columns, and sets Fields to the columns that are not in the path. t.InPath must be
+// set before.
 func (t *Target) SetColumns(columns []schema.Field) {
 	inPath := func(f schema.Field) bool { return slices.Contains(t.InPath, f.Name) }
 	t.Columns = columns
@@ -69,15 +71,19 @@ func (t *Target) Choices(earlier Layout) []*Target {
 	oldColumns := *t
 	oldColumns.Declared = earlier.Declared
 	oldColumns.SetColumns(loadFields(earlier.Columns))
+	// A Parquet column has a fixed type, which an old record may not fit. So the earlier columns, in
+	// the current directories, are a second choice.
 	if t.Format == Parquet && earlier.Format != CSV && len(oldColumns.Fields) > 0 {
 		choices = append(choices, &oldColumns)
 	}
 
-	// Other files than before are filled as the sink describes them now, where that is possible.
+	// The earlier layout is preferred only if its records go to the same place in the same format,
+	// and the current layout lacks or has changed one of its fields. Otherwise t comes first.
 	if earlier.Path != t.Path || earlier.Format != t.Format || t.Layout().covers(earlier) {
 		return choices
 	}
 
+	// Write the records as the earlier sink would have: with its columns and its directories.
 	old := oldColumns
 	old.PartitionBy, old.InPath, old.NewPartitioner = earlier.PartitionBy, earlier.InPath, nil
 	old.SetColumns(old.Columns)
@@ -102,7 +108,8 @@ func (l Layout) covers(earlier Layout) bool {
 	return hasColumns(l.Columns, earlier.Columns)
 }
 
-// hasColumns reports whether columns has each name of earlier, also inside records.
+// hasColumns reports whether columns has a column for each name in earlier, also inside records. It
+// does not compare types.
 func hasColumns(columns, earlier []StoredField) bool {
 	for _, was := range earlier {
 		i := slices.IndexFunc(columns, func(is StoredField) bool { return is.Name == was.Name })
@@ -113,6 +120,7 @@ func hasColumns(columns, earlier []StoredField) bool {
 	return true
 }
 
+// members returns the fields of a record, or of the records in a list or a map.
 func (f *StoredField) members() []StoredField {
 	if f.Element != nil {
 		return f.Element.members()

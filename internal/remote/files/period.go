@@ -2,7 +2,8 @@ package files
 
 import "github.com/weirstream/weir/record"
 
-// Period is a range of a topic whose records have one layout. It is a stored format.
+// Period is a range of a sink's topic whose records were produced under one Layout. A new period
+// begins when an edit of the pipeline changes the layout; see layout.go. It is a stored format.
 type Period struct {
 	Version int            `json:"version"`
 	Topic   string         `json:"topic"`
@@ -11,8 +12,9 @@ type Period struct {
 	Number int `json:"number"`
 	// Starts has the first offset in each partition. The period ends where the next one starts.
 	Starts []int64 `json:"starts"`
-	// Mixed is true if the period can have in-flight results of the previous one, which an unaligned
-	// checkpoint has stored.
+	// Mixed is true if the period can also have records of the previous layout. An unaligned
+	// checkpoint from before the edit may have stored such results as in-flight records, which are
+	// written after the restart.
 	Mixed  bool   `json:"mixed,omitempty"`
 	Layout Layout `json:"layout"`
 }

@@ -17,34 +17,39 @@ const (
 	CSV     = "csv"
 )
 
-// Target is the compiled key files of a sink.
+// Target is the compiled form of a sink's section "files".
+//
+// With partition_by, the files lie in nested directories such as day=2026-01-31/country=de/. Each of
+// those is a level, with a name and an expression that gives its value.
 type Target struct {
 	// Path is file:///PATH or s3://BUCKET/PREFIX. Package config validates it.
 	Path   string
 	Format string
 	// Fields are the columns of a Parquet or CSV file. Each decimal has a precision.
 	Fields []schema.Field
-	// Columns are Fields and the columns that InPath leaves out.
+	// Columns are all columns of the data: Fields, and those that are only in the path (InPath).
 	Columns []schema.Field
 	// NewRowEncoder is nil unless the format is CSV.
 	NewRowEncoder func(columns []schema.Field) RowEncoder
-	// Known are the known fields of the records.
+	// Known are the fields that the compiler knows the records to have.
 	Known []schema.Field
 	// Declared is true if a field without a column is left out. Otherwise its record is refused.
 	Declared bool
 	// PartitionBy has the name of each level of directories. NewPartitioner is nil without any.
 	PartitionBy    []string
 	NewPartitioner func() Partitioner
-	// Expressions has the text of each level.
+	// Expressions has the text of the expression of each level, in the order of PartitionBy.
 	Expressions []string
-	// CompileLevels returns the NewPartitioner of an earlier Layout.
+	// CompileLevels compiles the levels of an earlier Layout, and returns their NewPartitioner.
 	CompileLevels func(names, expressions []string, known []schema.Field) (func() Partitioner, error)
-	// InPath has the levels that hold the field of their name. The files leave those fields out.
+	// InPath names the levels whose value is simply the record's field of the same name. The files
+	// leave those fields out, because the path has them.
 	InPath []string
 	// RollEvery and RollSize limit the age and the bytes of the unwritten records of a Kafka partition.
 	RollEvery time.Duration
 	RollSize  int64
-	// SuccessFile is empty, or the name of a file that a directory gets SuccessAfter its first one.
+	// SuccessFile is empty, or the name of a marker file such as _SUCCESS. A directory gets the
+	// marker once SuccessAfter has passed since its first data file was committed.
 	SuccessFile  string
 	SuccessAfter time.Duration
 	// CutsTimes permits dropping the digits of a second that a Parquet column cannot keep.

@@ -20,13 +20,15 @@ const maxFiles = 1_000_000
 
 // Files is a local file, or the files below a directory.
 type Files struct {
-	Path   string
+	Path string
+	// Layout tells how the rows are written in each file.
 	Layout rowfile.Layout
 	// Levels are the columns whose values are in the paths, as directories NAME=VALUE.
 	Levels []string
 }
 
-// describe writes a part of the text from which the name of the topic is derived.
+// describe writes the settings of f for Input.Topic, which hashes them into the name of a topic. The
+// text must therefore never change.
 func (f *Files) describe(w io.Writer) {
 	l := &f.Layout
 	fmt.Fprintf(w, " path %q %q csv %q %q %t %t %t",
@@ -50,6 +52,8 @@ func (f *Files) each(visit func(rowfile.Row) error) error {
 	return nil
 }
 
+// eachIn visits the rows of one file. It adds the columns of f.Levels to each row, with the values
+// that the file's path has.
 func (f *Files) eachIn(path string, visit func(rowfile.Row) error) error {
 	var members []string
 	for _, name := range f.Levels {
@@ -110,9 +114,13 @@ func appendFiles(paths []string, path string) ([]string, error) {
 	return paths, nil
 }
 
+// isHidden reports whether a name begins with a dot or an underscore. By Hive's convention such
+// entries, for example _SUCCESS, hold no rows.
 func isHidden(entry fs.DirEntry) bool { return strings.ContainsAny(entry.Name()[:1], "._") }
 
-// levelMember returns the directory NAME=VALUE of a path as the member of a JSON object.
+// levelMember finds the innermost directory NAME=VALUE in a path, and returns it as the member
+// "NAME":"VALUE" of a JSON object. The names that Hive and Flink give a null partition value become
+// null.
 func levelMember(path, name string) (string, error) {
 	for _, dir := range slices.Backward(strings.Split(filepath.ToSlash(filepath.Dir(path)), "/")) {
 		escaped, ok := strings.CutPrefix(dir, name+"=")

@@ -39,11 +39,13 @@ func (in *Input) String() string {
 	return "constant rows"
 }
 
-// Topic returns the default topic of a source. Checkpoints have the name, so it must never change: a
-// new option may add to the description only when it is set.
+// Topic returns the default topic of a source. Its name ends in a hash of a description of the
+// input. Checkpoints store the name, so it must never change: a new option may add to the
+// description only when it is set.
 //
-// Only equal constants share a topic. Other inputs with equal descriptions can have different rows,
-// such as the tables of two databases, or a file on two days.
+// Sources with equal constant rows share a topic. For files and tables the source's name is part of
+// the description, because equal descriptions can mean different rows, such as the tables of two
+// databases, or a file on two days.
 func (in *Input) Topic(job, source string) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "rows %q key %q", in.Rows, in.Key)
@@ -92,6 +94,8 @@ func (in *Input) Read(ctx context.Context) iter.Seq2[rowfile.Row, error] {
 	}
 }
 
+// each visits the rows of whichever input is set. Rows that are not from a file get the input's name
+// and their number in place of a file and a line, for errors.
 func (in *Input) each(ctx context.Context, visit func(rowfile.Row) error) error {
 	if in.Files != nil {
 		return in.Files.each(visit)
@@ -114,7 +118,9 @@ func (in *Input) each(ctx context.Context, visit func(rowfile.Row) error) error 
 	return nil
 }
 
-// complete checks a row, and gives it its key.
+// complete checks a row, gives it its key, and drops the value of a deletion. A deletion needs a
+// key. A damaged row is an error only if in.Strict is set. Otherwise it is passed on, so that the
+// source's on_error can deal with it.
 func (in *Input) complete(r *rowfile.Row) error {
 	if r.Deletes && in.Key == nil {
 		return errors.New("the line deletes a row, and this input is a stream; remove it, or use weir sql --input")
@@ -137,7 +143,8 @@ func (in *Input) complete(r *rowfile.Row) error {
 	return nil
 }
 
-// keyOf returns nil for a damaged row. The source treats that as a record error.
+// keyOf returns the members of object that in.Key names, as a JSON object. It returns nil for a
+// damaged row, which the source treats as a record error.
 func (in *Input) keyOf(object []byte) []byte {
 	var members map[string]json.RawMessage
 	if json.Unmarshal(object, &members) != nil {

@@ -29,6 +29,7 @@ func ParseName(text string) (sqltable.Name, error) {
 
 // CheckIdentifier returns an error unless MySQL can store name unchanged.
 func CheckIdentifier(name string) error {
+	// MySQL allows only the Basic Multilingual Plane in names. RuneError stands for invalid UTF-8.
 	isForbidden := func(r rune) bool { return r == 0 || r == utf8.RuneError || r > 0xFFFF }
 	if name == "" || utf8.RuneCountInString(name) > maxNameLength || strings.HasSuffix(name, " ") ||
 		strings.ContainsFunc(name, isForbidden) {

@@ -12,12 +12,14 @@ import (
 )
 
 var (
+	// flag lists the valid values of a boolean parameter.
 	flag = []string{"true", "false", "yes", "no"}
 
 	// synonyms has the usual spelling of a flag's value.
 	synonyms = map[string]string{"yes": "true", "no": "false"}
 
-	// aliases has the names of MySQL's own programs, which hosted services put into their URLs.
+	// aliases maps the parameter names of MySQL's own programs to those in effective. Hosted
+	// services put these names into their URLs.
 	aliases = map[string]string{"ssl-mode": "sslMode", "ssl-ca": "sslrootcert", "ssl-cert": "sslcert", "ssl-key": "sslkey"}
 
 	zeroDates = map[string]ZeroDates{
@@ -72,9 +74,13 @@ const (
 	verifyServer = "remove it, and authenticate the server with sslMode=VERIFY_IDENTITY"
 )
 
-// parameters has the decoded values of a query. Names and choices are spelled as in effective.
+// parameters has the decoded parameters after the ? of a URL, which uses the names of the JDBC
+// drivers. Names and choices are spelled as in effective.
 type parameters map[string]string
 
+// parseParameters reads the part of a URL after the ?. It skips the parameters in ignored, which
+// match by name or as a whole NAME=VALUE. Any other parameter must be in effective, so that a
+// setting such as one for TLS is never dropped silently.
 func parseParameters(query string) (parameters, error) {
 	given := parameters{}
 	for n, text := range strings.Split(query, "&") {
@@ -100,6 +106,9 @@ func spelling(list []string, text string) string {
 	return ""
 }
 
+// add stores a parameter under its spelling in effective. Names and choices match in any case. It
+// returns an error for a value that is not among the choices, and for a parameter that Weir does not
+// read. position counts from 1, and identifies an unknown parameter in the error.
 func (p parameters) add(name, value string, position int) error {
 	name = cmp.Or(aliases[strings.ToLower(name)], name)
 	for known, choices := range effective {
@@ -126,6 +135,8 @@ func (p parameters) add(name, value string, position int) error {
 		"replace it with sslMode=VERIFY_IDENTITY, and otherwise remove it", position)
 }
 
+// settings returns the Settings that the parameters give. The caller adds the address, the database
+// and the login before the @. scheme is mysql or mariadb. The default zone is UTC.
 func (p parameters) settings(scheme string) (Settings, error) {
 	location, err := parseZone(cmp.Or(p["connectionTimeZone"], p["serverTimezone"], p["timezone"], "UTC"))
 	if err != nil {

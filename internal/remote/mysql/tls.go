@@ -34,10 +34,13 @@ func tlsModeNames() []string { return slices.Sorted(maps.Keys(tlsModes)) }
 
 func (p parameters) caFile() string { return cmp.Or(p["sslrootcert"], p["serverSslCert"]) }
 
-// tlsMode returns sslMode, or else the mode that the older parameters ask for.
+// tlsMode returns the mode that sslMode names. Without sslMode, it derives the mode from the
+// drivers' older flags, such as useSSL, and from the certificate files. scheme is mysql or mariadb.
 func (p parameters) tlsMode(scheme string) TLSMode {
+	// Naming a CA or a client certificate asks for encryption too.
 	encrypts := p["useSSL"] == "true" || p["requireSSL"] == "true" || p.caFile() != "" || p["sslcert"] != ""
-	// MariaDB's driver checks the server whenever it encrypts.
+	// The server's certificate is checked if a CA is named, unless trustServerCertificate turns that
+	// off. MariaDB's driver checks it whenever it encrypts.
 	checks := (p.caFile() != "" || encrypts && scheme == "mariadb") && p["trustServerCertificate"] != "true"
 
 	switch mode, hasMode := tlsModes[p["sslMode"]]; {

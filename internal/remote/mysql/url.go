@@ -43,7 +43,8 @@ const (
 	RoundZeroDates
 )
 
-// URL is a checked connection URL. It holds its settings in a closure, so printing it shows nothing.
+// URL is a checked connection URL. It holds its settings in a closure, so that printing it cannot
+// show the password.
 type URL struct{ settings func() Settings }
 
 func urlOf(s Settings) URL { return URL{func() Settings { return s }} }
@@ -119,11 +120,13 @@ func ParseURL(text string) (URL, error) {
 	return urlOf(s), nil
 }
 
+// parseAddress returns HOST:PORT for the host part of a URL. The default port is 3306.
 func parseAddress(text string) (string, error) {
 	if strings.Contains(text, ",") {
 		return "", errors.New("has several hosts; name one server, or a router in front of them")
 	}
 	if parts := hostParts.FindStringSubmatch(text); parts != nil {
+		// The groups are a name or IPv4 address, an IPv6 address without its brackets, and the port.
 		port := cmp.Or(parts[3], "3306")
 		if n, err := strconv.ParseUint(port, 10, 16); err == nil && n > 0 {
 			return net.JoinHostPort(cmp.Or(parts[1], parts[2]), port), nil

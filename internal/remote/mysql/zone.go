@@ -40,7 +40,8 @@ func ServerZone(setting, system string) (*time.Location, error) {
 		name = system
 	}
 
-	// The machine's zone is an abbreviation for the current season. Even GMT may be London in winter.
+	// With SYSTEM, the server gives only the abbreviation that the machine's zone has in the current
+	// season. Even GMT may be London in winter, so only UTC is accepted.
 	location, err := zone.Load(name)
 	if err != nil || setting == "SYSTEM" && system != "UTC" {
 		return nil, fmt.Errorf("the server calls its time zone %q, which does not identify one; "+

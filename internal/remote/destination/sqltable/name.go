@@ -14,7 +14,8 @@ func (n Name) String() string {
 	return Quote(n.Schema) + "." + Quote(n.Table)
 }
 
-// Folded returns the table that n stands for in SQL without quotes.
+// Folded returns n in lower case, which is how PostgreSQL reads a name that is written without
+// quotes.
 func (n Name) Folded() Name { return Name{Schema: Fold(n.Schema), Table: Fold(n.Table)} }
 
 // Fold returns name with its ASCII letters in lower case.

@@ -6,11 +6,13 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
-// RedriveOptions controls how the records in a table of rejects are written again.
+// RedriveOptions controls a redrive. A sink can put the records that its table refuses into a second
+// table, the table of rejects (Spec.Rejects). A redrive tries to write them to the sink's table
+// again, for example after that table was corrected.
 type RedriveOptions struct {
 	// DryRun rolls back each write.
 	DryRun bool
-	// Overwrite also writes the records that would count as unverified.
+	// Overwrite also writes the records that would count as RedriveReport.Unverified.
 	Overwrite bool
 }
 
@@ -19,10 +21,11 @@ type RedriveOptions struct {
 type RedriveReport struct {
 	// Written records are in the sink's table now.
 	Written int `json:"written"`
-	// Superseded records precede a newer record of their key.
+	// Superseded records are outdated, because a newer record of their key follows them.
 	Superseded int `json:"superseded"`
-	// Unverified records may be older than their row. The topic no longer has them in this form,
-	// other topics write the table too, or the sink has not reached their offset.
+	// Unverified records might overwrite a newer row, and are not written. Weir cannot rule that out
+	// if the topic no longer has the record in this form, if other topics write the table too, or if
+	// the sink has not reached the record's offset.
 	Unverified int `json:"unverified"`
 	// Refused records still do not fit the table. FirstRefusal names one of them, with the reason.
 	Refused      int    `json:"refused"`

@@ -7,7 +7,8 @@ import (
 	"github.com/weirstream/weir/internal/formats/schema"
 )
 
-// OffsetsTable is the table that holds the offsets. It is in the schema of the sink's table.
+// OffsetsTable is the table in which sinks store how far they have written each Kafka partition. It
+// is in the schema of the sink's table.
 const OffsetsTable = "weir_offsets"
 
 // ClustersTable is the table that holds the Kafka cluster of each topic. It is beside OffsetsTable.
@@ -27,7 +28,8 @@ type Spec struct {
 	// Fields are the known fields of the values. Open is true if a value may have others.
 	Fields []schema.Field
 	Open   bool
-	// Declared is true if sources have declared Fields. Any other field then needs no column.
+	// Declared is true if Fields come from the declarations of the job's sources. A record may then
+	// have an undeclared field for which the table has no column.
 	Declared bool
 	// CutsTimes drops the micro- and nanoseconds that a column outside the key cannot keep.
 	CutsTimes bool

@@ -28,13 +28,16 @@ func (l *layout) columns() *layout {
 	return l
 }
 
-// period is a range of the topic with the layouts for its records, in the order of preference.
+// period is a range of the topic whose records were produced under one layout of the sink.
 type period struct {
 	// next is the period that follows, or nil.
-	next    *files.Period
+	next *files.Period
+	// choices are the layouts to try for a record, in the order of preference.
 	choices []*layout
 }
 
+// newLayout returns the layout of t. For Parquet it builds the schema, which logs rounded quotients
+// and the fields that are left out.
 func (s *Sink) newLayout(t *files.Target) *layout {
 	var leftOut func([]byte)
 	if t.Declared {
@@ -52,7 +55,9 @@ func (s *Sink) newLayout(t *files.Target) *layout {
 	return &layout{target: t, schema: columns}
 }
 
-// loadPeriods sets s.periods, unless they are set. They do not change during an attempt.
+// loadPeriods sets s.periods, unless they are set. They do not change during an attempt. The last
+// period has the current layout, also if none is stored. A period that can have in-flight records of
+// the one before it (Mixed) gets that one's choices after its own.
 func (s *Sink) loadPeriods(ctx context.Context, topic string) error {
 	if s.periods != nil {
 		return nil
@@ -84,7 +89,8 @@ func (s *Sink) choices(earlier files.Layout) (choices []*layout) {
 	return choices
 }
 
-// routersAt returns the routers for the record at an offset.
+// routersAt returns a router for each layout of the period that the offset lies in. It keeps them
+// for the following records of that period.
 func (w *writer) routersAt(offset int64) []router {
 	i := len(w.sink.periods) - 1
 	for i > 0 && offset < w.sink.periods[i-1].next.Start(w.next.Partition) {
@@ -99,8 +105,8 @@ func (w *writer) routersAt(offset int64) []router {
 	return w.routers
 }
 
-// place adds r to the spool with the first layout that fits. Otherwise it returns the objection of
-// the current layout, because only that one can be changed.
+// place adds r to the spool with the first layout that fits. If none fits, it returns the error of
+// the current layout, because the user can change only that one.
 func (w *writer) place(r *record.Record) (refusal error) {
 	routers := w.routersAt(r.Offset)
 	for i := range routers {

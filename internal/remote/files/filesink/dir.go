@@ -15,6 +15,8 @@ import (
 // dirStore is a store in a file system with hard links.
 type dirStore struct{ root string }
 
+// openDir creates the directory root if it is missing. It syncs each new directory, and the nearest
+// ancestor that existed before, so that they survive a crash.
 func openDir(root string) (dirStore, error) {
 	root = filepath.Clean(root)
 	existing := root
@@ -46,8 +48,9 @@ func (d dirStore) makeParent(name string) error { return os.MkdirAll(d.path(path
 
 func (d dirStore) syncName(name string) error { return syncDirs(d.path(path.Dir(name)), d.root) }
 
-// Create implements store. The name of the temporary file starts with name, so the sweep of staged
-// files finds it.
+// Create implements store. It writes a temporary file and then links it to name. Unlike a rename,
+// the link fails if name exists, so only one writer can create a file. The temporary name starts
+// with name, so commitLog.sweep also finds one that a crash has left among the staged files.
 func (d dirStore) Create(_ context.Context, name string, content io.ReaderAt, size int64) error {
 	if err := d.makeParent(name); err != nil {
 		return err
@@ -67,7 +70,8 @@ func (d dirStore) Create(_ context.Context, name string, content io.ReaderAt, si
 	return d.syncName(name)
 }
 
-// Open implements store. The file's writer may have died before it made the name durable.
+// Open implements store. It syncs the file's directories, because the file's writer may have died
+// before it made the name durable.
 func (d dirStore) Open(_ context.Context, name string) (io.ReadCloser, error) {
 	f, err := os.Open(d.path(name))
 	if err != nil {
@@ -94,7 +98,8 @@ func (d dirStore) List(_ context.Context, dir string, limit int) (names []string
 	return names, err
 }
 
-// Move implements store.
+// Move implements store. Another writer may publish the same commit, so from may be gone before or
+// during the rename. The new name is synced in that case too.
 func (d dirStore) Move(_ context.Context, from, to string) error {
 	if !d.lacks(from) {
 		if err := d.makeParent(to); err != nil {

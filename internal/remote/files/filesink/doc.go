@@ -10,4 +10,8 @@
 //  3. Publish the files by moving them to their names. Any writer can repeat this step.
 //
 // The package starts no goroutine. The writers of a Sink share its store, and take turns to encode.
+//
+// The store is the sink's directory or bucket. A roll here means turning the collected records into
+// files, as in Flink's file sink, and not a rolling restart. A layout is one way to put records into
+// columns and directories; backlog.go explains why a sink can have several.
 package filesink

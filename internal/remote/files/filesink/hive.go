@@ -27,6 +27,7 @@ func appendLevel(dir []byte, name string, value []byte) ([]byte, error) {
 	if len(value) == 0 {
 		out = append(out, nullValue...)
 	}
+	// Readers take these two texts for null. Encoding their first byte keeps them apart from it.
 	readAsNull := string(value) == nullValue || bytes.EqualFold(value, []byte("null"))
 	for i, c := range value[:min(len(value), maxLevelBytes)] {
 		if isPlain(c) && (i > 0 || !readAsNull) {

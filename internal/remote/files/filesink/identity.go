@@ -22,7 +22,8 @@ const (
 	maxIDBytes = 64
 )
 
-// Notes hold the ID of each store in a place that all instances share.
+// Notes hold the ID of each store in a place that all instances share, the checkpoint store. A key
+// is the topic and the sink's path, and its text is the ID.
 type Notes interface {
 	// Get returns "" for an unknown key.
 	Get(ctx context.Context, key string) (string, error)
@@ -48,6 +49,8 @@ func (s *Sink) identify(ctx context.Context, topic string) error {
 	case noted == found:
 		s.id = found
 		return nil
+	// --accept-loss covers only the directory that this Sink finds first. A directory that is
+	// replaced while the sink runs is always an error.
 	case !s.AcceptLoss || s.id != "":
 		return fmt.Errorf("%s is not the directory that the job has written to (%s is missing or differs); "+
 			"give all instances the same directory, or restart with --accept-loss=%s to write the topic again",
@@ -88,8 +91,9 @@ func (s *Sink) readID(ctx context.Context) (string, error) {
 	return string(id), err
 }
 
-// checkStore returns destination.ErrMoved if the store has lost its ID, or the commit with a number
-// other than 0. It was then unmounted, removed or restored, and a further commit would leave a gap.
+// checkStore checks that the store still has its ID and the commit with the given number, which is 0
+// before the first commit. Otherwise the store was unmounted, removed or restored from a backup, and
+// a further commit would leave a gap. checkStore then returns destination.ErrMoved.
 func (w *writer) checkStore(ctx context.Context, number int64) error {
 	id, err := w.sink.readID(ctx)
 	if err == nil && number > 0 {

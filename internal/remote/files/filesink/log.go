@@ -78,7 +78,9 @@ func (l commitLog) stagedName(number int64, token string) string {
 	return fmt.Sprintf("%s/staged/%012d-%s", l.dir, number, token)
 }
 
-// latest returns the last commit, or nil. It does not rely on the listing to be current.
+// latest returns the last commit, or nil if there is none. The listing may be out of date, so latest
+// starts at the highest listed number and reads on until a commit is missing. A listed commit that
+// is missing is an error.
 func (l commitLog) latest(ctx context.Context) (last *commit, err error) {
 	names, err := l.store.List(ctx, l.dir+"/commits", listLimit)
 	if err != nil {
@@ -101,6 +103,9 @@ func (l commitLog) latest(ctx context.Context) (last *commit, err error) {
 	}
 }
 
+// read returns the commit with the given number, or fs.ErrNotExist. It refuses a commit of a newer
+// format, and a damaged one. That includes paths and tokens that would make publish move a file from
+// or to a place outside its directory.
 func (l commitLog) read(ctx context.Context, number int64) (*commit, error) {
 	f, err := l.store.Open(ctx, l.commitName(number))
 	if err != nil {
@@ -152,7 +157,9 @@ func (l commitLog) publish(ctx context.Context, c *commit) error {
 	return l.sweep(ctx, c.Number)
 }
 
-// sweep removes up to listLimit files that were staged for a published commit, but are not part of it.
+// sweep removes the files that failed or competing writers have staged for the commit with the
+// number published, or for an earlier one. The files of those commits have been moved away, so the
+// remaining ones belong to no commit. One call looks at up to listLimit files.
 func (l commitLog) sweep(ctx context.Context, published int64) error {
 	names, err := l.store.List(ctx, l.dir+"/staged", listLimit)
 	if err != nil {

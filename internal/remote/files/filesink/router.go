@@ -20,6 +20,8 @@ type router struct {
 	*layout
 	// partitioner is nil without partition_by.
 	partitioner files.Partitioner
+	// values holds the partitioner's text for each level of directories. Like dir and object, it is
+	// a buffer that is reused for each record.
 	values      [][]byte
 	dir, object []byte
 	// toRow is nil unless the format is CSV.
@@ -65,7 +67,8 @@ func (o *router) route(r *record.Record) (dir, object []byte, err error) {
 	return o.dir, object, err
 }
 
-// withoutLevels returns object without the fields that the directory holds.
+// withoutLevels returns object without the fields whose values are in the directory's name
+// (Target.InPath).
 func (o *router) withoutLevels(object []byte) ([]byte, error) {
 	out := append(o.object[:0], '{')
 	err := lazyjson.Members(object, func(name, value []byte) error {
@@ -83,7 +86,8 @@ func (o *router) withoutLevels(object []byte) ([]byte, error) {
 	return out, err
 }
 
-// rejection returns the line for a refused record of the partition of at.
+// rejection returns the line of JSON that records r in rejectsDir. The parameter at supplies the
+// topic and the partition. The key and the value are in base64.
 func rejection(at record.Position, r *record.Record, cause error) []byte {
 	line, _ := json.Marshal(map[string]any{ // these types cannot fail
 		"topic": at.Topic, "partition": at.Partition, "offset": r.Offset, "error": cause.Error(),

@@ -32,7 +32,8 @@ type Options struct {
 	S3         s3store.S3Options
 	NewScratch func() (Scratch, error)
 	Logger     *slog.Logger
-	Notes      Notes
+	// Notes has the ID of the directory that the job has written to; see identity.go.
+	Notes Notes
 	// Periods returns the layouts that the records of a topic were produced with, the oldest first.
 	Periods func(ctx context.Context, topic string) ([]files.Period, error)
 	// AcceptLoss lets the first Resume take another store than the one in Notes.
@@ -51,9 +52,12 @@ type Sink struct {
 	scratch Scratch
 	writers []*writer
 	// staging has an element for each file that is being staged.
-	staging    chan struct{}
-	now        func() time.Time
-	rejecting  seldom.Log
+	staging chan struct{}
+	// now is the clock, which tests replace.
+	now func() time.Time
+	// rejecting limits the rate of the warnings about rejected records.
+	rejecting seldom.Log
+	// leavingOut logs only the first field that is left out of the files.
 	leavingOut sync.Once
 	// rounded has the names of the columns whose rounding is logged.
 	rounded sync.Map
@@ -87,6 +91,8 @@ func (s *Sink) Writer(int32) destination.Writer {
 	return w
 }
 
+// open creates the scratch directory and opens the store. Each Resume calls it, and it skips
+// whichever of the two it has already.
 func (s *Sink) open(ctx context.Context) error {
 	if s.scratch == nil {
 		scratch, err := s.NewScratch()

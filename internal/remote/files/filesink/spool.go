@@ -16,17 +16,21 @@ const (
 	linkBytes, lengthBytes = 16, 4
 )
 
-// spool groups values by directory in one local file.
+// spool holds the records of one Kafka partition until the next roll. It keeps their values in one
+// local file, grouped by the directory that they will go to.
 //
-// The file is a sequence of chunks. A chunk starts with the extent of its directory's previous chunk,
-// and continues with values, each after its length. So the memory does not grow with the values.
+// The file is a sequence of chunks, each with values of one directory. A chunk starts with the
+// extent of its directory's previous chunk, and continues with values, each after its length. The
+// chunks of a directory thus form a linked list on disk, and the memory does not grow with them.
 type spool struct {
 	file *os.File
 	dirs []*spooledDir
 	// byName has the elements of dirs.
 	byName map[fileKey]*spooledDir
 	// end is the size of the file, and valueBytes that of all values.
-	end, valueBytes      int64
+	end, valueBytes int64
+	// buffered counts the bytes of values that are not in the file yet. indexBytes estimates the
+	// memory of dirs, for maxIndexBytes.
 	buffered, indexBytes int
 }
 
@@ -41,15 +45,19 @@ type fileKey struct {
 	columns *layout
 }
 
+// spooledDir holds the values that will become one file.
 type spooledDir struct {
 	fileKey
 	// firstOffset is the Kafka offset of the first value.
 	firstOffset int64
-	last        extent
+	// last is the directory's newest chunk in the file.
+	last extent
 	// buffer is the next chunk, or nil.
 	buffer []byte
 }
 
+// add buffers the value of the record at a Kafka offset, for the file with the given directory and
+// columns. It does no I/O. A new buffer begins with the link to the previous chunk.
 func (s *spool) add(dir []byte, columns *layout, offset int64, value []byte) {
 	d := s.byName[fileKey{string(dir), columns}]
 	if d == nil {
@@ -66,6 +74,8 @@ func (s *spool) add(dir []byte, columns *layout, offset int64, value []byte) {
 	s.valueBytes += int64(len(value))
 }
 
+// full reports whether a roll is due, because the values have reached size bytes or because there
+// are too many directories.
 func (s *spool) full(size int64) bool { return s.valueBytes >= size || s.indexBytes >= maxIndexBytes }
 
 // spill moves the buffers to the file. It can be repeated after an error.
@@ -84,7 +94,9 @@ func (s *spool) spill() error {
 	return nil
 }
 
-// each calls f with the values of d in order. A value is valid during the call.
+// each calls f with the values of d in order. A value is valid during the call. It follows the links
+// from the newest chunk back to the oldest, reads the chunks in the reverse of that order, and ends
+// with the buffer.
 func (s *spool) each(ctx context.Context, d *spooledDir, f func(value []byte) error) error {
 	var chunks []extent
 	for c := d.last; c.size > 0; {

@@ -48,7 +48,9 @@ func (e rowEncoder) Add(row []byte) error {
 // Close implements encoder.
 func (e rowEncoder) Close() error { return e.to.Flush() }
 
-// encoderFor returns the encoder and the extension of a file.
+// encoderFor returns the encoder and the extension of a file. Rejected records are always JSON
+// Lines. Otherwise a file without columns is JSON Lines, and one with columns but without a Parquet
+// schema is CSV.
 func (s *Sink) encoderFor(file fileKey, to io.Writer) (encoder, string) {
 	switch {
 	case file.name == rejectsDir:
@@ -61,7 +63,9 @@ func (s *Sink) encoderFor(file fileKey, to io.Writer) (encoder, string) {
 	return file.columns.schema.NewWriter(to), s.Target.Format
 }
 
-// stage encodes the values of one directory, and stores the file for the pending commit.
+// stage encodes the values of one directory, and stores the file for the pending commit. It waits
+// while maxStaging files are being staged. The result has the name under which the file will be
+// published.
 func (w *writer) stage(ctx context.Context, d *spooledDir) (staged stagedFile, err error) {
 	select {
 	case w.sink.staging <- struct{}{}:

@@ -30,6 +30,7 @@ type store interface {
 	Close()
 }
 
+// openStore opens the directory or the bucket that t.Path names. server applies only to a bucket.
 func openStore(ctx context.Context, t *files.Target, server s3store.S3Options) (store, error) {
 	bucket, prefix, ok := t.Bucket()
 	if !ok {

@@ -27,7 +27,8 @@ const remindersDir = "success-1"
 type successFiles struct {
 	sink *Sink
 	log  commitLog
-	// due is the earliest time at which a reminder can be due, unless none is true.
+	// due and none save listings of the reminders. No reminder is due before the time in due. none
+	// is true while the log is known to have no reminders.
 	due  time.Time
 	none bool
 }
@@ -55,7 +56,9 @@ func (s *successFiles) remember(ctx context.Context, c *commit) error {
 	return nil
 }
 
-// writeDue handles up to listLimit reminders that are due. All commits must be published.
+// writeDue writes the success files of up to listLimit reminders that are due. All commits must be
+// published. The reminders are listed in the order of their times, so it stops at the first one that
+// is not due.
 func (s *successFiles) writeDue(ctx context.Context) error {
 	now := s.sink.now()
 	if s.sink.Target.SuccessFile == "" || s.none || now.Before(s.due) {

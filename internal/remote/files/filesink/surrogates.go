@@ -5,7 +5,8 @@ import (
 	"regexp"
 )
 
-// escapes matches a surrogate pair, half of one, or an escaped backslash.
+// escapes matches a surrogate pair, half of one, or an escaped backslash. Matching the backslash
+// keeps the text after it, as in \\ud800, from being taken for an escape.
 var escapes = regexp.MustCompile(`(?i)\\(?:ud[89ab]..\\ud[c-f]..|ud[89a-f]..|\\)`)
 
 // replaceLoneSurrogates replaces each half of a surrogate pair that stands alone in valid JSON by
@@ -16,6 +17,7 @@ func replaceLoneSurrogates(text []byte) []byte {
 		return text
 	}
 	return escapes.ReplaceAllFunc(text, func(escape []byte) []byte {
+		// Only a lone half has six bytes.
 		if len(escape) == len(replacement) {
 			return []byte(replacement)
 		}

@@ -13,8 +13,9 @@ import (
 // large or old enough, it rolls: it turns the spool into files and commits them. Only then does the
 // cursor pass those records.
 
-// idleCommit is the time after which an offset is stored although it has passed no value, but only
-// transaction markers or tombstones. Retention would otherwise overtake the stored offset.
+// idleCommit is the time after which a writer without any spooled record commits its offset. The
+// offset still advances over transaction markers and tombstones. Without such a commit, Kafka's
+// retention would eventually delete the stored offset.
 const idleCommit = 10 * time.Minute
 
 // writer writes the files of one Kafka partition.
@@ -28,7 +29,8 @@ type writer struct {
 	// number is that of the last commit, and stored is its position.
 	number int64
 	stored record.Position
-	// next follows the taken records, and durable precedes those in the spool.
+	// next is the position after the last taken record. durable is the cursor: the position of the
+	// first record in the spool, or next if the spool is empty.
 	next, durable record.Position
 	// spool is nil until a record arrives after a roll.
 	spool *spool
@@ -88,6 +90,7 @@ func (w *writer) Write(_, requests context.Context, b destination.Batch) (done d
 	if err := w.makeRoom(requests, len(b.Records) > 0); err != nil {
 		return done, err
 	}
+	// Take records until the spool must spill or roll. The next Write does that I/O.
 	for ; done.Taken < len(b.Records) && w.spool.buffered < spillBytes &&
 		!w.spool.full(w.sink.Target.RollSize); done.Taken++ {
 		r := &b.Records[done.Taken]
@@ -95,6 +98,8 @@ func (w *writer) Write(_, requests context.Context, b destination.Batch) (done d
 		if cause == nil {
 			continue
 		}
+		// A refused record blocks the partition. An error means that nothing was taken, so it is
+		// returned only once the record is the first of a batch.
 		if !w.sink.Target.Reject {
 			if done.Taken == 0 {
 				return done, w.refuse(requests, cause)
@@ -112,7 +117,9 @@ func (w *writer) Write(_, requests context.Context, b destination.Batch) (done d
 	return done, nil
 }
 
-// makeRoom rolls if that is due. With forRecords, it leaves a spool that can take a record.
+// makeRoom does the I/O of a Write. It rolls if an earlier roll is unfinished, if the time for one
+// has come, or if the spool is full. It writes the success files that are due. If forRecords is
+// true, it also creates the spool or spills its buffers, so that the spool can take a record.
 func (w *writer) makeRoom(ctx context.Context, forRecords bool) error {
 	if w.pending != nil || !w.sink.now().Before(w.due) || w.spool != nil && w.spool.full(w.sink.Target.RollSize) {
 		if _, err := w.Flush(ctx); err != nil {
@@ -148,6 +155,8 @@ func (w *writer) take(r *record.Record, undecodable error) error {
 	return w.place(r)
 }
 
+// add puts a value into the spool. The first value after a roll starts the timer of the next roll,
+// and holds the cursor at its offset until then.
 func (w *writer) add(dir []byte, columns *layout, offset int64, object []byte) {
 	if w.empty() {
 		w.due = w.sink.now().Add(w.sink.Target.RollEvery)
@@ -172,7 +181,8 @@ func (w *writer) refuse(ctx context.Context, cause error) error {
 	}
 }
 
-// Flush implements destination.Flusher.
+// Flush implements destination.Flusher. It also commits without any file if the position has
+// advanced or the topic has another ID than in the last commit.
 func (w *writer) Flush(ctx context.Context) (record.Position, error) {
 	if !w.empty() || w.next.Offset != w.stored.Offset || w.next.TopicID != w.stored.TopicID {
 		if err := w.roll(ctx); err != nil {

@@ -9,10 +9,13 @@ import (
 	"github.com/weirstream/weir/internal/formats/schema/logical"
 )
 
-// CutTimes makes each timestamp column take a time with more digits than it keeps. It must precede
-// any other use of s.
+// CutTimes makes each timestamp column drop the digits of a second that it cannot keep, instead of
+// refusing the value. It must precede any other use of s.
 func (s *Schema) CutTimes() { s.root.cutTimes() }
 
+// cutTimes wraps the parser of each timestamp column at or below n. A value that does not fit is
+// parsed again without its excess digits. It is copied first, because logical.CutTimes works in
+// place.
 func (n *node) cutTimes() {
 	for _, child := range n.children {
 		child.cutTimes()

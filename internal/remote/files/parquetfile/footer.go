@@ -22,8 +22,10 @@ type redirect struct{ io.Writer }
 
 // Close writes the last row group and the footer.
 //
-// The library puts whole values into the footer as statistics. Its option to skip them leaves empty
-// bounds in the page index, by which readers would skip rows. So Close replaces the footer.
+// The Parquet library puts the minimum and the maximum of each column into the footer, however long
+// they are. Its option to skip them leaves empty bounds in the page index, by which readers would
+// skip rows. So Close catches the end of the file in a buffer, and replaces the footer there by one
+// without the long bounds.
 func (w *Writer) Close() error {
 	if err := w.file.Flush(); err != nil {
 		return err
@@ -51,7 +53,8 @@ func (w *Writer) Close() error {
 	return err
 }
 
-// dropLongBounds removes bounds and does not shorten them, because some readers take them for values.
+// dropLongBounds removes the minimum and the maximum of a column if one of them exceeds
+// maxBoundBytes. It does not shorten them, because some readers take them for actual values.
 func dropLongBounds(metadata *format.FileMetaData) {
 	for _, group := range metadata.RowGroups {
 		for i := range group.Columns {

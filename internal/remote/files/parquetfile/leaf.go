@@ -30,6 +30,8 @@ type leaf struct {
 	parse func(value []byte) (parquet.Value, bool)
 }
 
+// newLeaf returns the column type for t. A time of day has at least microseconds, and a timestamp at
+// least milliseconds. A type without a case of its own is stored as JSON text.
 func newLeaf(t *schema.Type) *leaf {
 	switch t.Kind {
 	case schema.Bool:
@@ -91,9 +93,12 @@ func parseDate(v []byte) (parquet.Value, bool) {
 	return parquet.Int32Value(days), ok && err == nil
 }
 
+// decimalLeaf returns the column type of a decimal. Parquet stores the unscaled integer: in an INT64
+// if it fits, and otherwise in a fixed number of bytes.
 func decimalLeaf(precision, scale int) *leaf {
 	size, physical := 8, parquet.Int64Type
 	if precision > maxInt64Digits {
+		// Each digit needs log2(10) bits, and the sign needs one more.
 		size = int(math.Ceil((float64(precision)*math.Log2(10) + 1) / 8))
 		physical = parquet.FixedLenByteArrayType(size)
 	}
@@ -111,8 +116,8 @@ func decimalLeaf(precision, scale int) *leaf {
 	return &leaf{fmt.Sprintf("decimal(%d,%d)", precision, scale), parquet.Decimal(scale, precision, physical), parse}
 }
 
-// roundDecimal returns v with scale places, with a half away from zero. It returns any other value
-// than a decimal as it is.
+// roundDecimal rounds v to scale digits after the point, and a half away from zero. If v is no
+// decimal, it is returned as it is.
 func roundDecimal(v []byte, scale int) []byte {
 	if _, err := logical.Scale(v); err != nil { // this also limits the exponent
 		return v
@@ -139,6 +144,8 @@ func unitOf(scale int) parquet.TimeUnit {
 	return map[int]parquet.TimeUnit{3: parquet.Millisecond, 6: parquet.Microsecond, 9: parquet.Nanosecond}[scale]
 }
 
+// timeLeaf returns the column type of a time of day with scale digits after the seconds. It takes
+// only text, and nothing beyond 24:00:00.
 func timeLeaf(scale int) *leaf {
 	day := 24 * 60 * 60 * int64(math.Pow10(scale))
 	parse := func(v []byte) (parquet.Value, bool) {
@@ -148,6 +155,9 @@ func timeLeaf(scale int) *leaf {
 	return &leaf{fmt.Sprintf("time(%d)", scale), parquet.TimeAdjusted(unitOf(scale), false), parse}
 }
 
+// timestampLeaf returns the column type of a timestamp with scale digits after the seconds. utc is
+// true for an instant, and false for a local timestamp. Either takes a text without an offset as it
+// is, and converts one with an offset to UTC. A number is epoch milliseconds.
 func timestampLeaf(scale int, utc bool) *leaf {
 	parse := func(v []byte) (parquet.Value, bool) {
 		v, ok := timeText(v)

@@ -1,5 +1,9 @@
 // Package parquetfile turns JSON objects into the rows of a Parquet file. It never rounds a time,
 // and a decimal only in a column for quotients.
+//
+// A quotient is a decimal that results from a division and has no declared precision; see
+// schema.Type.Quotient. A leaf is a value that is no record, list or map. Parquet stores each leaf
+// of the schema as one column.
 package parquetfile
 
 import (
@@ -28,12 +32,14 @@ type node struct {
 	first, end int
 	// leaf is nil for a record, a list and a map.
 	leaf *leaf
-	// rounds is true for a column of quotients, which keeps scale places.
+	// rounds is true for a column of quotients, whose values are rounded to scale digits after the
+	// point. For a timestamp, scale is the number of digits after the seconds.
 	rounds bool
 	scale  int
 	// children are the fields of a record, or the one element of a list or a map.
 	children []*node
-	byName   map[string]int
+	// byName gives the index in children of a record's field.
+	byName map[string]int
 }
 
 // NewSchema returns the schema with the given fields, whose decimals must have precisions. leftOut
@@ -43,6 +49,9 @@ func NewSchema(fields []schema.Field, leftOut func(field []byte)) *Schema {
 	return &Schema{root: root, file: parquet.NewSchema("record", group), leftOut: leftOut}
 }
 
+// newNode returns the node for values of type t, and its counterpart in the Parquet library's
+// schema. first is the index of the node's first column. A record without known fields becomes one
+// column of JSON.
 func newNode(t *schema.Type, first int) (*node, parquet.Node) {
 	n := &node{kind: t.Kind, first: first, end: first}
 	switch {

@@ -37,12 +37,14 @@ type levels struct {
 	depth int
 }
 
-// shredder splits one JSON object into the values of the columns.
+// shredder splits one JSON object into the values of the columns. Parquet calls this shredding. Each
+// value gets its levels, from which a reader rebuilds the nesting.
 type shredder struct {
 	schema *Schema
 	// columns is nil if the values are only checked.
 	columns [][]parquet.Value
-	values  int
+	// values counts the values of the row so far, for maxValues.
+	values int
 }
 
 // Check returns an error unless a valid JSON object, without space around it, fits the columns.
@@ -57,13 +59,16 @@ func (s *shredder) put(column int, v parquet.Value, at levels) {
 	}
 }
 
+// putNulls adds a null to each column below n. Parquet needs an entry in each column also for a null
+// or empty record, list or map.
 func (s *shredder) putNulls(n *node, at levels) {
 	for column := n.first; column < n.end; column++ {
 		s.put(column, parquet.Value{}, at)
 	}
 }
 
-// value adds a value, which is nil for a missing field.
+// value adds the JSON value of n, which is nil for a missing field. parent has the levels of the
+// enclosing value. Every node is optional, so a value that is present raises the definition level.
 func (s *shredder) value(n *node, value []byte, parent levels) error {
 	at := parent
 	at.definition++
@@ -86,7 +91,8 @@ func (s *shredder) value(n *node, value []byte, parent levels) error {
 	return s.repeated(n, value, at)
 }
 
-// parseLeaf converts the value of a column, and reports whether it fits.
+// parseLeaf converts the value of a column, and reports whether it fits. In a column of quotients, a
+// value that does not fit is rounded and tried again.
 func (s *shredder) parseLeaf(n *node, value []byte) (parquet.Value, bool) {
 	v, fits := n.leaf.parse(value)
 	if fits || !n.rounds {
@@ -100,6 +106,9 @@ func (s *shredder) parseLeaf(n *node, value []byte) (parquet.Value, bool) {
 	return v, fits
 }
 
+// record adds the members of an object in the order of the columns. A missing member is null. A
+// member without a column is ignored if it is null. Otherwise it is passed to Schema.leftOut, or is
+// an error if that is nil.
 func (s *shredder) record(n *node, object []byte, at levels) error {
 	if object[0] != '{' {
 		return errNotObject
@@ -129,7 +138,9 @@ func (s *shredder) record(n *node, object []byte, at levels) error {
 	return nil
 }
 
-// repeated adds a list or a map.
+// repeated adds a list or a map. Its first element keeps the repetition level of the enclosing
+// value, and each further one has the depth of this list. An empty list or map adds nulls, at a
+// definition level that tells it from a null one.
 func (s *shredder) repeated(n *node, value []byte, at levels) (err error) {
 	next, before := levels{at.repetition, at.definition + 1, at.depth + 1}, s.values
 	element := func(value []byte) error {

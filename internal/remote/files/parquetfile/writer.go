@@ -19,10 +19,12 @@ const (
 type Writer struct {
 	shredder shredder
 	file     *parquet.GenericWriter[any]
-	out      *redirect
-	row      [1]parquet.Row
+	// out is the destination of file, which Close switches to a buffer.
+	out *redirect
+	row [1]parquet.Row
 	// flushed is the size of the file before the open row group.
-	flushed    int64
+	flushed int64
+	// unmeasured counts the bytes of JSON since the row group's size was last checked.
 	unmeasured int
 }
 
