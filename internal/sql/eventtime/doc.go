@@ -10,4 +10,8 @@
 // A bound is window_start, window_end or window_time. In a time zone, the first two are local
 // times, as the clocks of that zone show them. When the clocks go back, one hour is repeated, and
 // two windows can have the same local bounds.
+//
+// The grid of a window function is the series of times at which its windows start and end. A window
+// of elapsed time has a fixed length in milliseconds. A window that follows the calendar of a zone
+// consists of local days, which may have 23 or 25 hours.
 package eventtime

@@ -12,6 +12,7 @@ var Unbounded = Span{math.MinInt64, math.MaxInt64}
 // the right event time minus the left one. equal is the range of that difference if both operands
 // are equal. So >= raises the lower end of s, <= lowers its upper end, and = does both.
 func (s *Span) Narrow(op string, equal Span) {
+	// A strict comparison excludes equality, which moves the limit by one millisecond.
 	if op == "<" || op == ">" {
 		equal = Span{equal.Lower + 1, equal.Upper - 1}
 	}

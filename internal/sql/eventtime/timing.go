@@ -9,12 +9,14 @@ type Timing struct {
 	Known bool
 	// Lag holds the event time minus the column. For window_end after GROUP BY it is [-1, -1].
 	Lag Span
-	// Nullable is true on the side of an outer join that may be absent.
+	// Nullable is true if the column may be null because it comes from a side of an outer join.
 	Nullable bool
 	// Absent is set if the column is null only where a full join lacks its side.
 	Absent Absence
-	// Inferred is true for the weaker bounds that follow from a union, a choice among times, a pattern
-	// or a top-N. They must not change the first form of a step; see clause.StreamForms.
+	// Inferred is true if the timing was derived through a union, a choice among times (such as
+	// COALESCE), a pattern or a top-N. Some steps can be planned in two forms: they emit changes at
+	// once, or they wait for the watermark and emit final rows. An inferred timing may only enable
+	// the second form, because running jobs have the state of the first; see clause.StreamForms.
 	Inferred bool
 	// Window is set if the column is a bound of a window. The column is then the end of that window
 	// plus FromEnd, which is 0 for window_end, and minus the size for window_start.
@@ -46,11 +48,16 @@ func (t Timing) ClockChange() int64 {
 	return t.Local.Offsets.Width()
 }
 
-// LongestWait bounds the time from a record to the last one with the same value of the column.
+// LongestWait returns the most milliseconds of event time that can lie between two records with the
+// same value in the column.
 func (t Timing) LongestWait() int64 { return t.Lag.Width() + t.ClockChange() }
 
-// Deadline returns the time at which a top-N for a window bound with this timing becomes final. It
-// returns nil if plain windows can close that top-N.
+// Deadline is for a top-N whose PARTITION BY has a window bound with the timing t. bound reads that
+// column. Deadline returns the expression for the time at which a partition becomes final.
+//
+// It returns nil if the top-N can use a tumbling window of the size Window.Every instead. For that,
+// all records of a partition must fall within one such span. If the windows follow the calendar of
+// a zone, the span must also end exactly where the bound's window ends.
 func (t Timing) Deadline(bound *expr.Expr) *expr.Expr {
 	if w := t.Window; t.Lag.Width() < w.Every && (w.Zone == "" || t.FromEnd+t.Lag.Upper+1 == 0) {
 		return nil
@@ -65,9 +72,12 @@ func (t Timing) End(bound *expr.Expr) *expr.Expr {
 	switch w, afterEnd := t.Window, t.FromEnd+t.Lag.Upper+1; {
 	case t.Local == nil:
 		return expr.Later(bound, t.Lag.Upper+1)
+	// The local time may occur twice, and the later window decides.
 	case w.Zone == "":
 		return expr.Later(t.Local.lastInstant(bound), t.Lag.Upper+1)
 	default:
+		// Go to the local end of the window, and convert that. afterEnd is the distance from that
+		// end to the result.
 		return expr.Later(t.Local.Zone.FromLocal(expr.Later(bound, -t.FromEnd)), afterEnd)
 	}
 }
@@ -99,8 +109,13 @@ func (t Timing) ByValue() Timing {
 	return t
 }
 
-// PairsWindows reports whether an equality of two local bounds needs no margin for their offsets.
-// The event times then tell the two windows of a repeated hour apart.
+// PairsWindows is for a join that equates two local bounds with the timings t and other. It reports
+// whether the join can derive its time bounds from the lags alone, without widening them by the
+// zone's UTC offsets (see ByValue). When the clocks go back, two windows have the same local bound.
+// The narrow time bounds then match a row only with the rows of its own window.
+//
+// Both columns must be the same kind of bound. Either both lags are constant, or the windows are of
+// elapsed time and the lags together vary by less than one slide.
 func (t Timing) PairsWindows(other Timing) bool {
 	if t.Local == nil || other.Local == nil || t.FromEnd != other.FromEnd || t.Window.Zone != other.Window.Zone {
 		return false
@@ -112,7 +127,8 @@ func (t Timing) PairsWindows(other Timing) bool {
 // SharesWindow reports whether two columns of a row are bounds of the same window.
 func (t Timing) SharesWindow(other Timing) bool { return t.Window != nil && t.Window == other.Window }
 
-// HeldFor returns t after a step whose results are up to some milliseconds later than its records.
+// HeldFor returns the timing of the column after a step that delays records: the event time of a
+// result may be up to millis later than that of its input record.
 func (t Timing) HeldFor(millis int64) Timing {
 	t.Lag.Upper += millis
 	t.Inferred = true
@@ -120,6 +136,9 @@ func (t Timing) HeldFor(millis int64) Timing {
 }
 
 // Either returns the timing of a value that comes from one of two columns.
+//
+// If both are the same window bound, the result is such a bound too. It gets a Window of its own,
+// so that SharesWindow does not pair it with another column of the row.
 func (t Timing) Either(other Timing) Timing {
 	if !t.Known || !other.Known {
 		return Timing{}
@@ -136,7 +155,8 @@ func (t Timing) Either(other Timing) Timing {
 	return merged
 }
 
-// isSameBound reports whether two columns are the same bound of windows with one grid.
+// isSameBound reports whether two columns are the same bound, such as window_end, of windows with
+// the same size, slide, offset and zone. Both must be local times, or neither.
 func (t Timing) isSameBound(other Timing) bool {
 	a, b := t.Window, other.Window
 	if a == nil || b == nil || t.FromEnd != other.FromEnd || (t.Local == nil) != (other.Local == nil) {
@@ -154,7 +174,10 @@ func (t Timing) Complements(other Timing) bool {
 // IsWindowBound reports whether the column is a bound of a window in every row.
 func (t Timing) IsWindowBound() bool { return t.Known && t.Window != nil && !t.Nullable }
 
-// ClosesLike reports whether equal values of two window bounds have ends that differ only by their lags.
+// ClosesLike reports whether a join on the equality of two columns can close window by window. Both
+// must be window bounds, and equal values must mean the same instant. That holds if neither is a
+// local time, or if they are the same bound of equal windows. The times at which the two sides have
+// all records for a value then differ only by their lags.
 func (t Timing) ClosesLike(other Timing) bool {
 	inUTC := t.Local == nil && other.Local == nil
 	return t.IsWindowBound() && other.IsWindowBound() && (inUTC || t.isSameBound(other))
@@ -162,6 +185,7 @@ func (t Timing) ClosesLike(other Timing) bool {
 
 // Retime makes a time the event time of the records, just before the step that reads it.
 type Retime struct {
+	// From computes the new event time from a record.
 	From *expr.Expr
 	// Earlier and Later are the most milliseconds by which the new time can lie before and after
 	// the old one. The watermark is held back by Earlier, so that the move makes no record late.

@@ -16,11 +16,11 @@ type Window struct {
 	// Zone is set if the windows are days of its calendar.
 	Zone string
 
-	// Kind is TUMBLE, HOP, CUMULATE or SESSION. Of is the time from which the bounds are computed.
-	// It is a local time if Zone is set.
+	// Kind is TUMBLE, HOP, CUMULATE or SESSION.
 	Kind string
-	Of   *expr.Expr
-	// By is the time as it is written, and Timing is its distance from the event time.
+	// Of is the time from which the bounds are computed. It is a local time if Zone is set.
+	Of *expr.Expr
+	// By is the time argument as the script has it, and Timing is its distance from the event time.
 	By     *expr.Expr
 	Timing Timing
 	Call   *syntax.Window
@@ -34,7 +34,10 @@ type Window struct {
 	OverTable bool
 }
 
-// Measure takes the intervals of the call, and reports whether they are valid.
+// Measure sets the durations of w from the interval arguments of the call, and reports whether they
+// are valid. millis has those arguments in their SQL order: the gap for SESSION, the size for
+// TUMBLE, and the slide or the step and then the size for HOP and CUMULATE. All but SESSION may end
+// with an offset.
 func (w *Window) Measure(millis []int64) bool {
 	switch w.Kind {
 	case "SESSION":
@@ -46,6 +49,8 @@ func (w *Window) Measure(millis []int64) bool {
 	if len(millis) == 2 {
 		millis = append(millis, 0)
 	}
+	// A valid call has the slide, the size and the offset here. The windows must leave no gaps
+	// between them, and a record may fall into at most MaxHops of them.
 	if len(millis) != 3 || millis[0] <= 0 || millis[1] < millis[0] || millis[1] > millis[0]*function.MaxHops {
 		return false
 	}
@@ -53,7 +58,8 @@ func (w *Window) Measure(millis []int64) bool {
 	return true
 }
 
-// NeedsGroup reports whether a record does not determine a single window.
+// NeedsGroup reports whether the window of a record cannot be computed from that record alone. A
+// session depends on other records, and overlapping windows give a record several.
 func (w *Window) NeedsGroup() bool { return w.Gap > 0 || w.Every != w.Size }
 
 // StartAt sets the bounds of w from its start.
@@ -71,7 +77,8 @@ func (w *Window) Cumulates() bool { return w.Kind == "CUMULATE" }
 // OnlyGroups reports whether the bounds of w have no value without GROUP BY. w may be nil.
 func (w *Window) OnlyGroups() bool { return w != nil && (w.Gap > 0 || w.HasElapsedSteps()) }
 
-// Bound returns the bound with a name that syntax.WindowCall has returned.
+// Bound returns the expression for a call such as TUMBLE_START or HOP_ROWTIME. name is the last
+// word of that function, as syntax.WindowCall returns it.
 func (w *Window) Bound(name string) *expr.Expr {
 	return map[string]*expr.Expr{"START": w.Start, "END": w.End, "ROWTIME": w.Time, "PROCTIME": expr.ProcTime()}[name]
 }

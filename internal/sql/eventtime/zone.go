@@ -89,6 +89,7 @@ func (w *Window) LocalTimings(start, end, last *Timing) {
 	if c == nil {
 		return
 	}
+	// The ends lie on a grid of elapsed time, as if each step were a tumbling window.
 	if w.HasElapsedSteps() {
 		steps := &Window{Size: w.Every, Every: w.Every, Offset: (w.Offset - c.Offsets.Lower) % w.Every}
 		end.Window, last.Window = steps, steps
@@ -101,6 +102,8 @@ func (w *Window) LocalTimings(start, end, last *Timing) {
 			*t = t.Moved(c.Offsets.Lower)
 		} else {
 			t.Local = c
+			// The start of a CUMULATE or a SESSION does not determine its end, and so counts as a
+			// plain timestamp.
 			if t.Window == nil {
 				*t = t.ByValue()
 			}
@@ -116,7 +119,8 @@ func (w *Window) RepeatedBounds() (start, end bool) {
 	return w.Zone == "", w.Zone == "" || w.HasElapsedSteps()
 }
 
-// KeepChanging is false for a zone that has given up daylight saving time.
+// KeepChanging reports whether the clocks still change in lastZoneYear. It is false for a zone that
+// has given up daylight saving time.
 func (c *ZoneClocks) KeepChanging() bool {
 	return slices.ContainsFunc(c.jumps, func(jump Span) bool {
 		return jump.Width() > 0 && time.UnixMilli(jump.Lower).UTC().Year() == lastZoneYear
@@ -128,7 +132,9 @@ func (c *ZoneClocks) KeepGrid(period int64) bool {
 	return !slices.ContainsFunc(c.jumps, func(jump Span) bool { return jump.Width()%period != 0 })
 }
 
-// JumpOver reports whether a change of the clocks passes over a time of the day.
+// JumpOver reports whether a change of the clocks skips or repeats a local time of day, given in
+// milliseconds after midnight. A change from 02:00 to 03:00 does that to 02:30, but to neither of
+// its own ends.
 func (c *ZoneClocks) JumpOver(timeOfDay int64) bool {
 	return slices.ContainsFunc(c.jumps, func(jump Span) bool {
 		return (jump.Lower-timeOfDay%types.Day)%types.Day+jump.Width() > types.Day

@@ -16,7 +16,9 @@ func (e *Expr) ComparesTextWithNumber() bool {
 		slices.ContainsFunc(e.Args, func(arg *Expr) bool { return arg.Type.IsNumber() })
 }
 
-// OperationCanFail is false if the outermost operation of e has a result for all arguments.
+// OperationCanFail reports whether the outermost operation of e can cause an error for some record,
+// as a division or a CAST to a number can. It does not look at the operations in the arguments. A
+// call counts as failing unless it is known to be safe.
 func OperationCanFail(e *Expr) bool {
 	if e.Constant() {
 		return false
@@ -25,12 +27,15 @@ func OperationCanFail(e *Expr) bool {
 		return e.Name != "TRY_CAST" && e.Type.Kind != types.String
 	}
 
+	// These operations, like the comparisons, have a result for all arguments. The exception is a
+	// comparison of a string with a number, because the string may be no number.
 	total := e.Calls("AND", "OR", "NOT", "IN", "BETWEEN", "IS NULL", "IS TRUE", "IS FALSE", "IS DISTINCT FROM",
 		"IF", "CASE", "COALESCE", "ROW", "NAMED_ROW", "LOWER", "UPPER")
 	return e.Op == Call && !total && !IsComparison(e) || e.ComparesTextWithNumber()
 }
 
-// OperandsOfAnd returns conditions that are all true exactly if e is true. e may be nil.
+// OperandsOfAnd splits e at each AND, and removes IS TRUE around the operands. The results are all
+// true exactly if e is true. e may be nil.
 func OperandsOfAnd(e *Expr) (all []*Expr) {
 	if e == nil {
 		return nil
@@ -45,8 +50,9 @@ func OperandsOfAnd(e *Expr) (all []*Expr) {
 	return all
 }
 
-// Conjuncts returns conditions that are all true exactly if e is true. Each is computed only if those
-// before it are true.
+// Conjuncts splits e as OperandsOfAnd does, for a caller that computes each operand only if all
+// earlier ones are true. A plain a AND b also computes b if a is null. If such an expression can
+// fail, a split could hide its error, so Conjuncts returns it whole.
 func (e *Expr) Conjuncts() []*Expr {
 	if e.CanFail() && !stopsAtNull(e) {
 		return []*Expr{e}
@@ -65,7 +71,9 @@ func (e *Expr) CanFail() bool { return e.Contains(OperationCanFail) }
 // Mirrored has the operator of each comparison for swapped operands.
 var Mirrored = map[string]string{"=": "=", "<": ">", "<=": ">=", ">": "<", ">=": "<="}
 
-// MayFail is false if e only compares fields and constants.
+// MayFail is a more cautious test than CanFail. It reports false only if e consists of fields,
+// literals, comparisons, NOT, AND, OR, IN and IS NULL, and compares no string with a number. The
+// planner of joins uses it to decide which conditions it may reorder or apply early.
 func MayFail(e *Expr) bool {
 	if e.ComparesTextWithNumber() {
 		return true

@@ -28,7 +28,8 @@ const (
 	Cast
 	// Call applies the function Name.
 	Call
-	// AggregateCall occurs only while a query is being checked.
+	// AggregateCall is a call of an aggregate, such as SUM. It occurs only while a query is being
+	// checked.
 	AggregateCall
 )
 
@@ -49,8 +50,9 @@ type Expr struct {
 	// Truncation is set for an integer that comes from AVG or a division, also through the column of
 	// a view. Only warnings use it.
 	Truncation *Truncation
-	// Weight is the length that Text would have with the expressions of views in place of their columns.
-	// Those count up to MaxInherited.
+	// Weight is the length that Text would have if each column of a view were replaced by the
+	// expression that computes it. Each such column adds at most MaxInherited. The checker refuses
+	// an expression above MaxWeight, because nested views can make it grow exponentially.
 	Weight int
 }
 
@@ -59,11 +61,14 @@ type Traits uint8
 
 // The traits.
 const (
+	// ReadsRecord marks a value that must be computed for each record, and not at compile time.
 	ReadsRecord Traits = 1 << iota
+	// HasAggregate marks a call of an aggregate, and HasOver a call with OVER.
 	HasAggregate
 	HasOver
 	// ReadsHop marks the bounds of a hopping window or a session, which have no value before GROUP BY.
 	ReadsHop
+	// HasError marks an expression with an error that has been reported already; see Invalid.
 	HasError
 	// FromClock marks a value that depends on the wall clock, also through the column of a view.
 	FromClock
@@ -79,9 +84,11 @@ func (e *Expr) Has(t Traits) bool { return e.Traits&t != 0 }
 // Constant reports whether the expression has the same value for all records.
 func (e *Expr) Constant() bool { return !e.Has(ReadsRecord | HasAggregate) }
 
-// Fits reports whether a column or a parameter of a type takes e without a CAST. In Flink, a remainder
-// has the type of its divisor. Here it has the wider type, on which stored keys depend, and the
-// conversion checks the range.
+// Fits reports whether a column or a parameter of the type t takes e without a CAST.
+//
+// An integer that is computed from a remainder fits any integer type. In Flink, id % 10 has the
+// type of its divisor, INT, so scripts insert it into an INT column. Weir gives it the wider type
+// of the operands, and stored keys depend on that. The conversion to t checks the range.
 func (e *Expr) Fits(t types.Type) bool {
 	return types.Insertable(e.Type, t) || e.Has(FromRemainder) && e.Type.IsInteger() && t.IsInteger()
 }
@@ -111,6 +118,8 @@ func New(op Op, name string, t types.Type, args ...*Expr) *Expr {
 		e.Traits |= FromRemainder
 	}
 
+	// Text leaves out the site of a user call, and spells an implied conversion as the explicit
+	// one. FullText has both.
 	if Site(e) != "" {
 		e.Traits |= abridged
 		texts = texts[:2]
@@ -139,7 +148,10 @@ func IntLiteral[T int | int64](n T) *Expr {
 	return New(Literal, fmt.Sprint(n), types.Of(types.BigInt))
 }
 
-// Stored returns an expression that reads the result of e from the place that op, name and args give.
+// Stored returns the expression with which a later step reads the result of e, after an earlier
+// step has put it into the record. op, name and args tell where: (Field, "total") is a field, and
+// (Part, "KEY", 1) the first element of the key. The result inherits the type, the weight and the
+// Truncation of e, and the traits that pass through views.
 func Stored(e *Expr, op Op, name string, args ...*Expr) *Expr {
 	switch {
 	case e.Has(HasError):
@@ -172,7 +184,9 @@ const (
 	MaxInherited = 64 << 10
 )
 
-// Weighing returns e with the weight of a whole record, which its stored meaning quotes.
+// Weighing returns a copy of e whose Weight is the length of its text plus weight. It is for a
+// column that a step such as a top-N or UNNEST passes on as a part of a whole row. The stored
+// meaning of that column quotes the whole row, whose weight the caller passes.
 func Weighing(e *Expr, weight int) *Expr {
 	heavy := *e
 	heavy.Weight = min(len(e.Text)+weight, MaxWeight+1)
@@ -182,13 +196,14 @@ func Weighing(e *Expr, weight int) *Expr {
 // SameText reports whether two expressions have the same canonical text.
 func SameText(a, b *Expr) bool { return a.Text == b.Text }
 
-// ShortHash names a text in a field.
+// ShortHash returns 12 hexadecimal digits that can stand for text in the name of a field.
 func ShortHash(text string) string {
 	digest := sha256.Sum256([]byte(text))
 	return fmt.Sprintf("%x", digest[:6])
 }
 
-// KeyParts returns the different values that are not constant, sorted by their texts.
+// KeyParts returns values in the form of a key: without duplicates and constants, and sorted by
+// their texts. The key thus stays the same if the script lists the values in another order.
 func KeyParts(values []*Expr) []*Expr {
 	sorted := slices.SortedFunc(slices.Values(values), func(a, b *Expr) int { return strings.Compare(a.Text, b.Text) })
 	return slices.DeleteFunc(slices.CompactFunc(sorted, SameText), (*Expr).Constant)
@@ -199,7 +214,9 @@ func FirstItem(field *Expr) *Expr {
 	return New(Call, "ITEM", field.Type, New(Field, field.Name, types.ArrayOf(field.Type)), IntLiteral(1))
 }
 
-// NamedAs returns a field with the Text of another expression. Only its FullText reads the field.
+// NamedAs returns a copy of field that has the Text of other. FullText, from which the job is
+// compiled, still reads field. That lets the way of reading a column change while the names and the
+// order of stored aggregates and keys, which follow from Text, stay the same.
 func NamedAs(field, other *Expr) *Expr {
 	named := *field
 	named.Text = other.Text

@@ -43,7 +43,9 @@ func (e *Expr) Repeatable() bool {
 	return !e.Contains(func(part *Expr) bool { return IsClock(part) || part.Calls("secretEnv", "secretFile", UserCall) })
 }
 
-// KeepsArguments reports whether different arguments give different results of e.
+// KeepsArguments reports whether the outermost operation of e gives different results for different
+// arguments, so that a unique key stays unique through it. Hashes count as free of collisions.
+// CONCAT qualifies only with a single argument that varies, because 'a' || 'bc' equals 'ab' || 'c'.
 func KeepsArguments(e *Expr) bool {
 	switch e.Name {
 	case "CAST":
@@ -68,16 +70,20 @@ func withoutZone(e *Expr) *Expr {
 	return e
 }
 
-// UserCall is the Name of a call to a function of the script. Its first argument is the function's
-// name, and the second is the ROW of the arguments, or TRUE. A third is the result of Site. No
-// pipeline file has such a call, because the lowering replaces it; see Hoister.
+// UserCall is the Name of a call to a function that the script declares with CREATE FUNCTION, or to
+// a built-in one that runs in the same way (see IsSupplied). Args[0] is the function's name.
+// Args[1] is a NAMED_ROW of the arguments, or TRUE if there are none. An optional Args[2] is the
+// site; see Site. No pipeline file has such a call, because analysis.Hoister replaces it by a field
+// that an operator of its own computes.
 const UserCall = "USER_CALL"
 
 // IsUserCall reports whether e is a UserCall.
 func IsUserCall(e *Expr) bool { return e.Calls(UserCall) }
 
-// Site tells apart the equal calls that each need a result of their own. It returns "" for a UserCall
-// that may share any of those results, and for all other expressions.
+// Site returns the position in the script of a UserCall that needs a result of its own. In SELECT
+// token(), token(), the two calls have equal texts, and only their sites tell them apart. Site
+// returns "" for a UserCall that may share the result of an equal call, and for all other
+// expressions.
 func Site(e *Expr) string {
 	if !IsUserCall(e) || len(e.Args) < 3 {
 		return ""

@@ -5,6 +5,9 @@ import (
 	"github.com/weirstream/weir/internal/sql/types"
 )
 
+// This file names what an expression can read of a record besides its columns: the Kafka metadata,
+// and the fields that operators add.
+
 // Tombstone is the metadata that tells whether a record has no value.
 const Tombstone = "tombstone"
 
@@ -48,5 +51,5 @@ const (
 	PositionField = "position"
 )
 
-// PlaceField is the field that the verb adds to rows with ties.
+// PlaceField is the field in which the verb top puts the result of RANK or DENSE_RANK.
 const PlaceField = "place$"

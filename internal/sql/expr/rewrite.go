@@ -15,14 +15,17 @@ func (e *Expr) Renamed(rename func(field string) string) *Expr {
 		args[i] = arg.Renamed(rename)
 	}
 
+	// Give up if e reads the key, the whole value or metadata, if this field has no new name, or if
+	// an argument has given up.
 	if e.Op == Part || e.Op == Field && name == "" || slices.Contains(args, nil) {
 		return nil
 	}
 	return New(e.Op, name, e.Type, args...)
 }
 
-// ReplaceReads returns e with other fields in place of the fields and parts that it reads. field
-// returns "" to keep one.
+// ReplaceReads returns a copy of e in which reads of the record are redirected to other fields. It
+// calls field for each Field and each Part in e. That function returns the name of the field to
+// read instead, or "" to keep the read.
 func (e *Expr) ReplaceReads(field func(read *Expr) string) *Expr {
 	if e.Op == Field || e.Op == Part {
 		if name := field(e); name != "" {
@@ -38,7 +41,9 @@ func (e *Expr) ReplaceReads(field func(read *Expr) string) *Expr {
 	return New(e.Op, e.Name, e.Type, args...)
 }
 
-// Replace returns e with other expressions in place of its outermost parts for which with is not nil.
+// Replace returns a copy of e with some subexpressions replaced. It calls the function with for
+// each one, from the outside in. A result other than nil replaces that subexpression, whose
+// arguments are then not visited.
 func (e *Expr) Replace(with func(part *Expr) *Expr) *Expr {
 	if replacement := with(e); replacement != nil {
 		return replacement

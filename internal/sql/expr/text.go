@@ -82,6 +82,8 @@ func callText(name string, args []string) string {
 	return name + "(" + strings.Join(args, ", ") + ")"
 }
 
+// branchesText returns the text of a CASE from its first WHEN on. args has pairs of a test and a
+// result, and then the value of ELSE.
 func branchesText(args []string) string {
 	var b strings.Builder
 	for ; len(args) > 1; args = args[2:] {

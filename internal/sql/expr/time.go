@@ -9,7 +9,7 @@ import (
 // IsClock reports whether e is the call that reads the wall clock.
 func IsClock(e *Expr) bool { return e.Calls("NOW") }
 
-// InMillis returns the time t as event time counts it.
+// InMillis returns the time t without the digits after the milliseconds, which event time lacks.
 func InMillis(t *Expr) *Expr { return CastTo(t, t.Type.InMillis()) }
 
 // Unrefined returns e without a cast from a timestamp in milliseconds to a Fine one.
@@ -38,8 +38,10 @@ func MillisOf(e *Expr) (int64, bool) {
 	return n, err == nil && e.Op == Literal && e.Type.Kind == types.Millis
 }
 
-// ShiftOf splits a time plus or minus a literal interval. It returns nil for other expressions. by
-// is in milliseconds. It also recognizes TIMESTAMPADD(unit, count, time) with a literal count.
+// ShiftOf recognizes a time that is moved by a constant: time + interval, time - interval, or
+// TIMESTAMPADD(unit, count, time) with a literal count. It returns that time, and the distance in
+// milliseconds, which is negative for an earlier result. It returns nil for any other expression,
+// and for a shift by months or by a part of a millisecond.
 func ShiftOf(e *Expr) (moved *Expr, by int64) {
 	switch {
 	case e.Op != Call || len(e.Args) < 2:

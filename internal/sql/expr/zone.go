@@ -32,7 +32,9 @@ func (z Zone) FromLocal(e *Expr) *Expr {
 func (z Zone) Towards(e *Expr, to types.Type) *Expr {
 	moved := e
 	switch {
+	// Nothing moves in UTC, within one kind of type, or for a NULL or an invalid expression.
 	case z == "", e.Type.Kind == to.Kind, e.Type.Kind == types.Null, e.Has(HasError):
+	// A string has no precision of its own, so the third argument says how many digits to keep.
 	case to.Kind == types.TimestampLTZ && to.Fine && e.Type.Kind == types.String:
 		moved = New(Call, "FROM_LOCAL", to, e, z.Literal(), IntLiteral(to.Precision))
 	case to.Kind == types.TimestampLTZ:
@@ -47,7 +49,10 @@ func (z Zone) Towards(e *Expr, to types.Type) *Expr {
 // Cast returns e as a value of another type.
 func (z Zone) Cast(e *Expr, to types.Type) *Expr { return CastTo(z.Towards(e, to), to) }
 
-// WithPattern adds the zone to the arguments of a function that reads or writes a pattern.
+// WithPattern returns the arguments of a call of the function name, with the zone added if the
+// function converts between an instant and a formatted text. The zone is the third argument, after
+// the value and the pattern, so FROM_UNIXTIME first gets its default pattern. A call that names a
+// zone itself keeps that one. DATE_FORMAT needs the zone only for a TIMESTAMP_LTZ.
 func (z Zone) WithPattern(name string, args []*Expr) []*Expr {
 	if name == "FROM_UNIXTIME" && len(args) == 1 {
 		args = append(args, StringLiteral("yyyy-MM-dd HH:mm:ss"))

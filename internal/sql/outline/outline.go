@@ -43,6 +43,8 @@ func Of(file string, firstLine int, text syntax.Source, nodes map[string]syntax.
 	return script
 }
 
+// assemble joins the masked statements, whose secrets are hidden, into one script, and notes the
+// line of the file on which each statement starts.
 func assemble(file string, firstLine int, masked []syntax.Masked) *jobstatus.Script {
 	var statements []jobstatus.Statement
 	var whole strings.Builder
@@ -73,6 +75,9 @@ var (
 	onlyVariable = regexp.MustCompile(`^\$\{\w+\}$`)
 )
 
+// isPlain reports whether the value of an option may be shown. A value such as ${PASSWORD} only
+// names a variable, and so is safe for any option. Any other value needs both a harmless option and
+// harmless characters.
 func isPlain(o syntax.Option) bool {
 	return onlyVariable.MatchString(o.Value) || slices.Contains(plainOptions, o.Key) && plainValue.MatchString(o.Value)
 }

@@ -26,20 +26,26 @@ type Column struct {
 	// nil. For the column 'shop-' || id, that is id. It is valid only in a relation with a Query.
 	SpellsKey *expr.Expr
 	Timing    eventtime.Timing
-	// Source is set for a part of the key of a group. analysis.FinalWindows derives the timing from
-	// it.
+	// Source is set if the column is a part of the key of a group, and tells how that part is
+	// computed from the group's input. analysis.FinalWindows uses it to find out whether the part
+	// is a window bound.
 	Source *KeySource
-	// Repeats is true if the column is computed from a local window bound that two windows can share.
+	// Repeats is true if the column is computed from a window bound in local time that two windows
+	// can share, as they do when the clocks go back.
 	Repeats bool
 	// IsProcTime is true for a copy of PROCTIME().
 	IsProcTime bool
-	// Over is set for ROW_NUMBER.
+	// Over has the PARTITION BY and the ORDER BY if the column is the result of ROW_NUMBER, RANK or
+	// DENSE_RANK.
 	Over *syntax.Order
 
-	// Table is the alias in FROM. Qualified is true if USING hides the column unless it has that alias.
-	Table     string
+	// Table is the alias in FROM.
+	Table string
+	// Qualified is true if the column can be named only with that alias, as in a.id. After JOIN ...
+	// USING (id), the bare name means the merged column.
 	Qualified bool
-	// CarriedAs is the field in a Side, and Use makes the Side carry the column.
+	// CarriedAs is set for a column of an input of a join or of UNNEST. It is the field under which
+	// that step passes the column on. The step does so only if Use has been called; see Side.
 	CarriedAs string
 	Use       func()
 }
@@ -91,7 +97,8 @@ var ownFields = []string{
 	"key", "value", "headers", "timestamp", "topic", "partition", "offset", "window_start", "window_end",
 }
 
-// FieldFor returns the field for a column between two operators.
+// FieldFor returns the field that holds the column name in the records between two operators. It
+// appends $ to a name that is reserved.
 func FieldFor(name string) string {
 	if slices.Contains(ownFields, name) {
 		return name + "$"
@@ -115,7 +122,9 @@ func (s FieldSet) Claim(name string) string {
 // PlainField matches the names that can be part of a field without quotes.
 var PlainField = regexp.MustCompile(`^\w{1,100}$`)
 
-// KeySource tells what a part of a key is made of, before grouping sets and Group.Inputs replace that.
+// KeySource describes a part of a group's key as the script has it: Value computes the part from
+// the records of Input. Group.Key may no longer show that, because grouping sets and Group.Inputs
+// rewrite it.
 type KeySource struct {
 	Input *Relation
 	// Columns have the timings of the input, if that is a stream.

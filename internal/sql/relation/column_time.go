@@ -12,7 +12,9 @@ import (
 // INTERVAL '1' HOUR is always an hour later. This file derives the timings of expressions and of
 // window bounds.
 
-// TimingOf returns the timing of an expression over inputs.
+// TimingOf returns the timing of e, an expression over the columns inputs. The timing is known for
+// a column that has one, for such a time plus or minus a constant interval of at most
+// expr.MaxShift, and for COALESCE, GREATEST or LEAST of such times.
 func TimingOf(e *expr.Expr, inputs []Column) eventtime.Timing {
 	e = expr.Unrefined(e)
 	for _, in := range inputs {
@@ -37,6 +39,8 @@ func timingOfChoice(e *expr.Expr, inputs []Column) eventtime.Timing {
 		next := TimingOf(arg, inputs)
 		merged := t.Either(next)
 		if e.Name == "COALESCE" {
+			// COALESCE is null only if all arguments are. Columns from the two sides of a full join
+			// are never absent together.
 			merged.Nullable = t.Nullable && next.Nullable && !t.Complements(next)
 		}
 		t = merged
@@ -67,10 +71,14 @@ func RetimeColumns(columns []Column, time *expr.Expr, t eventtime.Timing) *event
 
 	for i := range columns {
 		switch own := &columns[i].Timing; {
+		// The column is the new event time. A local bound is taken by its plain value, and so stops
+		// being the bound of a window.
 		case expr.SameText(columns[i].Read, time) && t.Local != nil:
 			*own = eventtime.Exactly(0)
 		case expr.SameText(columns[i].Read, time):
 			own.Lag, own.Nullable = eventtime.Span{}, false
+		// Two bounds of one window have a fixed distance. For any other column, the uncertainties
+		// of both lags add up.
 		case own.SharesWindow(t) && t.Local == nil:
 			own.Lag = eventtime.Exactly(t.FromEnd - own.FromEnd).Lag
 		default:
@@ -95,7 +103,9 @@ func ReadsRepeatedBound(e *expr.Expr, inputs []Column) bool {
 	return slices.ContainsFunc(inputs, func(in Column) bool { return in.Repeats && expr.Includes(e, in.Read) })
 }
 
-// WindowColumns returns the bounds, for the records in the window or for its results once it has closed.
+// WindowColumns returns the columns window_start, window_end and window_time of w, in that order.
+// If closed is true, their timings describe the results that a window emits when it closes.
+// Otherwise they describe the input records, each with the bounds of its window.
 func WindowColumns(w *eventtime.Window, closed bool) []Column {
 	columns := windowColumnsInUTC(w, closed)
 	w.LocalTimings(&columns[0].Timing, &columns[1].Timing, &columns[2].Timing)
@@ -115,6 +125,8 @@ func windowColumnsInUTC(w *eventtime.Window, closed bool) []Column {
 	columns := []Column{
 		{Name: "window_start", Read: w.Start}, {Name: "window_end", Read: w.End}, {Name: "window_time", Read: w.Time},
 	}
+	// The result of a session has its window_end as the event time. Its start has no timing,
+	// because a session can have any length.
 	if w.Gap > 0 {
 		columns[1].Timing, columns[2].Timing = eventtime.Exactly(0), eventtime.Exactly(1)
 		ends := &eventtime.Window{Size: 1, Every: 1} // a session may end at any time

@@ -21,7 +21,8 @@ type Group struct {
 	Aggregates []Aggregate
 	// Window is nil for a group that never closes.
 	Window *eventtime.Window
-	// Retime is nil if Window goes by the event time of the input. It follows Inputs.
+	// Retime is nil if Window goes by the event time of the input. It runs after Inputs are
+	// computed, and reads those fields.
 	Retime *eventtime.Retime
 	// Global is true without GROUP BY, where an empty input has a result.
 	Global bool
@@ -46,7 +47,8 @@ type Aggregate struct {
 	OfNothing *expr.Expr
 }
 
-// Limit returns the number after the argument of a list, and 0 for other functions.
+// Limit returns the limit on the number of values that an aggregate of the collect family takes as
+// its second argument. It returns 0 for other functions.
 func (a Aggregate) Limit() int {
 	if slices.Contains([]string{"collect", "collect_sorted", "collect_distinct", "collect_once"}, a.Function) {
 		return function.MaxListed
@@ -54,11 +56,13 @@ func (a Aggregate) Limit() int {
 	return 0
 }
 
-// Total describes the rows of the empty grouping sets, which an empty input has too.
+// Total describes the grand totals of a group: the rows of its empty grouping sets, such as the
+// last set of a ROLLUP. SQL has those rows even if the input is empty.
 type Total struct {
-	// Is tells them from the other results of the group.
+	// Is is the condition that holds for a grand total, and for no other result of the group.
 	Is *expr.Expr
-	// Rows makes a record for each of them, and Key computes its key.
+	// Rows and Key make the grand totals of an empty input. Rows is a list with one record for
+	// each, and Key computes the key of such a record.
 	Rows, Key *expr.Expr
 }
 
@@ -71,7 +75,7 @@ func (g GroupingSets) InAll(keys []*expr.Expr) []*expr.Expr {
 	return slices.DeleteFunc(slices.Clone(keys), func(key *expr.Expr) bool { return g != nil && g.Lacking(key) != nil })
 }
 
-// Lacking returns the numbers of the sets without a key.
+// Lacking returns the numbers of the sets that do not group by key, as literals.
 func (g GroupingSets) Lacking(key *expr.Expr) (numbers []*expr.Expr) {
 	for i, set := range g {
 		if _, has := slices.BinarySearchFunc(set, key.Text, func(e *expr.Expr, text string) int {

@@ -25,7 +25,8 @@ const (
 	Regular
 )
 
-// Join is a checked join. Its sides may be swapped, so Type is never syntax.Right.
+// Join is a checked join. The checker may swap its sides, so that a RIGHT JOIN becomes a LEFT JOIN.
+// Type, which is a constant such as syntax.Inner, is therefore never syntax.Right.
 type Join struct {
 	Kind        JoinKind
 	Type        string
@@ -34,12 +35,14 @@ type Join struct {
 	WrittenType string
 	// Alias is that of the right side as it is written.
 	Alias string
-	// Between holds the right event time minus the left one.
+	// Between is the range of the right event time minus the left one within which two rows match.
 	Between eventtime.Span
 	// WindowEnd is set for an interval join whose rows wait for their whole window. For a row of either side,
 	// it gives the time at which that window closes.
 	WindowEnd *expr.Expr
-	// On has the further conditions that the verb checks, and Filter those that follow it. Each may be nil.
+	// On and Filter are the conditions besides the keys and the time bounds. The verb join checks
+	// On to decide whether two rows match. A filter after the join applies Filter to the results.
+	// Each may be nil.
 	On, Filter *expr.Expr
 	// RowTime is set for AsOf with a left side that changes. Each row reads the table at that time.
 	// History is the TTL of the table's replaced versions, as in Group.
@@ -49,31 +52,37 @@ type Join struct {
 	Broadcast bool
 	// OnArrival is true for a regular join that does not wait for the watermark.
 	OnArrival bool
-	// Movable is true for a comma join that has another key in another order.
+	// Movable is true for one of several inner joins in a FROM that can also run in a second order.
+	// The key of its results depends on that order.
 	Movable bool
-	// LeftIsParameters is true if the left side has the distinct values for which a subquery is computed.
+	// LeftIsParameters is true if the join computes a correlated subquery, such as one with y.price
+	// > x.price. Its left side then has the distinct values of x.price, the parameters.
 	LeftIsParameters bool
-	// CountsChangingRows is true for a scalar subquery whose second row, which is an error, may exist
-	// only between two changes.
+	// CountsChangingRows is true if the join adds the value of a scalar subquery whose rows can be
+	// updated or deleted. More than one row is an error there, and the subquery may have two for a
+	// moment if a new row arrives before the old one leaves.
 	CountsChangingRows bool
 
-	// KeyParts has the values that the keys of any other join than a regular one compare.
+	// KeyParts has the equalities that make up the key of a join that is not Regular.
 	KeyParts []Comparison
 	// Equal has the parts of the keys of a regular join.
 	Equal []Comparison
-	// ReadIf has conditions on the left side. The value of a subquery is read only if they all hold.
+	// ReadIf is for a join that adds the value of a subquery. It has conditions on the left side
+	// without which the query does not read that value. An error of the join in other rows is
+	// ignored; see analysis.Guards.
 	ReadIf []*expr.Expr
-	// Infers is true if the time bounds may rely on the weaker timings that are marked as Inferred.
+	// Infers is true if the time bounds may also rely on timings with eventtime.Timing.Inferred.
 	Infers bool
 }
 
-// Filters reports whether the result has only rows of the left side.
+// Filters reports whether j is a semi or an anti join, which only selects rows of the left side.
 func (j *Join) Filters() bool { return j.Type == syntax.Semi || j.Type == syntax.Anti }
 
-// Bounded reports whether a side has Until.
+// Bounded reports whether the rows of a side leave the state at a time bound, Side.Until.
 func (j *Join) Bounded() bool { return j.Left.Until != nil || j.Right.Until != nil }
 
-// OfSides returns e, which reads the carried fields, as the verb join sees them.
+// OfSides returns e, which reads carried fields, with the prefix "left." or "right." before each
+// field. The options of the verb join name the fields in that way.
 func (j *Join) OfSides(e *expr.Expr) *expr.Expr {
 	name, args := e.Name, make([]*expr.Expr, len(e.Args))
 	if e.Op == expr.Field && j.Left.Has(e) {
@@ -89,8 +98,9 @@ func (j *Join) OfSides(e *expr.Expr) *expr.Expr {
 	return result
 }
 
-// FilterByFunctions moves the conditions of an inner join that call a function from On to Filter, where
-// the function can read both sides. So do the later conditions, which such a call may guard.
+// FilterByFunctions moves the first condition of an inner join that calls a user's function from On
+// to Filter. Such a call runs in an operator of its own, which can read both sides only after the
+// join. All later conditions move too, because the call may exclude rows for which they would fail.
 func (j *Join) FilterByFunctions() {
 	if j.Type != syntax.Inner || !j.On.CallsFunction() {
 		return
@@ -105,6 +115,7 @@ func (j *Join) FilterByFunctions() {
 
 // Comparison is a condition of the form right op left, with one operand from each side.
 type Comparison struct {
+	// Of is the whole condition from which Left and Right are taken. It is nil in Join.KeyParts.
 	Of, Left, Right *expr.Expr
 	Op              string
 }

@@ -12,7 +12,7 @@ import (
 type Over struct {
 	// Input has a Query or another Over. All its columns are passed on.
 	Input *Relation
-	// Role tells the Over from the others of its query.
+	// Role ends the name of the operator, and so tells the Over from the others of its query.
 	Role string
 	// Key is a ROW of the partition.
 	Key *expr.Expr
@@ -27,7 +27,7 @@ type Over struct {
 	// Retime is nil if the order is that of arrival, or of the event time of Input.
 	Retime *eventtime.Retime
 
-	// Time is the index of the order among the columns of the query.
+	// Time is the index of the time column of ORDER BY among the columns of the query.
 	Time int
 	// Moves is true if that column has no fixed distance from the event time of the query's input.
 	Moves bool
@@ -39,10 +39,12 @@ type OverCall struct {
 	// Offset and Default belong to lag and lead. Default may be nil.
 	Offset  string
 	Default *expr.Expr
-	// Preceding counts rows, or with Range milliseconds. It may be Unbounded.
+	// Preceding is how far the frame reaches back: in rows, or in milliseconds if Range is true. It
+	// may be bind.Unbounded.
 	Preceding int64
 	Range     bool
 
+	// Read reads the result of the call from the records of the Over.
 	Read *expr.Expr
 }
 

@@ -18,9 +18,11 @@ const (
 	Top RankKind = iota
 	// First passes the first row of a stream.
 	First
-	// Regroup gives the rows of a top-N another key, with Rank.Aggregates.
+	// Regroup gives the rows of a top-N another key. It runs as an aggregate, Rank.Aggregates,
+	// whose result is one whole row packed into a string; see Rank.Unpacked.
 	Regroup
-	// Rekey gives a table the key of a sink. Rank.Key is that key, and no ROW.
+	// Rekey gives a table the key of a sink. Rank.Key is then the key as the sink writes it, and
+	// not a ROW of a partition.
 	Rekey
 )
 
@@ -30,25 +32,26 @@ type Rank struct {
 	// Input has a Query. Fields are its columns that the state needs, sorted by field.
 	Input  *Relation
 	Fields []Column
-	// Key is a ROW of the partition.
+	// Key is a ROW of the values of PARTITION BY. By is the order, and Limit the N of the top-N.
 	Key        *expr.Expr
 	By         []Term
 	Limit      int
 	Aggregates []Aggregate
 	// Window is set if the partition has a bound of a window.
 	Window *eventtime.Window
-	// Until is set with a Window if a record may precede the last slide of its window. It computes
-	// the time at which the partition closes.
+	// Until computes the time at which a partition is final. It is set, beside Window, if the
+	// records of one partition need not fall into a single Window; see eventtime.Timing.Deadline.
 	Until *expr.Expr
 	// Retime is set for a first row by another time than the event time.
 	Retime *eventtime.Retime
-	// Ties is "rank" or "dense_rank" for those functions. PlaceField then has their result.
+	// Ties is "rank" or "dense_rank" for those functions, and empty for ROW_NUMBER. With Ties, the
+	// field expr.PlaceField has the function's result.
 	Ties string
 	// Deduplicates is true for one row by time, and OnArrival if that time is PROCTIME().
 	Deduplicates, OnArrival bool
 	// LatestWins is true if Key is that of a sink, which gets the latest of the rows that share it.
 	LatestWins bool
-	// UniqueKey is true if no two rows can share that key.
+	// UniqueKey is true if no two rows of the input can have the same key in that sink.
 	UniqueKey bool
 	// TTL limits the state. It is a duration, connector.Forever, or empty.
 	TTL string
@@ -82,17 +85,21 @@ type Numbering struct {
 	Unlimited *Relation
 	// ByJoin is set for RANK and DENSE_RANK. It returns all rows with their ranks, or nil after an error.
 	ByJoin func() *Relation
-	// PartitionColumns and SortColumns have indexes of its columns.
+	// PartitionColumns and SortColumns have the values of PARTITION BY and ORDER BY, as indexes of
+	// Candidates.Columns.
 	PartitionColumns, SortColumns []int
-	// Number is the index of ROW_NUMBER, or -1.
+	// Number is the index of ROW_NUMBER in Candidates.Columns, or -1 if the query has none.
 	Number int
 	TTL    string
-	// Ranks has the result for each limit.
+	// Ranks caches the Rank for each limit that a reader has set.
 	Ranks map[int]*Relation
 }
 
 // HasTwoForms reports whether the ranking can be planned in two ways, depending on whether the
 // planner relies on what it has inferred about a time column. n may be nil.
+//
+// That is so if StartsByOtherTime holds, or if PARTITION BY has a window bound whose timing is only
+// inferred. clause.StreamForms explains the choice between the forms.
 func (n *Numbering) HasTwoForms() bool {
 	if n == nil {
 		return false

@@ -19,8 +19,11 @@ type Recognize struct {
 	Key     *expr.Expr
 	ThenBy  []Term
 	Pattern rowpattern.Pattern
-	Skip    string
-	// Conditions has each variable as a Field. A condition reads either the input or Tested.
+	// Skip is the clause AFTER MATCH SKIP, as the option skip of the verb spells it.
+	Skip string
+	// Conditions has the entries of DEFINE, each with its variable as Field and its condition as
+	// Value. A condition that needs only the current row reads the fields of the input. Any other
+	// reads the fields of Tested.
 	Conditions []Column
 	// Tested and Measured have, by field, the values that DEFINE and MEASURES read.
 	Tested, Measured map[string]MatchValue
@@ -28,7 +31,7 @@ type Recognize struct {
 	// connector.Forever, or empty.
 	Within int64
 	TTL    string
-	// Limit is 0 for the default.
+	// Limit is the most partial matches of one key, or 0 for the default of the verb.
 	Limit int
 	// Timeouts adds a row for each partial match that runs out of time.
 	Timeouts bool
@@ -40,5 +43,6 @@ type MatchValue struct {
 	Pos                syntax.Pos
 	// Argument is nil for count().
 	Argument *expr.Expr
-	Offset   int
+	// Offset is the distance in rows that FIRST, LAST or PREV asks for, as in LAST(A.x, 2).
+	Offset int
 }

@@ -21,7 +21,9 @@ type Relation struct {
 	Facts
 	// Previously is the name that the relation had before the user renamed it, or empty.
 	Previously string
-	// Hidden are further fields of a Query, which SQL cannot name; see positionsOf in package ranks.
+	// Hidden are further fields of the records, which SQL cannot name. They hold the position of a
+	// row among those that UNNEST has made of one record, which breaks ties in a later rank; see
+	// positionsOf in package ranks.
 	Hidden []Column
 
 	// Recognize is set for MATCH_RECOGNIZE.
@@ -47,7 +49,8 @@ type Relation struct {
 	SessionRows func() *Relation
 	// Scan caches the rows of a filesystem or a jdbc table as a stream; see catalog.Tables.ScanOf.
 	Scan *Relation
-	// Untimed is the second source of a table, for lookups of its current rows.
+	// Untimed caches a second source, without event time, for a table with a WATERMARK. Lookups of
+	// the current rows read that one, so that they never wait for the watermark.
 	Untimed *Relation
 	// Retimed caches a copy of the relation whose event time is the Kafka timestamp.
 	Retimed *Relation
@@ -98,13 +101,14 @@ type Facts struct {
 	// row for each record of a stream.
 	Grows bool
 
-	// Branches counts the inputs of the unions and joins upstream of the relation, with all views
-	// written out.
+	// Branches counts the inputs of the unions and joins upstream of the relation. A view counts
+	// again for each use.
 	Branches int
 	KeyForm  KeyForm
 	// Versioned is true for a table whose changes have the event times of their rows.
 	Versioned bool
-	// Loadable is true for a table that consists of topics with a PRIMARY KEY and no WATERMARK.
+	// Loadable is true for a table that a job can read to its end before the first lookup in it. It
+	// is computed only from topics of changing rows that have no WATERMARK.
 	Loadable bool
 }
 
@@ -140,7 +144,8 @@ type Query struct {
 	DropsNulls bool
 }
 
-// AddToNames appends role to the current and the former name of r.
+// AddToNames appends role, a suffix such as "-proctime", to Name and, if that is set, to
+// Previously.
 func (r *Relation) AddToNames(role string) {
 	r.Name += role
 	if r.Previously != "" {

@@ -33,7 +33,8 @@ type Side struct {
 	BeforeJoin []Column
 }
 
-// Carried returns the columns that the query uses, sorted by field. There is at least one.
+// Carried returns the columns that the query uses, sorted by field. If it uses none, as COUNT(*)
+// may, a constant column stands in, so that each row still has a value.
 func (s *Side) Carried() (columns []Column) {
 	for _, c := range s.Used {
 		columns = append(columns, c)
@@ -52,7 +53,7 @@ func (s *Side) Has(e *expr.Expr) bool {
 	return !slices.ContainsFunc(e.Args, func(arg *expr.Expr) bool { return !s.Has(arg) })
 }
 
-// Holds reports whether e is a column with the given part of the unique key.
+// Holds reports whether e reads a column of s that holds part, which is a part of the unique key.
 func (s *Side) Holds(e *expr.Expr, part Column) bool {
 	return slices.ContainsFunc(s.Columns, func(c Column) bool {
 		return c.Read.Text == e.Text && c.holdsPart(part)
@@ -70,11 +71,13 @@ func (s *Side) OpenParts(values []*expr.Expr) []Column {
 	}
 	parts := slices.Clone(s.Input.Key)
 	for i, part := range parts {
+		// Messages show these names, so they get the alias, as in o.id.
 		if s.Input.Join == nil && !isHiddenPart(part) {
 			parts[i].Name = s.Alias + "." + part.Name
 		}
 	}
 
+	// Keep the columns that values read, and drop each part that those columns determine.
 	given := slices.DeleteFunc(slices.Clone(s.Columns), func(c Column) bool {
 		return !slices.ContainsFunc(values, func(e *expr.Expr) bool { return expr.SameText(e, c.Read) })
 	})

@@ -15,7 +15,9 @@ import (
 // UniqueKey has the parts of the unique key of a table. Columns with the same FromKey hold the same part.
 type UniqueKey []Column
 
-// IsDeterminedBy reports whether no two rows agree in all reads.
+// IsDeterminedBy reports whether the values of reads identify a row: two rows with different keys
+// always differ in one of them. Each read is a part of the key, perhaps converted to another type;
+// see Column.KeyRead.
 func (k UniqueKey) IsDeterminedBy(reads []unique.Read) bool {
 	key := unique.List()
 	for _, part := range k {
@@ -41,11 +43,14 @@ func (k UniqueKey) Index(c Column) int { return slices.IndexFunc(k, c.holdsPart)
 // Has reports whether c holds a part of k.
 func (k UniqueKey) Has(c Column) bool { return k.Index(c) >= 0 }
 
+// holdsPart reports whether c and part are read from the same place in the key. A column without
+// FromKey is not in the key.
 func (c Column) holdsPart(part Column) bool {
 	return c.FromKey != nil && part.FromKey != nil && expr.SameText(c.FromKey, part.FromKey)
 }
 
-// KeyRead returns c, which must have a FromKey, as a value of another type.
+// KeyRead describes c, which must have a FromKey, for package unique: as its part of the key,
+// converted to the type as. The zero type means no conversion.
 func (c Column) KeyRead(as types.Type) unique.Read {
 	return unique.Read{Path: []string{c.FromKey.Text}, As: as}
 }
@@ -53,7 +58,7 @@ func (c Column) KeyRead(as types.Type) unique.Read {
 // The records of a regular join have the identities of both rows as their key. Facts.Key lists the
 // columns that determine such a pair. Their FromKey only tells the parts apart, and is never computed.
 
-// KeyMark returns such a FromKey.
+// KeyMark returns a FromKey that only identifies the part called name, and must not be computed.
 func KeyMark(name string, t types.Type) *expr.Expr {
 	return expr.New(expr.Part, "KEY", t, expr.StringLiteral(expr.ShortHash(name)))
 }

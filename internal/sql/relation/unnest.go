@@ -11,11 +11,13 @@ import (
 
 // Unnest repeats each row for the elements of an ARRAY or a MAP.
 type Unnest struct {
+	// Parent is the input whose rows are repeated.
 	Parent *Side
 	Alias  string
 	// Lookup is set if the rows of a database take the place of the elements.
 	Lookup *Lookup
 
+	// Collection computes the ARRAY or the MAP from a row of the parent.
 	Collection *expr.Expr
 	// Outer keeps a row without elements.
 	Outer bool
