@@ -6,6 +6,8 @@ import (
 	"github.com/weirstream/weir/internal/sql/types"
 )
 
+// aggregates returns all aggregates: the basic ones, and those of derivedAggregates and
+// groupAggregates.
 func aggregates() Group {
 	const doc = "Aggregates skip nulls. Without a value, `COUNT` gives 0 and the others give null, " +
 		"unless the table says otherwise. Each takes `FILTER (WHERE ...)`."

@@ -6,6 +6,9 @@ import (
 	"github.com/weirstream/weir/internal/sql/types"
 )
 
+// This file declares the functions that take arrays and maps. nested.go has those that build such
+// values and select their elements.
+
 func arrayFunctions() Group {
 	const doc = "Positions count from 1. Where elements are compared with each other, null equals null."
 	return Group{"Functions of arrays", doc, []Function{{
@@ -103,6 +106,8 @@ func withElement(args []Arg) (types.Type, error) {
 	return args[0].Type, err
 }
 
+// elementPosition is the rule of ARRAY_POSITION(array, value), which converts its arguments as
+// ARRAY_CONTAINS does.
 func elementPosition(args []Arg) (types.Type, error) {
 	_, err := contains(args)
 	return types.Of(types.Int), err
@@ -131,6 +136,7 @@ func mapEntries(args []Arg) (types.Type, error) {
 	return types.ArrayOf(types.Nest(types.Struct, key, types.Member{Name: "value", Type: value})), err
 }
 
+// mapFromArrays is the rule of MAP_FROM_ARRAYS(keys, values).
 func mapFromArrays(args []Arg) (types.Type, error) {
 	key, err := element(args)
 	if err != nil {

@@ -6,6 +6,7 @@ import (
 	"github.com/weirstream/weir/internal/sql/types"
 )
 
+// documents returns the functions that read and build JSON documents in strings.
 func documents() Group {
 	const doc = "A path starts with `$`, and has the steps `.name`, `[\"name\"]` and `[0]`. " +
 		"Invalid JSON has nothing at any path." +

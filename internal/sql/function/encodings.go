@@ -79,6 +79,7 @@ func encodings() Group {
 	}}}
 }
 
+// hexadecimal is the rule of HEX, which takes an integer, a string, bytes or NULL.
 func hexadecimal(args []Arg) (types.Type, error) {
 	if t := args[0].Type; !t.IsInteger() && !classes["data"].accepts(t) && t.Kind != types.Null {
 		return t, errTypes

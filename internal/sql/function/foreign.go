@@ -9,6 +9,7 @@ func Foreign() []Lack {
 			`s, '\p{Lu}', 'X'), '\p{Ll}', 'x'), '\d', 'n'), '[^Xxn]', '-')`
 		hide = "replace a part of the string"
 	)
+	// Each entry has the names, the advice and an example of the replacement.
 	return []Lack{
 		{"MASK", "replace each class of characters", masked},
 		{"MASK_KEEP_LEFT", hide, "RPAD(LEFT(s, 4), CHAR_LENGTH(s), '*')"},

@@ -1,5 +1,11 @@
 // Package function defines the operators, functions and aggregates of SQL: their names, types and
 // documentation. Package topology/internal/eval/sqleval computes them.
+//
+// Most files declare a [Group] of functions, which is a section of the manual, and their type
+// rules. A type rule gets the arguments of a call in their SQL order, after they have been matched
+// with Function.Params. It returns the type of the result. Where it changes the Type of an
+// argument, the caller converts that argument to the new type. A generated function is one that the
+// compiler writes into a pipeline file, and that a user sees only in EXPLAIN.
 package function
 
 import (
@@ -28,6 +34,7 @@ type Function struct {
 	// It names the cast of package implied that converts the string.
 	ReadsTimes string
 
+	// result is the type rule.
 	result rule
 	// isGenerated marks a function that the compiler writes, and that Weir does not suggest to users.
 	isGenerated bool
@@ -56,6 +63,8 @@ type class struct {
 
 func is(k types.Kind) func(types.Type) bool { return func(t types.Type) bool { return t.Kind == k } }
 
+// classes has the parameter types that Function.Params can name. An argument for 'literal' or unit
+// must also be a string literal.
 var classes = map[string]class{
 	"any":        {types.Type.IsScalar, types.Null},
 	"value":      {types.Type.IsStorable, types.Null},
@@ -80,6 +89,7 @@ var classes = map[string]class{
 	"data":      {func(t types.Type) bool { return t.Kind == types.String || t.Kind == types.Bytes }, types.String},
 }
 
+// index has each function by its name in upper case, and by its aliases.
 var index = sync.OnceValue(func() map[string]*Function {
 	byName := map[string]*Function{}
 	for _, g := range All() {
@@ -104,6 +114,7 @@ func (f *Function) Signature() string { return f.Name + "(" + f.Params + ")" }
 
 // Resolve returns the type of a call. It changes the Type of each argument that must be converted.
 func (f *Function) Resolve(args []Arg) (result types.Type, err error) {
+	// An error message lists the types of at most eight arguments.
 	var given []string
 	for _, a := range args[:min(len(args), 8)] {
 		given = append(given, a.Type.String())
@@ -130,10 +141,12 @@ func (f *Function) fits(args []Arg) bool {
 	}
 	params := strings.Split(f.Params, ", ")
 	tooMany := len(args) > len(params) && !strings.Contains(f.Params, "...")
+	// Arguments may be missing only if the first parameter without one is optional.
 	if tooMany || len(args) < len(params) && params[len(args)][0] != '[' {
 		return false
 	}
 	for i := range args {
+		// Arguments beyond the list belong to the last parameter, which repeats.
 		a, name := &args[i], strings.Trim(params[min(i, len(params)-1)], "[].")
 		switch c := classes[name]; {
 		case (name == "'literal'" || name == "unit") && !(a.Literal && c.accepts(a.Type)):

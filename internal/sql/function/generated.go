@@ -5,6 +5,8 @@ import (
 	"github.com/weirstream/weir/internal/sql/types"
 )
 
+// generated returns the functions that the compiler writes for keys, formats, time zones, windows
+// and lists. They are declared like any other, because a pipeline file holds them as SQL text.
 func generated() Group {
 	functions := generatedFunctions()
 	for i := range functions {

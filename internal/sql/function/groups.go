@@ -7,8 +7,13 @@ import (
 	"github.com/weirstream/weir/internal/sql/types"
 )
 
-// MaxListed is the highest limit of a list in the verb aggregate, which compiler.whole_lists lifts.
-// MaxCopies limits the equal rows in the result of EXCEPT ALL and INTERSECT ALL.
+// This file declares the further aggregates of GROUP BY, and the generated functions that turn a
+// collected list into the result of an aggregate such as LISTAGG. It has nothing to do with the
+// type Group.
+
+// MaxListed is the highest limit on the number of values that collect takes in the verb aggregate.
+// With the setting compiler.whole_lists, that limit stands for any number of values. MaxCopies
+// limits the equal rows in the result of EXCEPT ALL and INTERSECT ALL.
 const (
 	MaxListed = 1000
 	MaxCopies = 10_000
@@ -118,6 +123,7 @@ func sortedValues(args []Arg) (types.Type, error) {
 	return types.ArrayOf(fields[0].Type), nil
 }
 
+// joinedValues is the type rule of the functions that make one string of an array of strings.
 func joinedValues(args []Arg) (types.Type, error) {
 	if list := args[0].Type; list.Kind != types.Array || list.Element().Kind != types.String {
 		return list, errTypes
@@ -151,6 +157,7 @@ func valueCounts(args []Arg) (types.Type, error) {
 	return mapOf(types.Of(types.Int)), err
 }
 
+// countedValues is the type rule of COUNTED_VALUES, which takes a map from values to their counts.
 func countedValues(args []Arg) (types.Type, error) {
 	if !args[0].Type.Element().IsInteger() {
 		return types.Type{}, errTypes
@@ -158,6 +165,7 @@ func countedValues(args []Arg) (types.Type, error) {
 	return mapKeys(args)
 }
 
+// sortKey is the type rule of SORT_KEY. It takes any value that has no MAP in it.
 func sortKey(args []Arg) (types.Type, error) {
 	if t := args[0].Type; t.Holds(types.Map) {
 		return t, fmt.Errorf("a value of type %s has no order; sort by its parts", t)

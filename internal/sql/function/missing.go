@@ -52,9 +52,10 @@ func Missing(name string) string {
 	return ""
 }
 
-// Hint returns ", did you mean NAME?" for an unknown function, or "". A similar name often has another
-// meaning, as SUM_IF and COVAR_POP show, so it corrects only one keystroke in a name of four or more
-// letters. Foreign has the functions of other systems that are that near to one of Weir.
+// Hint returns ", did you mean NAME?" for an unknown function, or "". A similar name often has
+// another meaning: COVAR_POP is not VAR_POP. So Hint corrects only one keystroke in a name of four
+// or more letters, and never suggests an operator. A real function of another system that is only
+// one keystroke from one of Weir belongs in Foreign, which gives it proper advice.
 func Hint(name string) string {
 	const shortest = 4
 	hidden := operators().Functions

@@ -8,6 +8,7 @@ import (
 	"github.com/weirstream/weir/internal/sql/types"
 )
 
+// nested returns the basic functions that build arrays, maps and rows, and read their elements.
 func nested() Group {
 	const doc = "A `value` is of any type, nested or not. A result has at most 16 MiB."
 	return Group{"Arrays, maps and rows", doc, []Function{{
@@ -38,8 +39,11 @@ func nested() Group {
 
 var errUntyped = errors.New("a NULL in an ARRAY, a MAP or a ROW needs a type; write CAST(NULL AS ...)")
 
+// split is the type rule of the functions that return an array of strings.
 func split([]Arg) (types.Type, error) { return types.ArrayOf(types.Of(types.String)), nil }
 
+// array is the type rule of ARRAY[value, ...] and ARRAY_AGG. The values get their common type,
+// which cannot be found if all are bare NULLs.
 func array(args []Arg) (types.Type, error) {
 	t, err := unify(args)
 	if err == nil && t.Kind == types.Null {
@@ -108,6 +112,7 @@ func valueOfKey(args []Arg) (types.Type, error) {
 func namedRow(args []Arg) (types.Type, error) {
 	values, err := valuesOf(args)
 	var fields []types.Member
+	// An argument that is no literal has an empty Text, so the empty name counts as taken.
 	taken := map[string]bool{"": true}
 	for i, v := range values {
 		name := args[2*i].Text
@@ -157,4 +162,5 @@ func jsonObject(args []Arg) (types.Type, error) {
 	return types.Of(types.String), err
 }
 
+// written is the type rule of JSON_TIME, which turns the times and bytes in a value into strings.
 func written(args []Arg) (types.Type, error) { return args[0].Type.Written(), nil }

@@ -103,7 +103,8 @@ func trigonometry() Group {
 	}}}
 }
 
-// withCarry returns the type of a number that is rounded to unknown places.
+// withCarry returns the type of ROUND(x, places) if x has the type t and places is no literal. A
+// DECIMAL gets one more whole digit, because 9.99 may round to 10.00.
 func withCarry(t types.Type) types.Type {
 	if t.Kind == types.Decimal {
 		t.Precision = min(t.Precision+1, types.MaxPrecision)

@@ -7,6 +7,8 @@ import (
 	"github.com/weirstream/weir/internal/sql/types"
 )
 
+// operators returns the operations that SQL writes with symbols or keywords, and not as calls. Each
+// is declared as a function whose arguments are its operands.
 func operators() Group {
 	const doc = "An operator gives null if an operand is null, unless the table says otherwise. " +
 		"`NOT IN`, `IS NOT NULL` and the like negate.\n\n" +
@@ -108,6 +110,8 @@ func predicates() []Function {
 	}}
 }
 
+// selectors returns the operators that pick a value. "CASE" is the form with conditions, and "CASE
+// OF" is CASE x WHEN value THEN ...
 func selectors() []Function {
 	return []Function{{
 		Name: "CASE", Params: "value...", result: choice(0, conditions),
@@ -149,8 +153,10 @@ func compareOrder(args []Arg) (types.Type, error) {
 	isString := func(a Arg) bool { return a.Type.Kind == types.String }
 	number, err := unify(slices.DeleteFunc(slices.Clone(args), isString))
 	switch {
+	// This is no mix of strings and numbers, so the usual rule applies.
 	case err != nil, !number.IsNumber(), !slices.ContainsFunc(args, isString):
 		return compare(args)
+	// Beside a DOUBLE, the strings are converted to DOUBLE.
 	case number.Kind == types.Double:
 		convertEach(args, is(types.String), number)
 		return compare(args)
@@ -160,7 +166,8 @@ func compareOrder(args []Arg) (types.Type, error) {
 	return types.Of(types.Boolean), nil
 }
 
-// compareList is the rule of IN. The first argument decides between strings and numbers.
+// compareList is the rule of x IN (list), where x is the first argument. If x is a string, the
+// numbers in the list are compared as text. If x is a number, the strings are read as numbers.
 func compareList(args []Arg) (types.Type, error) {
 	if args[0].Type.Kind == types.String {
 		convertEach(args, types.Type.IsNumber, args[0].Type)

@@ -2,7 +2,9 @@ package function
 
 import "github.com/weirstream/weir/internal/sql/types"
 
-// The built-in functions of the verb apply. No function of a script can have such a name.
+// These name the built-in functions that supply a random seed, a UUID and the current watermark. An
+// operator with the verb apply calls them once for each row, as it calls a user's function. No
+// function of a script can have such a name.
 const (
 	SuppliedRandom    = "weir-random"
 	SuppliedUUID      = "weir-uuid"

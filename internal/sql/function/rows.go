@@ -2,7 +2,8 @@ package function
 
 import "github.com/weirstream/weir/internal/sql/types"
 
-// MaxRanks limits the rows of a top-N, and MaxHops the windows of one record, as the verbs do.
+// MaxRanks limits the N of a top-N, and MaxHops the number of windows into which one record falls.
+// The verbs of a pipeline file have the same limits.
 const (
 	MaxRanks = 1000
 	MaxHops  = 10_000
@@ -41,9 +42,11 @@ func rowFunctions() []Function {
 	}}
 }
 
+// hopStarts is the rule of HOP_STARTS and CUMULATE_ENDS, which both list window bounds.
 func hopStarts([]Arg) (types.Type, error) { return types.ArrayOf(types.Of(types.Timestamp)), nil }
 
-// withPairs is the rule of a function that has names and values after two arguments.
+// withPairs returns the rule of a function whose first two arguments are followed by pairs of a
+// field name and a value.
 func withPairs(result types.Kind) rule {
 	return func(args []Arg) (types.Type, error) {
 		_, err := valuesOf(args[2:])

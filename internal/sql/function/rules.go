@@ -9,8 +9,13 @@ import (
 	"github.com/weirstream/weir/internal/sql/types"
 )
 
+// This file has the type rules of the operators, and those of many functions for numbers, times and
+// aggregates. The package comment explains type rules.
+
+// gives returns the rule of a function whose result always has the kind k.
 func gives(k types.Kind) rule { return func([]Arg) (types.Type, error) { return types.Of(k), nil } }
 
+// likeFirst is the rule of a function whose result has the type of its first argument.
 func likeFirst(args []Arg) (types.Type, error) { return args[0].Type, nil }
 
 // unify converts all arguments to their common type, and returns it.
@@ -46,11 +51,13 @@ func compare(args []Arg) (types.Type, error) {
 	return types.Of(types.Boolean), err
 }
 
+// nullIf is the rule of NULLIF(a, b), which compares both and returns a or null.
 func nullIf(args []Arg) (types.Type, error) {
 	_, err := compare(args)
 	return args[0].Type, err
 }
 
+// conditions checks that the tests of a CASE or an IF are booleans. A bare NULL is allowed too.
 func conditions(args []Arg) (types.Type, error) {
 	t, err := unify(args)
 	if err != nil || t.Kind != types.Boolean && t.Kind != types.Null {
@@ -59,7 +66,9 @@ func conditions(args []Arg) (types.Type, error) {
 	return t, nil
 }
 
-// choice is the rule of a CASE with the given number of operands before its first WHEN.
+// choice returns the rule of a CASE or an IF. The arguments are the operands, then pairs of a test
+// and a result, and last the value of ELSE. operands is 1 for CASE x WHEN ..., and otherwise 0. The
+// rule ofTests checks the operand and the tests together. The results get their common type.
 func choice(operands int, ofTests rule) rule {
 	return func(args []Arg) (types.Type, error) {
 		const tests, results = 0, 1
@@ -83,7 +92,9 @@ func choice(operands int, ofTests rule) rule {
 	}
 }
 
-// arithmetic is the rule of one of + - * / %.
+// arithmetic returns the rule of one of + - * / %. A single argument means a sign, as in -x. The
+// operands of a decimal operation keep their own types. Other numbers are converted to their common
+// type.
 func arithmetic(op byte) rule {
 	return func(args []Arg) (types.Type, error) {
 		a, b := args[0].Type, args[len(args)-1].Type
@@ -100,6 +111,7 @@ func arithmetic(op byte) rule {
 			return common, errTypes
 		case common.Kind == types.Decimal && len(args) == 2 && a.IsNumber() && b.IsNumber():
 			return decimalResult(op, a, b), nil
+		// A decimal with a sign, or beside a NULL, keeps its type.
 		case common.Kind == types.Decimal:
 			return common, nil
 		}
@@ -107,6 +119,10 @@ func arithmetic(op byte) rule {
 	}
 }
 
+// decimalResult returns the type of a op b, where one operand is a DECIMAL and the other a DECIMAL
+// or an integer. whole counts the digits before the point, and scale those after it. A sum or a
+// difference gets one more whole digit for a carry, and a quotient gets at least six places. If the
+// total exceeds types.MaxPrecision, DecimalOf or FitDecimal decides which digits go.
 func decimalResult(op byte, a, b types.Type) types.Type {
 	wholeA, wholeB := a.WholeDigits(), b.WholeDigits()
 	whole, scale := max(wholeA, wholeB)+1, max(a.Scale, b.Scale)
@@ -139,12 +155,14 @@ func withInterval(op byte, a, b types.Type) (types.Type, error) {
 	switch {
 	case op == '*' && a.IsNumber():
 		return b, nil
+	// An interval moves a time, or combines with another interval of the same type.
 	case (op == '+' || op == '-') && (a.IsTemporal() || a == b):
 		return a, nil
 	}
 	return a, errTypes
 }
 
+// doubles converts all arguments to DOUBLE, which is also the type of the result.
 func doubles(args []Arg) (types.Type, error) {
 	for i := range args {
 		args[i].Type = types.Of(types.Double)
@@ -152,6 +170,9 @@ func doubles(args []Arg) (types.Type, error) {
 	return args[0].Type, nil
 }
 
+// round is the rule of ROUND(number, places) and TRUNCATE, where places defaults to 0. Only a
+// DECIMAL changes its type. If it loses places, it gets one more whole digit, because 9.99 rounds
+// to 10.0. If places is no literal, it keeps its scale and gets that digit too.
 func round(args []Arg) (types.Type, error) {
 	t, places := args[0].Type, 0
 	if len(args) > 1 && !args[1].Literal {
@@ -171,6 +192,8 @@ func round(args []Arg) (types.Type, error) {
 	return types.DecimalOf(t.WholeDigits()+1+scale, scale), nil
 }
 
+// sign is the rule of SIGN, whose result has the type of its argument. A type such as DECIMAL(2,2)
+// cannot hold 1, and so gets a whole digit.
 func sign(args []Arg) (types.Type, error) {
 	if t := args[0].Type; t.Kind == types.Decimal && t.WholeDigits() == 0 {
 		return types.DecimalOf(t.Precision+1, t.Scale), nil
@@ -180,6 +203,7 @@ func sign(args []Arg) (types.Type, error) {
 
 var errNoDate = errors.New("a TIME has no date; use HOUR, MINUTE, SECOND or MILLISECOND")
 
+// extract is the rule of EXTRACT(unit FROM value), whose arguments are the unit and the value.
 func extract(args []Arg) (types.Type, error) {
 	ofClock := []string{"HOUR", "MINUTE", "SECOND", "MILLISECOND", "MICROSECOND", "NANOSECOND"}
 	if args[1].Type.Kind == types.Time && !slices.Contains(ofClock, args[0].Text) {
@@ -188,6 +212,8 @@ func extract(args []Arg) (types.Type, error) {
 	return types.Of(types.BigInt), nil
 }
 
+// floor is the rule of FLOOR and CEIL. They take either a number, or a time and a unit. A TIME has
+// no date, so its unit must be shorter than a day.
 func floor(args []Arg) (types.Type, error) {
 	switch t := args[0].Type; {
 	case len(args) == 1 && (t.IsNumber() || t.Kind == types.Null):
@@ -202,6 +228,7 @@ func floor(args []Arg) (types.Type, error) {
 	return types.Type{}, errors.New("expected a number, or a time with a unit as in FLOOR(t TO HOUR)")
 }
 
+// dateTrunc is the rule of DATE_TRUNC(unit, time), which has the types of FLOOR(time TO unit).
 func dateTrunc(args []Arg) (types.Type, error) {
 	name := Arg{Text: types.UnitName(args[0].Text)}
 	if name.Text == "CENTURY" || name.Text == "MILLENNIUM" {
@@ -218,6 +245,9 @@ func unit(a Arg) (types.Unit, error) {
 	return u, nil
 }
 
+// timestampAdd is the rule of TIMESTAMPADD(unit, count, time). The result has the type of the time,
+// which is first widened if it could not show the change: to more digits for microseconds and
+// nanoseconds, and from a DATE to a TIMESTAMP for other units below a day.
 func timestampAdd(args []Arg) (types.Type, error) {
 	u, err := unit(args[0])
 	switch t := &args[2].Type; {
@@ -229,7 +259,8 @@ func timestampAdd(args []Arg) (types.Type, error) {
 	return args[2].Type, err
 }
 
-// dateFormat reads a string as a timestamp.
+// dateFormat is the rule of DATE_FORMAT(time, pattern). It converts a string or a NULL in place of
+// the time to a TIMESTAMP.
 func dateFormat(args []Arg) (types.Type, error) {
 	if t := &args[0].Type; t.Kind == types.String || t.Kind == types.Null {
 		*t = types.Of(types.Timestamp)
@@ -239,10 +270,13 @@ func dateFormat(args []Arg) (types.Type, error) {
 	return types.Of(types.String), nil
 }
 
+// toLocal is the rule of TO_LOCAL(instant, zone). The result keeps the digits of the instant.
 func toLocal(args []Arg) (types.Type, error) {
 	return types.Type{Kind: types.Timestamp, Precision: args[0].Type.Precision, Fine: args[0].Type.Fine}, nil
 }
 
+// fromLocal is the rule of FROM_LOCAL(time, zone, digits), where the time may be a string. The
+// optional digits are the precision of the resulting TIMESTAMP_LTZ.
 func fromLocal(args []Arg) (types.Type, error) {
 	if t := args[0].Type; !t.IsTemporal() && t.Kind != types.String {
 		return t, errTypes
@@ -258,6 +292,8 @@ func fromLocal(args []Arg) (types.Type, error) {
 	return types.TimestampOf(types.TimestampLTZ, digits), nil
 }
 
+// timestampDiff is the rule of TIMESTAMPDIFF(unit, from, to). A TIME cannot be compared with a
+// value that has a date. The result is an INT, or a BIGINT for microseconds and nanoseconds.
 func timestampDiff(args []Arg) (types.Type, error) {
 	if args[1].Type.IsTime() != args[2].Type.IsTime() {
 		return types.Type{}, errTypes
@@ -270,6 +306,7 @@ func timestampDiff(args []Arg) (types.Type, error) {
 	return types.Of(types.Int), err
 }
 
+// sum is the rule of SUM. A DECIMAL gets the greatest precision, and other numbers keep their type.
 func sum(args []Arg) (types.Type, error) {
 	if t := args[0].Type; t.Kind == types.Decimal {
 		return types.DecimalOf(types.MaxPrecision, t.Scale), nil
@@ -277,6 +314,7 @@ func sum(args []Arg) (types.Type, error) {
 	return args[0].Type, nil
 }
 
+// average is the rule of AVG. For a DECIMAL, it gives the type of the sum divided by the count.
 func average(args []Arg) (types.Type, error) {
 	t, err := sum(args)
 	if t.Kind == types.Decimal {

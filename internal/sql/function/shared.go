@@ -2,6 +2,8 @@ package function
 
 import "github.com/weirstream/weir/internal/sql/types"
 
+// shared returns the functions that SQL shares with the expressions of pipeline files. They keep
+// the spelling that they have there.
 func shared() Group {
 	const doc = "[Functions](functions.md) describes these."
 	return Group{"Functions of pipeline files", doc, []Function{{

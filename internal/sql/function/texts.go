@@ -111,4 +111,5 @@ func textEdits() Group {
 	}}}
 }
 
+// nthValue is the rule of ELT(n, value, ...). The values get their common type.
 func nthValue(args []Arg) (types.Type, error) { return unify(args[1:]) }

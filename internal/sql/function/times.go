@@ -98,7 +98,8 @@ func times() Group {
 	}}}
 }
 
-// toInstant is the rule of TO_TIMESTAMP_LTZ.
+// toInstant is the rule of TO_TIMESTAMP_LTZ. That function has two signatures, which one Params
+// cannot express, so the type of the first argument selects the one to check.
 func toInstant(args []Arg) (types.Type, error) {
 	form := Function{Params: "number, [int]"}
 	if args[0].Type.Kind == types.String {
