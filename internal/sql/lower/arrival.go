@@ -32,7 +32,8 @@ var orderedAggregates = map[string]string{
 	"collect": "a list without ORDER BY", "collect_once": "a list without ORDER BY",
 }
 
-// arrivalUseOf returns nil if the final rows of r are the same in any order of arrival.
+// arrivalUseOf returns how r depends on the order of arrival, or nil if r ends with the same rows
+// in any order. A group with a window gives nil, because it goes by event time.
 func arrivalUseOf(r *relation.Relation) *arrivalUse {
 	const byProcTime = "ORDER BY a processing time"
 
@@ -55,9 +56,10 @@ func arrivalUseOf(r *relation.Relation) *arrivalUse {
 	return nil
 }
 
-// arrivalUseOfOutput returns nil unless the records of a stream replace each other in a table. It
-// also returns nil if a step of the job, such as a rank, sends all records of a key through one
-// subtask and only queries follow it.
+// arrivalUseOfOutput returns the use for an INSERT of a stream into an upsert table, where the last
+// record of a key wins. It returns nil for other outputs. It also returns nil if a step of the job,
+// such as a rank, already sends all records of a key through one subtask and only queries follow
+// it.
 func arrivalUseOfOutput(out *relation.Output) *arrivalUse {
 	r, t := out.Relation, out.Target
 	if out.Key == nil || r.Updating || !t.Upsert {
@@ -84,8 +86,10 @@ type keyPath struct {
 	scattering []*relation.Relation
 }
 
-// keyPath follows the key of u upstream. It passes lookups and UNNEST only on the way to a table,
-// or to an OVER by that key.
+// keyPath follows the key of u upstream, through queries, lookups and UNNEST, to the relation that
+// distributes the records. What lies before a lookup or an UNNEST counts only if it is a table, or
+// an OVER that is partitioned by that key. Otherwise the path ends at the nearest lookup or UNNEST,
+// and is not partitioned.
 func (u *arrivalUse) keyPath() (path keyPath) {
 	r, parts := throughQueries(u.input, copiedBy(u.key))
 	first := r
@@ -103,7 +107,9 @@ func (u *arrivalUse) keyPath() (path keyPath) {
 	return path
 }
 
-// throughQueries follows values of r upstream, until it reaches a group or a relation that is no query.
+// throughQueries follows parts, which read columns of r, upstream until it reaches a group or a
+// relation that is no query. It returns that relation, and the expressions there of which parts are
+// copies. For a group, those read the key and the aggregates.
 func throughQueries(r *relation.Relation, parts []*expr.Expr) (*relation.Relation, []*expr.Expr) {
 	for r.Query != nil {
 		var behind []*expr.Expr
@@ -198,7 +204,8 @@ func containsAll(list []*expr.Expr, values ...*expr.Expr) bool {
 	})
 }
 
-// joinsWindows reports whether r is a join whose left rows are the results of windows.
+// joinsWindows reports whether r is a join with a windowed group anywhere upstream of its left
+// side.
 func joinsWindows(r *relation.Relation) bool {
 	isWindow := func(r *relation.Relation) bool {
 		return r.Query != nil && r.Query.Group != nil && r.Query.Group.Window != nil
@@ -206,12 +213,15 @@ func joinsWindows(r *relation.Relation) bool {
 	return r.Join != nil && slices.ContainsFunc(upstream(nil, r.Join.Left.Input), isWindow)
 }
 
-// hasChosenOrder reports whether the order of arrival needs neither a warning nor another form of a lookup.
+// hasChosenOrder reports whether this is a local run, or the script sets 'weir.order' to 'time' or
+// 'arrival'. The order of arrival then needs neither a warning nor another form of a lookup.
 func (o *Options) hasChosenOrder() bool {
 	return o.Local != nil || o.Script.Session.InTimeOrder || o.Script.Session.AcceptsArrival
 }
 
-// warnOfArrival warns of u in a job that has not chosen an order. u may be nil.
+// warnOfArrival warns if the records of a key can reach u in an undefined order, and the script has
+// not chosen an order. It gives at most one warning, with the most specific cause: a step with
+// another key, then a lookup, then several partitions. u may be nil.
 func (l *lowering) warnOfArrival(u *arrivalUse) {
 	if u == nil || l.hasChosenOrder() {
 		return
@@ -225,6 +235,9 @@ func (l *lowering) warnOfArrival(u *arrivalUse) {
 		return
 	}
 	for _, route := range u.routes() {
+		// Look for a lookup that reorders the records only because the table declares no key. With
+		// a declared key, key_order.go keeps the order. After a regrouping, a declaration would not
+		// help.
 		if route.declared || route.scattering == nil || route.regrouping != nil {
 			continue
 		}
@@ -243,6 +256,7 @@ func (l *lowering) warnOfArrival(u *arrivalUse) {
 // step of r. That step could not sort by itself without dropping late records.
 func (l *lowering) orderFor(s *stream, r *relation.Relation, role string, u *arrivalUse) {
 	l.warnOfArrival(u)
+	// Records without event time cannot be sorted.
 	if u == nil || !l.Script.Session.InTimeOrder || !l.timed[u.input] {
 		return
 	}
@@ -258,8 +272,10 @@ func (l *lowering) orderFor(s *stream, r *relation.Relation, role string, u *arr
 	o.set("order", "event_time")
 }
 
-// addKafkaTime gives each table without a WATERMARK its Kafka timestamps as event time, if a result
-// depends on its order. The table of a lookup must not wait, and stays as it is.
+// addKafkaTime is for a job with 'weir.order' = 'time'. It gives event time to each table on whose
+// order a result depends. Without a WATERMARK, that is the Kafka timestamp. It leaves out the
+// tables in which a lookup searches, because those must not wait for a watermark, and the streams
+// of a pipeline file, whose sources the script does not write.
 func (l *lowering) addKafkaTime(all []*relation.Relation) {
 	var uses []*arrivalUse
 	var lookedUp []*relation.Relation
@@ -299,7 +315,8 @@ func (l *lowering) passTimeOn(all []*relation.Relation) {
 	}
 }
 
-// inheritsTime reports whether the inputs of r give it event time, in a script in the order of time.
+// inheritsTime reports whether r has inputs and all of them have event time. For a lookup, only the
+// stream counts. It is for a script with 'weir.order' = 'time'.
 func (l *lowering) inheritsTime(r *relation.Relation) bool {
 	inputs := r.Inputs()
 	if r.Join != nil && r.Join.Kind == relation.Latest {

@@ -27,6 +27,8 @@ func (l *lowering) columnTypes(s section, t *tabledef.Table) {
 		w.write(c.Name.Text, c.Type)
 	}
 	for _, c := range t.KeyColumns() {
+		// Debezium writes an interval as microseconds. In a key they are converted only if the
+		// option encoding.time says so.
 		if c.Type.IsInterval() && !t.Flattened && t.SourceKey("encoding.time") == "" {
 			l.report.Warnf(c.Name.Pos, "in the key, the microseconds of %s are read as they are; "+
 				"to convert them, set 'weir.encoding.time'", c.Name.Text)
@@ -37,7 +39,8 @@ func (l *lowering) columnTypes(s section, t *tabledef.Table) {
 // columnTypeWriter writes the entries of column_types for one column.
 type columnTypeWriter struct {
 	source section
-	// timeDigits has the entries of syntax.ColumnDef.TimeDigits that are left.
+	// timeDigits has the declared precision of each TIME in the column that has not been written
+	// yet, or -1 for one without a precision.
 	timeDigits []int
 }
 

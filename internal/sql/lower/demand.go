@@ -14,6 +14,8 @@ import (
 // A query keeps all its columns if a later step may store its rows, because a changed script can
 // then read a further column without losing state.
 type demand struct {
+	// readers has the relations that read each relation directly, and outputs the INSERT or SELECT
+	// whose rows it is, if any. needs has the result of the analysis.
 	readers map[*relation.Relation][]*relation.Relation
 	outputs map[*relation.Relation]*relation.Output
 	timed   map[*relation.Relation]bool
@@ -46,7 +48,9 @@ func (d demand) columns(r *relation.Relation) []relation.Column {
 	return d.columnsFor(r, d.needs[r].Results)
 }
 
-// columnsFor returns the columns that the query r computes if its readers need results.
+// columnsFor returns the columns that the query r computes if its readers need the fields in
+// results. A table and an output keep all columns. If the readers need none, as for COUNT(*), the
+// first column stays, because a map needs at least one field.
 func (d demand) columnsFor(r *relation.Relation, results needed.Columns) []relation.Column {
 	all := slices.Concat(r.Columns, r.Hidden)
 	switch {
@@ -58,7 +62,7 @@ func (d demand) columnsFor(r *relation.Relation, results needed.Columns) []relat
 	return slices.DeleteFunc(all, func(c relation.Column) bool { return !results.Has(c.Field) })
 }
 
-// reads returns the fields that r needs of an input if its readers need results.
+// reads returns the fields that r needs of an input, given the fields results that are needed of r.
 func (d demand) reads(r *relation.Relation, _ int, results needed.Columns) needed.Columns {
 	if d.mayStoreInput(r) {
 		return needed.All()
@@ -82,7 +86,9 @@ func (d demand) mayStoreInput(r *relation.Relation) bool {
 	}
 }
 
-// overInput returns the expressions of the query r that read its input. Some may be nil.
+// overInput returns the expressions of the query r that read its input, given the fields results
+// that are needed of r. With a group, HAVING and the SELECT list read the group's results instead,
+// and so are left out. Some elements may be nil.
 func (d demand) overInput(r *relation.Relation, results needed.Columns) []*expr.Expr {
 	all := []*expr.Expr{r.Query.Where}
 	var columns []relation.Column
@@ -119,7 +125,8 @@ func appendFields(fields []string, expressions []*expr.Expr) []string {
 	return fields
 }
 
-// copiesView reports whether the columns of r are exactly those that its input has just computed.
+// copiesView reports whether the query r only copies the fields of the query before it, under the
+// same names and in the same order, as SELECT * FROM a view does. It then needs no map of its own.
 func copiesView(r *relation.Relation) bool {
 	in := r.Query.Input
 	copies := func(c, from relation.Column) bool {

@@ -14,7 +14,7 @@ import (
 // and writes its records to the database or the files, the destination. This file sets the keys of
 // such a sink.
 
-// columnTypes has the types of the key fields of a destination, apart from decimals.
+// columnTypes has the name that a pipeline file uses for each scalar SQL type, apart from decimals.
 var columnTypes = map[types.Kind]string{
 	types.Boolean: "bool", types.TinyInt: "int", types.SmallInt: "int", types.Int: "int", types.BigInt: "int",
 	types.Double: "float", types.String: "string", types.Date: "date", types.Timestamp: "local_timestamp",
@@ -42,6 +42,7 @@ func (l *lowering) destination(sink section, out *relation.Output) {
 	t := out.Target
 	// Several statements may insert into one table. The first sink reads their topic back.
 	first := l.Outputs[slices.IndexFunc(l.Outputs, func(o *relation.Output) bool { return o.Target == t })] == out
+	// The other sinks only write the topic, and so get no options of the database or the files.
 	sink.apply(slices.DeleteFunc(slices.Clone(t.Sink), func(s connector.Setting) bool {
 		return !first && (connector.IsDatabase(s.Path[0]) || s.Path[0] == "files")
 	}))
@@ -67,8 +68,8 @@ func (l *lowering) destination(sink section, out *relation.Output) {
 	}
 }
 
-// requireKnownDatabase reports a jdbc table of another database. EXPLAIN has only the
-// warning of package config.
+// requireKnownDatabase reports an error for a jdbc table in a kind of database that Weir does not
+// support. EXPLAIN still works for such a table, and gets only a warning from package config.
 func (l *lowering) requireKnownDatabase(t *tabledef.Table) {
 	if !l.Script.Explain {
 		connector.RequireKnownDatabase(t.Definition, l.report)
@@ -84,6 +85,8 @@ func (d *Document) NameTopics(job string) {
 	d.unnamed = nil
 }
 
+// fileColumns sets the keys of the section files that follow from the columns of t: the directories
+// of PARTITIONED BY, and the columns of a CSV or Parquet file.
 func fileColumns(files section, t *tabledef.Table) {
 	for _, name := range t.Destination.Columns {
 		files.sub("partition_by").at(name.Pos).set(name.Text, fmt.Sprintf("value[%q]", name.Text))
@@ -108,7 +111,9 @@ func declareColumns(destination section, t *tabledef.Table) {
 		if c.Type.Kind == types.Decimal {
 			declared = fmt.Sprintf("decimal(%d,%d)", c.Type.Precision, c.Type.Scale)
 		}
-		if c.Type.HasClock() && (c.Type.Fine || c.Type.Precision < 3) { // create makes text of more than 6 digits
+		// State the digits of a second unless they are the default, 3. State at most 6, because the
+		// option create would make a text column for more.
+		if c.Type.HasClock() && (c.Type.Fine || c.Type.Precision < 3) {
 			declared = fmt.Sprintf("%s(%d)", declared, min(c.Type.Precision, 6))
 		}
 		if declared != "" {

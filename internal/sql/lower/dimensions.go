@@ -37,6 +37,10 @@ type chainColumn struct {
 }
 
 // chainTo returns the chain that ends with the join r, or nil if none of its joins can move.
+//
+// It walks upstream along the left inputs. It goes no further than a join whose left input has
+// another reader, which needs those results as they are, or whose left side computes a column and
+// does not just copy it.
 func (l *lowering) chainTo(r *relation.Relation) (chain joinChain) {
 	for ; isPlainKeyJoin(r); r = r.Join.Left.Input {
 		chain = append(chain, chainLink{Relation: r})
@@ -76,6 +80,7 @@ func onlyCopies(side *relation.Side) bool {
 	return !slices.ContainsFunc(side.Carried(), func(c relation.Column) bool { return c.Value.Op != expr.Field })
 }
 
+// moves reports whether join i leaves its place, and runs on the right input of an earlier join.
 func (c joinChain) moves(i int) bool { return c[i].host != i }
 
 // hostFor returns the position of the join on whose right input join i can run, or i if it must
@@ -84,6 +89,7 @@ func (c joinChain) hostFor(i int) int {
 	j := c[i].Join
 	host := c.keyHost(i)
 	switch {
+	// No single dimension has the key, or a further condition may read the fact.
 	case host < 0, j.On != nil:
 		return i
 	case j.Type == syntax.Inner && c[host].Join.Type != syntax.Inner:
@@ -101,6 +107,7 @@ func (c joinChain) keyHost(i int) int {
 			return -1
 		}
 		column := c.origin(i, part.Left.Name)
+		// The part comes from the fact, or from another dimension than the parts before it.
 		if c.isLeft(column) || host >= 0 && host != c[column.join].host {
 			return -1
 		}
@@ -124,7 +131,8 @@ func (c joinChain) origin(i int, field string) chainColumn {
 	return c.origin(i-1, c[i].Join.Left.Used[field].Value.Name)
 }
 
-// spareField names a column in the steps where the written order does not have it.
+// spareField returns a field name for the column that is unique in the chain, such as j2_name. It
+// is for the operators that have the column only because a join has moved.
 func (column chainColumn) spareField() string {
 	return fmt.Sprintf("j%d_%s", column.join+1, column.field)
 }
@@ -152,8 +160,9 @@ func (c joinChain) results(i int) []relation.Column {
 	return slices.Concat(c[i].Join.Left.Carried(), c[i].Join.Right.Carried())
 }
 
-// earlyColumns returns the columns of the joins after i that have moved to join i or before it.
-// copies has the entries of a map that passes them on.
+// earlyColumns returns the columns that arrive early: in the script they come from a join after i,
+// but that join has moved to the dimension of join i or of an earlier one. origins identifies them,
+// and copies has the entries of a map that passes them on.
 func (c joinChain) earlyColumns(i int) (origins []chainColumn, copies []relation.Column) {
 	for later := i + 1; later < len(c); later++ {
 		if c[later].host > i {

@@ -16,6 +16,8 @@ import (
 // withDimensionsFirst returns the further forms of a job in which the dimensions are joined first:
 // one for the script's own order of joins, and one for each other order. It leaves out those in
 // which no join can move.
+//
+// The form that is derived from the order which a new job would take is marked as Preferred.
 func withDimensionsFirst(written *Pipeline) (forms []*Pipeline) {
 	ofNewJob := written
 	if i := slices.IndexFunc(written.Reordered, func(p *Pipeline) bool { return p.Preferred }); i >= 0 {
@@ -35,8 +37,9 @@ func withDimensionsFirst(written *Pipeline) (forms []*Pipeline) {
 	return forms
 }
 
-// chainWriter writes a chain with its moved joins. A join of the fact has the name, the key and the
-// fields of the written join whose results it gives. So the readers have the same table in both forms.
+// chainWriter writes a chain with its moved joins. Each operator that joins the fact takes the name
+// and the result fields of the last written join that it stands for. So the readers get the same
+// table in both forms.
 type chainWriter struct {
 	*lowering
 	chain joinChain
@@ -83,6 +86,9 @@ func (w chainWriter) joinFact(s *stream, first, last int) {
 		verb.setExpr("on", r.Join.OfSides(on))
 	}
 
+	// selectAs adds column to the results of the verb under the name field, and returns that name.
+	// The column is on the right if it comes from this dimension or from a join that has moved
+	// there.
 	selectAs := func(field string, column chainColumn) string {
 		from := "left." + c.fieldAfter(first, column)
 		if !c.isLeft(column) && c[column.join].host == first {

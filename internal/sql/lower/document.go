@@ -23,6 +23,7 @@ type Document struct {
 	// Until is the bound of the job, as weir run --until takes it, or empty. The file has no key for it.
 	Until string
 
+	// positions has the place in the script of each key, by path.
 	positions map[string]syntax.Pos
 	report    *syntax.Report
 	// expressions has the values that setExpr has written, by path.
@@ -32,7 +33,8 @@ type Document struct {
 }
 
 // Locate returns the place in the script of a key such as operators.totals-group.key, and reports
-// whether the script has that key. In a source, an operator or a sink, the nearest parent counts.
+// whether it has found one. If a key within a source, an operator or a sink has no place, that of
+// its nearest parent is returned. A setting elsewhere in the file needs an exact match.
 func (d *Document) Locate(path string) (syntax.Pos, bool) {
 	top, _, _ := strings.Cut(path, ".")
 	for {
@@ -72,6 +74,8 @@ type section struct {
 	key, value *yaml.Node
 }
 
+// scalar returns a YAML node for text. It quotes a text that YAML would read as null or as the
+// merge key.
 func scalar(text string) *yaml.Node {
 	n := &yaml.Node{Kind: yaml.ScalarNode, Value: text}
 	if n.ShortTag() == "!!null" || text == "<<" {
@@ -80,7 +84,7 @@ func scalar(text string) *yaml.Node {
 	return n
 }
 
-// index returns the place of a key in the mapping, or -1.
+// index returns the position of a key in s.value.Content, where keys and values alternate, or -1.
 func (s section) index(name string) int {
 	for i := 0; i < len(s.value.Content); i += 2 {
 		if s.value.Content[i].Value == name {
@@ -103,6 +107,8 @@ func (s section) put(name string, value *yaml.Node) section {
 	case i < 0:
 		s.value.Content = append(s.value.Content, below.key, value)
 		s.doc.positions[below.path] = s.pos
+	// The key has this value already. Two mappings always count as equal, so sub returns the
+	// existing one.
 	case s.value.Content[i+1].Kind == value.Kind && s.value.Content[i+1].Value == value.Value:
 		below.key, below.value = s.value.Content[i], s.value.Content[i+1]
 	default:
@@ -128,7 +134,8 @@ func (s section) setDefault(name, value string) bool {
 	return absent
 }
 
-// setExpr sets a key to an SQL expression. formula.go explains guards.
+// setExpr sets a key to an SQL expression. An error of e is ignored in a row that one of the guards
+// excludes.
 func (s section) setExpr(name string, e *expr.Expr, guards ...*expr.Expr) {
 	written := s.at(e.Pos).put(name, scalar(expression(e.FullText(), guards...)))
 	s.doc.expressions[written.path] = e

@@ -44,6 +44,7 @@ func (l *lowering) fill(s section, t *tabledef.Table) {
 		case slices.Contains(levels, c.Name.Text):
 		case c.Type.Kind == types.String:
 			columns.set(c.Name.Text, "string")
+		// With date, a column of MySQL's type YEAR is read as the first day of that year.
 		case c.Type.IsTime() && t.Destination.Database == connector.MySQL:
 			columns.set(c.Name.Text, "date")
 		default:
@@ -52,7 +53,8 @@ func (l *lowering) fill(s section, t *tabledef.Table) {
 	}
 }
 
-// sourceName keeps the source for the lookups in a filled table apart from that of its stream.
+// sourceName returns the name of the source of the table r. A script can read a filled table both
+// as a stream and by key, for lookups. Those are two sources, so the second gets a suffix.
 func sourceName(r *relation.Relation) string {
 	if r.Table.IsFilled() && r.Updating {
 		return itemName(r.Name + "-by-key")
@@ -88,6 +90,7 @@ func (l *lowering) singleRow(r *relation.Relation) stream {
 		s.set("topic", s.key.Value)
 	}
 
+	// The source delivers one empty object, from which the next operators compute the constants.
 	s.sub("fill").setList("rows", "{}")
 	s.set("format", "json")
 	l.Sources = append(l.Sources, Source{Name: s.key.Value, Loaded: true})

@@ -61,7 +61,8 @@ func (s section) find(path ...string) section {
 	return s
 }
 
-// formulas returns the formulas that the lowering has written in s and below it.
+// formulas returns the formulas that the lowering has written in s and below it. It skips the
+// values that options of the script give, even if they look like sql(...).
 func (s section) formulas() (all []formula) {
 	for _, below := range s.children() {
 		all = append(all, below.formulas()...)
@@ -107,6 +108,7 @@ func (f formula) write() {
 	}
 }
 
+// text returns the value with each sql(...) written again from the matching entry of f.forms.
 func (f formula) text() string {
 	rest := f.forms
 	return sqlForm.ReplaceAllStringFunc(f.value.Value, func(string) string {

@@ -32,6 +32,8 @@ func (l *lowering) join(r *relation.Relation) stream {
 	j, role := r.Join, joinRole(r)
 	s, fields := l.side(r, role+"-left", j.Left)
 	right, _ := l.side(r, role+"-right", j.Right)
+	// A scalar subquery must have at most one row, and one over changing rows may have two for a
+	// moment.
 	if j.CountsChangingRows && l.Local == nil {
 		l.report.Errorf(r.Pos, "the rows of this subquery change, so a new row may arrive before the old one leaves, "+
 			"which is an error; use an aggregate such as MAX, add ORDER BY with LIMIT 1, or select the row by its key")
@@ -62,6 +64,7 @@ func (l *lowering) join(r *relation.Relation) stream {
 	verb.set("type", j.Type)
 	l.joinKind(o, r, j)
 	l.pairs(verb, r, j)
+	// The join computes a correlated subquery; see expiry.setRest.
 	if rest := l.expiry.rest[r]; rest != "" {
 		o.set("left_rest", rest)
 	}
@@ -84,6 +87,7 @@ func (l *lowering) joinKind(o section, r *relation.Relation, j *relation.Join) {
 			o.set("final_at", expression(j.OfSides(j.WindowEnd).FullText()))
 		}
 		l.inEventTime(r)
+		// An inner join has no unmatched rows to emit, so it need not wait for the watermark.
 		if j.Type == syntax.Inner && !l.Script.Session.InTimeOrder {
 			o.set("order", "arrival")
 		}
@@ -124,7 +128,8 @@ func (l *lowering) pairs(verb section, r *relation.Relation, j *relation.Join) {
 	}
 }
 
-// side writes the columns of an input that the join stores. It also returns their map.
+// side writes an input of the join r, and a map to the columns that the join stores. It returns the
+// resulting stream, and the section of that map, to which the caller may add fields.
 func (l *lowering) side(r *relation.Relation, role string, side *relation.Side) (stream, section) {
 	s := l.relation(side.Input)
 	fields := l.operator(&s, r, role, r.Pos, describe(side.Input.Facts)).sub("map")
@@ -135,8 +140,9 @@ func (l *lowering) side(r *relation.Relation, role string, side *relation.Side) 
 	return s, fields
 }
 
-// rekey gives the right table of a join the key that the left side computes. With top, the rows stay
-// a table throughout, so a lookup still waits until they are loaded.
+// rekey gives the right table of a join the key that the left side computes. It uses the verb top
+// with one row for each key. The rows then stay a table throughout, so a lookup still waits until
+// they are loaded.
 func (l *lowering) rekey(s *stream, r *relation.Relation, role string) {
 	side := r.Join.Right
 	o := l.stateful(s, r, role+"-key", describe(side.Input.Facts)+"; state is bounded by the rows of the input")

@@ -17,6 +17,8 @@ import (
 
 // lookupsToOrder returns the lookups that would lose the order of a declared key, although a result needs it.
 func lookupsToOrder(o Options) (lookups []*relation.Relation) {
+	// A chosen order needs no such lookups. The exception is the second form of a script that
+	// accepts the order of arrival, which lowerJob still needs.
 	if o.hasChosenOrder() && (!o.InKeyOrder || !o.Script.Session.AcceptsArrival) {
 		return nil
 	}
@@ -38,6 +40,8 @@ func lookupsToOrder(o Options) (lookups []*relation.Relation) {
 			lookups = append(lookups, path.scattering...)
 			continue
 		}
+		// Keeping the order in a lookup helps only if the key starts in one partition, and no other
+		// step on the way distributes the records by another key.
 		for _, route := range u.routes() {
 			if route.declared && route.regrouping == nil {
 				lookups = append(lookups, route.scattering...)
@@ -65,6 +69,7 @@ func keyedUseOf(out *relation.Output) *arrivalUse {
 func lowerJob(o Options, report *syntax.Report) *Pipeline {
 	p := Lower(o, report)
 	o.InKeyOrder = true
+	// There is no second form if no lookup needs it, even with the setting 'arrival' disregarded.
 	if p == nil || p.LookupsToOrder == nil && (!o.Script.Session.AcceptsArrival || lookupsToOrder(o) == nil) {
 		return p
 	}
@@ -76,8 +81,10 @@ func lowerJob(o Options, report *syntax.Report) *Pipeline {
 	return p
 }
 
-// inKeyOrder returns the lookup r as a broadcast. The rule key_lookup needs equalities that cannot fail,
-// so fields, the map of its stream, computes each part of the key that is no column.
+// inKeyOrder returns a copy of the join of the lookup r as a broadcast, with the equalities of its
+// key as conditions in On. The optimizer's rule key_lookup needs equalities that cannot fail. So
+// each part of the key that is not a plain column is computed before the join, as a further field
+// of fields, the map of the left side.
 func (l *lowering) inKeyOrder(r *relation.Relation, fields section) *relation.Join {
 	j, left := *r.Join, *r.Join.Left
 	left.Fields = maps.Clone(left.Fields)

@@ -25,6 +25,7 @@ type keyRoute struct {
 	regrouping *relation.Relation
 }
 
+// routes returns the ways by which the records of tables reach u, except those that follow drops.
 func (u *arrivalUse) routes() []keyRoute { return keyRoute{}.follow(u.input, copiedBy(u.key)) }
 
 // follow continues a route upstream from r, in which the expressions parts hold the key. It returns
@@ -54,6 +55,7 @@ func (route keyRoute) follow(r *relation.Relation, parts []*expr.Expr) (routes [
 		return route.follow(r.Inputs()[0], parts)
 	}
 
+	// A union matches its columns by position. Any other kind of relation ends the route here.
 	for _, branch := range r.Union {
 		var own []*expr.Expr
 		for i, c := range r.Columns {
@@ -76,6 +78,8 @@ func scatters(r *relation.Relation, parts []*expr.Expr) bool {
 // It reports whether it has warned.
 func (l *lowering) warnOfRegrouping(u *arrivalUse, remedy string) bool {
 	for _, route := range u.routes() {
+		// The key starts in one partition, so the lookups could keep its order but for the
+		// regrouping.
 		if route.declared && route.regrouping != nil && route.lookups != nil {
 			l.report.Warnf(route.regrouping.Pos, "%s depends on the order of arrival, and the lookup in %s cannot "+
 				"keep the order of the key of %s, because this PARTITION BY has another key; "+

@@ -13,6 +13,10 @@ import (
 	"github.com/weirstream/weir/internal/sql/types"
 )
 
+// This file writes a join with a jdbc table, which queries the database for the rows of its input.
+// Package relation models it as an Unnest whose elements are the matching rows. join.go has the
+// lookups in the table of a topic.
+
 // matchesField holds the list of results when a changing row can match several rows of the
 // database. A further operator makes one row of each element.
 const matchesField = "found"
@@ -82,6 +86,8 @@ func (l *lowering) lookupPrefilter(r *relation.Relation) (all *expr.Expr) {
 	}
 
 	for _, e := range expr.OperandsOfAnd(readers[0].Query.Where) {
+		// Take only the conditions that depend on the row of the database and on nothing else.
+		// WHERE computes them again, so they must not read a clock or call a user's function.
 		if e.Constant() || !e.Repeatable() || !table.Has(e) {
 			continue
 		}
@@ -123,8 +129,9 @@ func (l *lowering) lookupTable(verb section, k *relation.Lookup) {
 	verb.set("prefix", relation.LookupPrefix)
 }
 
-// listLocalTimes names the TIMESTAMP columns of a table in MySQL. The zone of the URL sets them apart
-// from those of TIMESTAMP_LTZ.
+// listLocalTimes sets the option local_times for a table in MySQL. It names the columns of the type
+// TIMESTAMP, which are read as clock times in the zone of the URL. Other times, such as those of
+// TIMESTAMP_LTZ, are converted to UTC.
 func listLocalTimes(reader section, t *tabledef.Table, columns []syntax.ColumnDef) {
 	var names []string
 	for _, c := range columns {

@@ -12,6 +12,14 @@
 //
 // State belongs to the names, keys and fields that this package writes. They must stay the same for
 // a script from one release to the next; the files in testdata pin them.
+//
+// More terms that several files use. Each side of a join carries only the columns that the query
+// uses. A guard is a condition that a row must meet for an error of an expression to count; see
+// analysis.Guards. A job may have several forms: pipelines for the same script with different
+// state, among which a running job keeps the one that it has. A table with a File (tabledef.Table)
+// gets its records from lines of JSON, without Kafka keys. A filled table is a filesystem or jdbc
+// table whose rows the job first copies to a topic; see fill.go. A relation is timed if its records
+// have event time; see time.go.
 package lower
 
 import (
@@ -70,15 +78,18 @@ type Pipeline struct {
 	// InMillis is the same job with all timestamps held in milliseconds, or nil if that changes
 	// nothing; see millis.go.
 	InMillis *Pipeline
-	// LookupsToOrder names the lookups that must keep the order of a declared key. InKeyOrder is the same
-	// job with Options.InKeyOrder, or nil. It is Preferred if even a running job is to take it.
+	// LookupsToOrder names the lookups that would reorder the records of a key declared with
+	// 'key.fields', although a result depends on that order; see key_order.go.
 	LookupsToOrder []string
-	InKeyOrder     *Pipeline
-	// Declined is true in an InKeyOrder that an instance runs only if its coordinator does.
+	// InKeyOrder is the same job with Options.InKeyOrder, or nil. If its Preferred is true, even a
+	// running job switches to it.
+	InKeyOrder *Pipeline
+	// Declined is true in an InKeyOrder form of a script that accepts the order of arrival. An
+	// instance runs that form only if its coordinator does; see lowerJob.
 	Declined bool
 	// Upserts names the sinks whose tables have a PRIMARY KEY.
 	Upserts []string
-	// NullFilters names the filters of the queries with DropsNulls.
+	// NullFilters names the filters that drop the rows which violate a NOT NULL of a sink.
 	NullFilters []string
 	// Tables describes the table of each sink in Upserts, by the name of the sink.
 	Tables map[string]*scriptnames.Table
@@ -86,13 +97,15 @@ type Pipeline struct {
 	DeclaredViews []string
 	// Probes has, with Options.Local, an entry for each aggregate without GROUP BY. Inputs come first.
 	Probes []Probe
-	// Reordered has the same job for each choice of joins that follow their equalities. A choice precedes
-	// those that contain it. The forms with Options.DimensionsFirst come last.
+	// Reordered has the forms of the job in which some joins run in another order than the
+	// script's; see reordered.go. A form precedes those that reorder the same joins and more. The
+	// forms with Options.DimensionsFirst come last.
 	Reordered []*Pipeline
-	// Preferred is true in the choice that a new job takes, and MovesOn in those that reorder a join with ON.
+	// Preferred is true in the form that a new job takes. MovesOn is true in a form that reorders a
+	// join written with ON, and not only joins written with commas.
 	Preferred, MovesOn bool
 	// HasMovableJoins is true if Options.DimensionsFirst has an effect. With that option, FactJoins
-	// names the last join of each chain that has changed.
+	// names the last operator of each series of joins that it has changed; see dimensions.go.
 	HasMovableJoins bool
 	FactJoins       []string
 	// options are the arguments of Lower.
@@ -136,22 +149,25 @@ type lowering struct {
 	timedWithoutTTL map[*relation.Relation]bool
 	// validTimes has the relations in which a record without a valid event time is an error.
 	validTimes []*relation.Relation
-	// unbatched has the relations whose intermediate rows matter to a reader.
+	// unbatched has the relations that must not use mini-batches; see minibatch.go.
 	unbatched []*relation.Relation
 	// toOrder has the lookups that must keep the order of a declared key; see key_order.go.
 	toOrder []*relation.Relation
 	// stateOf has the last operator with state of each relation.
 	stateOf map[*relation.Relation]string
-	expiry  *expiry
-	demand  demand
-	guards  *analysis.Guards
-	served  []*servedOutput
+	// expiry tells which state has a TTL (ttl.go), demand which columns are read (demand.go), and
+	// guards which errors count. served has the outputs that clients can read (served.go).
+	expiry *expiry
+	demand demand
+	guards *analysis.Guards
+	served []*servedOutput
 }
 
 // stream is the output of some sources or operators.
 type stream struct {
 	names []string
-	// tombstones is true if the records may include tombstones that are no deletions, and so no rows.
+	// tombstones is true if the records may include Kafka tombstones from a topic that is read as a
+	// stream. There they delete nothing and are no rows, so dropTombstones filters them out.
 	tombstones bool
 }
 
@@ -201,6 +217,7 @@ func Lower(o Options, report *syntax.Report) *Pipeline {
 	}
 	describeServed(&l)
 	p.summaries = summaries(&l)
+	// RAND(), UUID() and CURRENT_WATERMARK (SuppliesValues) run as calls of functions too.
 	if len(report.Errors) == 0 && (len(o.Script.Functions) > 0 || o.Script.SuppliesValues) {
 		hoistCalls(&l)
 	}
@@ -212,6 +229,9 @@ func Lower(o Options, report *syntax.Report) *Pipeline {
 
 // Job checks a script and lowers its INSERT statements. It returns nil if it has reported an error.
 // known may be nil.
+//
+// The result also has the other forms of the job, each from a further lowering: InKeyOrder,
+// InMillis and Reordered.
 func Job(text syntax.Source, known *catalog.Catalog, report *syntax.Report) *Pipeline {
 	ofJob := *cmp.Or(known, new(catalog.Catalog))
 	ofJob.SkipsSelects = true
@@ -230,6 +250,7 @@ func Job(text syntax.Source, known *catalog.Catalog, report *syntax.Report) *Pip
 	}
 
 	p := lowerJob(Options{Text: text, Script: script, Outputs: script.Inserts}, report)
+	// inMillis calls Job again, and ofJob.InMillis ends that recursion.
 	if p != nil && script.DigitsMatter && !ofJob.InMillis {
 		p.InMillis = inMillis(text, ofJob, p)
 	}
@@ -242,8 +263,8 @@ func Job(text syntax.Source, known *catalog.Catalog, report *syntax.Report) *Pip
 
 var notInNames = regexp.MustCompile(`[^A-Za-z0-9_-]|^[0-9-]`)
 
-// itemName returns a valid name for a source, an operator or a sink. A hash keeps names apart that
-// lose characters.
+// itemName returns a valid name for a source, an operator or a sink. If it must replace characters
+// or shorten the name, it appends a hash of the original, so that different names stay different.
 func itemName(name string) string {
 	const longest = 120
 	valid := notInNames.ReplaceAllString(name, "_")
@@ -254,7 +275,9 @@ func itemName(name string) string {
 	return fmt.Sprintf("%.*s_%x", longest, valid, digest[:4])
 }
 
-// add adds an item to a section. If the name is taken there or in rival, it gets a number.
+// add adds a source, an operator or a sink to the section to, and returns it. If the name is taken
+// there or in rival, a section that shares its names, it gets a number. at is the item's place in
+// the script, and about is the comment that EXPLAIN prints above it.
 func (l *lowering) add(to, rival section, name string, at syntax.Pos, about string) section {
 	unique := name
 	for n := 2; to.index(unique) >= 0 || rival.index(unique) >= 0; n++ {
@@ -268,7 +291,8 @@ func (l *lowering) add(to, rival section, name string, at syntax.Pos, about stri
 	return item
 }
 
-// operator adds an operator that reads in, and makes in its output.
+// operator adds an operator of r whose name ends with role. The operator reads the stream in, and
+// in is then changed to stand for the operator's output.
 func (l *lowering) operator(in *stream, r *relation.Relation, role string, at syntax.Pos, about string) section {
 	o := l.add(l.operators, l.sources, itemName(r.Name)+"-"+role, at, about)
 	l.relations[o.key.Value] = r

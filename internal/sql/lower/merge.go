@@ -26,6 +26,7 @@ func (l *lowering) merge(r *relation.Relation) (s stream) {
 			continue
 		}
 
+		// The result is a table, so each record of a stream becomes a row that only a TTL removes.
 		if l.Local == nil && l.Script.Session.TTL == "" {
 			l.report.Warnf(branch.Pos, "beside rows that change, each row of this stream is kept forever; %s", setATTL)
 		}

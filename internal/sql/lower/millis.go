@@ -31,6 +31,7 @@ func inMillis(text syntax.Source, known catalog.Catalog, p *Pipeline) *Pipeline 
 // its time column.
 func firstByAllDigits(o section, k *relation.Rank) {
 	i := slices.IndexFunc(k.By, func(t relation.Term) bool { return t.Value.Type.Fine })
+	// With the option order, the operator does not sort by event time, and so has no such ties.
 	if k.Kind == relation.First && i >= 0 && o.index("order") < 0 {
 		o.sub("deduplicate").setList("then_by", expression(k.By[i].Value.FullText()))
 	}

@@ -21,12 +21,14 @@ func (l *lowering) batches(r *relation.Relation) bool {
 // their keys.
 func (l *lowering) readStepByStep() (list []*relation.Relation) {
 	for _, out := range l.Outputs {
+		// The operators of a pipeline file may read these rows by their event time.
 		if isOfPipeline(out.Target) && l.timed[out.Relation] {
 			list = upstream(list, out.Relation)
 		}
 	}
 
 	for _, r := range relationsOf(l.Outputs) {
+		// PROCTIME() of a changing row is the timestamp of its last change.
 		if r.Updating && r.Query != nil && slices.ContainsFunc(r.Columns, relation.Column.ReadsProcTime) {
 			list = upstream(list, r)
 		}
@@ -40,7 +42,10 @@ func (l *lowering) readStepByStep() (list []*relation.Relation) {
 	return list
 }
 
-// readsByTime reports whether the final rows of r depend on when the rows of its inputs change.
+// readsByTime reports whether the rows with which r ends depend on when, or in which order, the
+// rows of its inputs change. That holds for a step that measures time, for an aggregate such as
+// LAST_VALUE, for the step that picks the latest of several rows with one key in a sink, and for a
+// query that stores PROCTIME() with each row.
 func (l *lowering) readsByTime(r *relation.Relation) bool {
 	switch {
 	case needsTime(r), l.expiry.hasTTL(r), l.expiry.windows.Closes(r), r.Query != nil && arrivalUseOf(r) != nil:

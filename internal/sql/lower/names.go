@@ -46,6 +46,7 @@ func (p *Pipeline) itemWithoutLines(name string) scriptnames.Item {
 		item.Key = keyColumns(key, r)
 		item.OneKey = key.Calls("ROW") && len(key.Args) == 0
 	}
+	// With one row for each partition, the key of a row is the partition, or the key of the sink.
 	if k := r.Rank; k != nil && k.Several() {
 		item.RowKey = nil // a slot is no column
 	} else if k != nil && (k.Key.Calls("ROW") || k.Kind == relation.Rekey) && item.RowKey != nil {
@@ -54,6 +55,7 @@ func (p *Pipeline) itemWithoutLines(name string) scriptnames.Item {
 	return item
 }
 
+// clauseOf returns the words by which a message names the clause that r computes, or "".
 func clauseOf(r *relation.Relation) string {
 	switch {
 	case r.Query != nil && r.Query.Group != nil:
@@ -76,7 +78,8 @@ func clauseOf(r *relation.Relation) string {
 	return ""
 }
 
-// rowKey returns the columns in the key of a table, or nil if the key does not consist of them.
+// rowKey returns the columns in the key of the table r. It returns nil for a stream, and for a key
+// from which the columns cannot be read, such as that of a regular join.
 func rowKey(r *relation.Relation) (columns []scriptnames.KeyColumn) {
 	if !r.Updating || r.KeyForm == relation.PairKey {
 		return nil
@@ -88,6 +91,7 @@ func rowKey(r *relation.Relation) (columns []scriptnames.KeyColumn) {
 		}
 
 		column := scriptnames.KeyColumn{Name: part.Name, Member: part.Name, Type: part.FromKey.Type}
+		// The argument selects the part within the key, by its position or its name.
 		if len(part.FromKey.Args) == 1 {
 			column.Member = part.FromKey.Args[0].Name
 		}
@@ -103,6 +107,7 @@ func keyColumns(key *expr.Expr, r *relation.Relation) (columns []scriptnames.Key
 	}
 
 	switch {
+	// The arguments are pairs of a name and a value.
 	case key.Calls("NAMED_ROW", "KEY_OBJECT"):
 		for pair := range slices.Chunk(key.Args, 2) {
 			columns = append(columns, scriptnames.KeyColumn{Name: pair[0].Name, Member: pair[0].Name, Type: pair[1].Type})
@@ -118,7 +123,8 @@ func keyColumns(key *expr.Expr, r *relation.Relation) (columns []scriptnames.Key
 	return columns
 }
 
-// selectedAs returns the name that a group gives a part of its key, or "".
+// selectedAs returns the name under which the SELECT list of the group r shows the part of its key
+// with the index part, counted from 0. It returns "" if there is none.
 func selectedAs(r *relation.Relation, part int) string {
 	if r.Query == nil || r.Query.Group == nil {
 		return ""
@@ -132,8 +138,9 @@ func selectedAs(r *relation.Relation, part int) string {
 	return ""
 }
 
-// rankedAs returns the name for a part of the partition of a ranking, or "". A part without a name in the
-// script gets that of the first column in it.
+// rankedAs is for a ranking whose PARTITION BY has an expression without a name, for which the
+// checker has made a column with $ in its name. If part reads such a column, rankedAs returns the
+// first column of the script in that expression, and otherwise "".
 func rankedAs(r *relation.Relation, part *expr.Expr) string {
 	if r.Rank == nil {
 		return ""
@@ -147,7 +154,7 @@ func rankedAs(r *relation.Relation, part *expr.Expr) string {
 	return ""
 }
 
-// columnIn returns the first column that e reads.
+// columnIn returns the name of the first column that e reads, or else that of the first field.
 func columnIn(e *expr.Expr) (name string) {
 	var field string
 	e.Walk(func(part *expr.Expr) {
@@ -171,6 +178,7 @@ func generatedColumns(r *relation.Relation) map[string]string {
 	if r.Query != nil && r.Query.Group != nil {
 		for _, a := range r.Query.Group.Aggregates {
 			named := func(c relation.Column) bool { return c.Name == a.Field }
+			// An aggregate whose field is also the name of a column needs no translation.
 			if reader := firstReader(r, a.Field); reader != "" && !slices.ContainsFunc(r.Columns, named) {
 				columns[a.Field] = reader
 			}

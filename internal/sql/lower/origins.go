@@ -41,6 +41,7 @@ func (p *Pipeline) origins(item string, linesBefore int) map[string]scriptnames.
 	for _, f := range slices.Concat(columnOrigins(r.Columns), p.innerOrigins(r)) {
 		line := p.Lines[item]
 		if f.at > 0 {
+			// The number of lines that start at or before f.at is its line number, counted from 1.
 			line, _ = slices.BinarySearch(p.lineStarts, f.at+1)
 		}
 		if strings.Contains(f.column, "$") { // the compiler has named it

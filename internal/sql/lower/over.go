@@ -15,6 +15,8 @@ import (
 // over writes the calls with OVER that share a partition and an order.
 func (l *lowering) over(r *relation.Relation) (s stream) {
 	v, in := r.Over, r.Over.Input
+	// A query with several partitions or orders has a series of these steps. Only the first one
+	// needs the map that computes the operands of all calls.
 	if in.Over != nil {
 		s = l.relation(in)
 	} else {
@@ -56,8 +58,9 @@ var (
 		`(?i)^(and|or|not|in|if|else|let|contains|matches|startsWith|endsWith|true|false|nil|null)$`)
 )
 
-// passedOn returns the expression that copies a field. A bare name keeps the meaning of the field, so
-// the operators downstream keep their state when a further partition is put before them.
+// passedOn returns the expression with which the verb over copies the field of c. It prefers the
+// bare name of the field to sql(...), because checkpoints then describe the copy as the field
+// itself. So the operators downstream keep their state if an edit puts a further OVER before them.
 func passedOn(c relation.Column) string {
 	if bareName.MatchString(c.Field) && !exprKeyword.MatchString(c.Field) {
 		return c.Field
@@ -102,6 +105,7 @@ func endsWithRange(v *relation.Over) bool {
 // overBound describes what limits the state, and returns the TTL if one applies. In a job, it warns of
 // state without a limit.
 func (l *lowering) overBound(r *relation.Relation) (about, ttl string) {
+	// kept names what makes the state grow without a limit, and stays empty if nothing does.
 	v, kept := r.Over, ""
 	for _, c := range v.Calls {
 		if c.Distinct() && c.Preceding == bind.Unbounded {
@@ -116,6 +120,7 @@ func (l *lowering) overBound(r *relation.Relation) (about, ttl string) {
 		return "state ends with its RANGE", ""
 	case connector.Expires(v.TTL):
 		return "state expires after " + v.TTL, v.TTL
+	// A TTL of connector.Forever accepts that growth, and so gets no warning.
 	case v.TTL == "" && kept != "" && l.Local == nil:
 		l.report.Warnf(r.Pos, "OVER keeps every %s forever; %s", kept, setATTL)
 	}

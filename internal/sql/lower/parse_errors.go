@@ -5,8 +5,10 @@ import (
 	"github.com/weirstream/weir/internal/sql/relation"
 )
 
-// ignoreParseErrors sets the keys of a source for the option ignore-parse-errors. The columns of a
-// PRIMARY KEY are left out, because a null there would merge different rows.
+// ignoreParseErrors sets the keys of a source for the option ignore-parse-errors. The source drops
+// a record that it cannot decode. Except in the formats raw and Avro, a single field that does not
+// fit its type becomes null instead, which null_unless asks for. The columns of a PRIMARY KEY are
+// left out of that, because a null there would merge different rows.
 func ignoreParseErrors(s section, r *relation.Relation) {
 	t := r.Table
 	if !t.IgnoresParseErrors {

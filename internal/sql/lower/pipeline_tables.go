@@ -10,6 +10,7 @@ import (
 // A table with the connector pipeline has neither a source nor a sink. Its operators read a stream of
 // the pipeline file, or make one that the file can read.
 
+// isOfPipeline reports whether t has the connector pipeline. t may be nil.
 func isOfPipeline(t *tabledef.Table) bool { return t != nil && t.Stream != "" }
 
 // readPipeline gives a stream of the file the key or the event time that its table declares.
@@ -30,6 +31,8 @@ func (l *lowering) readPipeline(r *relation.Relation) stream {
 		return s
 	}
 
+	// This filter passes every record. It only declares the result a stream, even if the pipeline
+	// file has a table under that name.
 	o := l.operator(&s, r, "read", t.Pos, "stream of the pipeline file")
 	o.set("filter", "true")
 	o.set("table", "false")
@@ -40,6 +43,7 @@ func (l *lowering) readPipeline(r *relation.Relation) stream {
 	return s
 }
 
+// keyTable adds an operator that makes s a table with the last row for each value of key.
 func (l *lowering) keyTable(s *stream, r *relation.Relation, role string, key *expr.Expr) {
 	o := l.stateful(s, r, role, describe(r.Facts)+"; state is bounded by the rows of the input")
 	o.setExpr("key", key)

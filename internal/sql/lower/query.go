@@ -10,10 +10,14 @@ import (
 	"github.com/weirstream/weir/internal/sql/types"
 )
 
+// This file has the dispatch on the kind of a relation, and writes the clauses of a plain query:
+// WHERE, GROUP BY, HAVING and the SELECT list.
+
 // isRow is the condition that drops tombstones.
 const isRow = "NOT METADATA('" + expr.Tombstone + "')::BOOLEAN"
 
-// relation writes r once for all its readers.
+// relation writes the operators of r and of its inputs, and returns the stream of its rows. A
+// second reader of r gets the same stream.
 func (l *lowering) relation(r *relation.Relation) stream {
 	out, done := l.built[r]
 	switch {
@@ -39,6 +43,7 @@ func (l *lowering) relation(r *relation.Relation) stream {
 		out = l.unnest(r)
 	case r.Union != nil && r.Updating:
 		out = l.merge(r)
+	// A union of streams needs no operator, because its reader can have several inputs.
 	case r.Union != nil:
 		for _, branch := range r.Union {
 			s := l.relation(branch)
@@ -99,6 +104,8 @@ func (l *lowering) dropTombstones(s *stream, r *relation.Relation) {
 	}
 }
 
+// aggregates gives the operator o the verb aggregate, with a field such as sum(sql("...")) for each
+// element of list. A list or a percentile has its limit or its fraction as a second argument.
 func aggregates(o section, list []relation.Aggregate) {
 	fields := o.sub("aggregate")
 	for _, a := range list {
@@ -143,6 +150,8 @@ func (l *lowering) group(s *stream, r *relation.Relation) {
 	if l.batches(r) {
 		o.set("emit", "on_checkpoint")
 	}
+	// With event time, the verb would by default hold the records of a stream until the watermark
+	// passes them. SQL emits each change at once, unless the script asks for the order of time.
 	if l.timed[in] && !in.Updating && !l.Script.Session.InTimeOrder {
 		o.set("order", "arrival")
 	}
@@ -166,6 +175,8 @@ func (l *lowering) bound(r *relation.Relation) string {
 		return "state is bounded by the rows of the input"
 	case l.expiry.ttl[r] != "":
 		return "state expires after " + l.expiry.ttl[r]
+	// No warning is due if the script accepts the growth, if there is only one key, or in a local
+	// run.
 	case g.TTL == connector.Forever, len(r.Key) == 0, l.Local != nil:
 	default:
 		l.report.Warnf(g.Pos, "the query keeps every key forever; %s", l.expiry.fixFor(r))
@@ -173,6 +184,8 @@ func (l *lowering) bound(r *relation.Relation) string {
 	return "state is kept forever"
 }
 
+// window fills s, the section window of an operator. A session has only a gap, and a tumbling
+// window needs neither step nor every.
 func window(s section, w *eventtime.Window) {
 	if w.Gap > 0 {
 		s.set("gap", duration(w.Gap))

@@ -16,6 +16,7 @@ import (
 // rank writes a top-N or a deduplication.
 func (l *lowering) rank(r *relation.Relation) stream {
 	k := r.Rank
+	// Readers with different limits have a Rank each, and those share the operators of their input.
 	s, done := l.built[k.Input]
 	if !done {
 		s = l.steps(k.Input)
@@ -100,15 +101,19 @@ func (l *lowering) rankOrder(o section, r *relation.Relation) {
 	atOnce := waitsByDefault && !k.Input.Updating && !inTimeOrder
 
 	switch {
+	// The ranking goes by PROCTIME(), or no reader needs its changes in the order of event time.
 	case k.OnArrival && !inTimeOrder, atOnce && !slices.Contains(l.expiry.versions, r):
 		o.set("order", "arrival")
 	case atOnce && k.Deduplicates && l.expiry.ttl[r] != "":
 		o.set("order", "on_demand")
+	// The operator keeps its default order, so EXPLAIN mentions the delay.
 	case k.Window == nil && (k.Kind == relation.First || inTimeOrder):
 		o.key.HeadComment += "; results wait for the watermark"
 	}
 }
 
+// top gives the operator o the verb top, which keeps the first n rows of each key in the order of
+// terms. Without terms it sorts by a constant, so that all rows tie.
 func top(o section, n int, terms []relation.Term) {
 	var by []string
 	for _, t := range terms {
@@ -139,11 +144,13 @@ func (l *lowering) topOptions(r *relation.Relation, o section) {
 	o.sub("top").set("output", "rows")
 
 	switch {
+	// The step only gives rows the key of a sink, and needs none of these options.
 	case k.LatestWins:
 	case k.Until != nil:
 		o.sub("top").set("until", expression(k.Until.FullText()))
 	case k.Window != nil:
 		window(o.sub("window"), k.Window)
+	// A reader can observe the position of a row, so that is in its key; see rank_positions.go.
 	case k.Several() && l.showsPositions(r):
 		o.sub("top").set("row_key", "position")
 	}
@@ -163,6 +170,8 @@ func (l *lowering) rankBound(r *relation.Relation) string {
 		return "state is bounded by the rows of the input"
 	case l.expiry.ttl[r] != "", k.Deduplicates && connector.Expires(k.TTL):
 		return "state expires after " + k.TTL
+	// No warning is due if the script accepts the growth, if there is only one partition, or in a
+	// local run.
 	case k.TTL == connector.Forever, len(k.Key.Args) == 0, l.Local != nil:
 	case k.Deduplicates:
 		l.report.Warnf(r.Pos, "the deduplication keeps every key forever; %s", l.expiry.fixFor(r))

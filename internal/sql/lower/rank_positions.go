@@ -26,6 +26,7 @@ func (l *lowering) showsPositions(r *relation.Relation) bool {
 // positions follows the keys and the numbers of a top-N through WHERE and SELECT.
 type positions struct {
 	demand
+	// number reads the number from the results of the top-N itself.
 	number *expr.Expr
 }
 
@@ -44,6 +45,7 @@ func (reads numberReads) usedBy(e *expr.Expr) bool { return e.Contains(reads.has
 func (p positions) shownBehind(r *relation.Relation, reads numberReads) bool {
 	if out := p.outputs[r]; out != nil {
 		showsKeys := out.Target == nil || isOfPipeline(out.Target)
+		// Any other sink observes it if a column copies the number, or if the sink's key reads it.
 		if showsKeys || reads != nil || (numberReads{p.number}).usedBy(out.Key) {
 			return true
 		}
@@ -55,9 +57,13 @@ func (p positions) shownBehind(r *relation.Relation, reads numberReads) bool {
 func (p positions) shownBy(r *relation.Relation, reads numberReads) bool {
 	switch q := r.Query; {
 	case r.Join != nil:
+		// A join observes the position if it computes with the number, or if it joins a side by the
+		// key that its records have already (Key is nil) and a column of that side reads the
+		// number.
 		isNumber := func(c relation.Column) bool { return reads.usedBy(c.Read) }
 		takesKey := func(s *relation.Side) bool { return s.Key == nil && slices.ContainsFunc(s.Input.Columns, isNumber) }
 		return takesKey(r.Join.Left) || takesKey(r.Join.Right) || slices.ContainsFunc(r.Expressions(), reads.usedBy)
+	// Other kinds of steps are not analyzed. They count as observers if they get the number.
 	case q == nil:
 		return reads != nil
 	case q.Group != nil:
@@ -66,6 +72,7 @@ func (p positions) shownBy(r *relation.Relation, reads numberReads) bool {
 		return true
 	}
 
+	// A column that only copies the number passes it on. One that computes with it observes it.
 	var copies numberReads
 	for _, c := range r.Columns {
 		if reads.has(c.Value) && c.Read != nil {

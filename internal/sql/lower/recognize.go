@@ -42,6 +42,8 @@ func (l *lowering) recognize(r *relation.Relation) stream {
 	matchValues(m, "select", k.Measured)
 	if k.Timeouts {
 		m.set("timeout", "timeout")
+		// The partial matches that time out leave through a second output, which the readers get
+		// too.
 		s.names = append(s.names, o.key.Value+".timeout")
 	}
 	if k.OnArrival {
@@ -81,6 +83,7 @@ func (l *lowering) warnOfLastMatches(r *relation.Relation) {
 	}
 }
 
+// sortTexts returns terms as entries of the option then_by, such as sql("...") desc.
 func sortTexts(terms []relation.Term) (texts []string) {
 	directions := map[bool]string{false: " asc", true: " desc"}
 	for _, t := range terms {

@@ -26,10 +26,12 @@ func (l *lowering) sideBound(r *relation.Relation, side *relation.Side) string {
 	switch ttl := l.expiry.ofSide(side); {
 	case side.Until != nil:
 		return "end with their time bound (weir.bounded_joins)"
+	// The side is a table whose rows leave the join's state when they are deleted.
 	case !side.Grows() && l.expiry.final[side.Input] == "":
 		return "are bounded by their table"
 	case connector.Expires(ttl):
 		return "expire after " + ttl
+	// A TTL of connector.Forever accepts the growth, and so gets no warning.
 	case ttl == "" && l.Local == nil:
 		fix := l.expiry.fixFor(r)
 		if r.Join.Filters() {
@@ -63,6 +65,7 @@ func (l *lowering) regular(o section, r *relation.Relation) {
 	if final := l.expiry.final; final[r] != "" && final[j.Left.Input] == "" && final[j.Right.Input] == "" {
 		o.set("final", "true")
 	}
+	// The verb would wait for the watermark if both inputs have event time.
 	if j.OnArrival && l.timed[j.Left.Input] && l.timed[j.Right.Input] {
 		o.set("order", "arrival")
 	}
@@ -84,6 +87,7 @@ func (l *lowering) until(verb section, r *relation.Relation) {
 	if j.Right.Until != nil {
 		verb.setExpr("right_until", j.OfSides(j.Right.Until))
 	}
+	// The bounds need event time only on the inputs, and no step downstream uses it; see timedFor.
 	if !l.timed[r] {
 		verb.set("event_time", "false")
 	}

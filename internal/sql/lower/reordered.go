@@ -18,7 +18,8 @@ import (
 // This file therefore lowers the script once for each order that a job may have, and marks the one
 // that a new job takes. A range is a run of joins that can be reordered together.
 
-// maxFreeRanges is the most ranges of joins that switch their order one by one. Each combination is lowered.
+// maxFreeRanges is the most ranges for which every combination of written and changed orders is
+// lowered. The number of combinations doubles with each range, so orderGroups groups any more.
 const maxFreeRanges = 3
 
 // reordered returns the job in each other order of its joins. It leaves out the orders with which
@@ -38,6 +39,8 @@ func reordered(text syntax.Source, known catalog.Catalog, order check.JoinOrder,
 			continue
 		}
 
+		// Several choices may give the same pipeline. It counts as MovesOn only if all of them
+		// reorder a join with ON.
 		movesOn := slices.ContainsFunc(choice, hasOn)
 		if i := slices.IndexFunc(all, isSame); i >= 0 {
 			p = all[i]
@@ -46,6 +49,7 @@ func reordered(text syntax.Source, known catalog.Catalog, order check.JoinOrder,
 			p.MovesOn = movesOn
 			all = append(all, p)
 		}
+		// The only candidate for a new job reorders all ranges with commas, and none with ON.
 		if !movesOn && len(choice) == len(commas) {
 			p.Preferred = isPreferred(order, script)
 		}
@@ -79,7 +83,8 @@ func InPreferredOrder(text syntax.Source, known catalog.Catalog, written *check.
 
 func hasOn(r catalog.JoinRange) bool { return r.HasOn }
 
-// orderChoices returns the sets of ranges that a job may have reordered.
+// orderChoices returns the sets of ranges that a job may have reordered: every combination of the
+// groups of orderGroups, except the empty one, which is the written order.
 func orderChoices(ranges []catalog.JoinRange) [][]catalog.JoinRange {
 	choices := [][]catalog.JoinRange{nil}
 	for _, group := range orderGroups(ranges) {
@@ -113,6 +118,7 @@ func orderGroups(ranges []catalog.JoinRange) [][]catalog.JoinRange {
 		}
 	}
 	groups := [][]catalog.JoinRange{commas, rewritten, connected}
+	// If the first two kinds are few enough, each of their ranges still gets a group of its own.
 	if others := slices.Concat(commas, rewritten); len(others) <= maxFreeRanges {
 		groups = append(orderGroups(others), connected)
 	}
@@ -120,6 +126,8 @@ func orderGroups(ranges []catalog.JoinRange) [][]catalog.JoinRange {
 }
 
 // showsKey reports whether the order of the joins affects the keys and partitions of an output.
+// That needs a target table without key columns, whose records keep the key that the last join gave
+// them.
 func showsKey(out *relation.Output) bool {
 	return out.Key == nil && out.Target != nil && !out.Target.Upsert && hasMovableKey(out.Relation)
 }
@@ -132,7 +140,8 @@ func hasMovableKey(r *relation.Relation) bool {
 	return r.Join != nil && r.Join.Movable || slices.ContainsFunc(r.Inputs(), hasMovableKey)
 }
 
-// rememberColumns makes known ask once for the columns of each table, so that all orders get the same.
+// rememberColumns adds a cache to known.Columns, which fetches the columns of a table from outside
+// the script. The script is checked once for each form, and all forms must get the same columns.
 func rememberColumns(known *catalog.Catalog) {
 	ask, answers := known.Columns, map[syntax.Pos][]syntax.ColumnDef{}
 	if ask == nil {

@@ -47,6 +47,8 @@ func describeServed(l *lowering) {
 			t.Alias = out.alias.Name
 		}
 		l.Tables[out.sink.key.Value] = t
+		// The sink has the section view already if an option, such as a retention, has set a key in
+		// it.
 		if out.Target.Definition.OfView || out.indexes != nil || out.sink.index("view") >= 0 {
 			out.writeSection()
 		}
@@ -78,7 +80,10 @@ func requireOwnTopic(l *lowering, t *tabledef.Table) {
 	}
 }
 
-// aliasOf returns the view that out inserts whole, unless its name is taken or the topic has other rows too.
+// aliasOf returns the view whose name also leads to the table of out, or nil. After INSERT INTO t
+// SELECT * FROM v, clients can read t under the name v. That is not possible if another served
+// table has that name or alias, or if another INSERT writes to the same topic, which then has more
+// rows than the view.
 func aliasOf(out *servedOutput, all []*servedOutput) *relation.View {
 	view, t := out.Whole, out.Target
 	if view == nil {
@@ -94,7 +99,8 @@ func aliasOf(out *servedOutput, all []*servedOutput) *relation.View {
 	return view
 }
 
-// serves reports whether a read under the name of a table or a view gets the rows of out.
+// serves reports whether out serves r, which is a table or the rows of a view. It serves its target
+// table. It also serves a view that is its alias, or the materialized view that it writes.
 func (out *servedOutput) serves(r *relation.Relation) bool {
 	if r.Table != nil {
 		return r.Table.Origin == out.Target.Origin
@@ -107,6 +113,7 @@ func (out *servedOutput) serves(r *relation.Relation) bool {
 func addIndex(l *lowering, index check.Index) {
 	i := slices.IndexFunc(l.served, func(out *servedOutput) bool { return out.serves(index.Rows) })
 	if i < 0 {
+		// This is an error only if the whole job is lowered, and not just some of its statements.
 		if l.Local == nil && slices.Equal(l.Outputs, l.Script.Inserts) {
 			l.report.Errorf(index.On.Pos, "the job does not serve %s; an index needs a MATERIALIZED VIEW with a topic, "+
 				"or a table with a PRIMARY KEY that an INSERT writes", index.On.Text)
@@ -130,6 +137,7 @@ func addIndex(l *lowering, index check.Index) {
 	}
 }
 
+// writeSection writes the section view of the sink, which configures the reads over HTTP.
 func (out *servedOutput) writeSection() {
 	view := out.sink.sub("view")
 	view.setList("key", out.Target.KeyNames()...)
@@ -141,6 +149,8 @@ func (out *servedOutput) writeSection() {
 	}
 }
 
+// describeTable returns what a reader needs to decode the records of t: the stored columns, without
+// computed and METADATA ones, the key columns, and whether the key or the value has the format raw.
 func describeTable(t *tabledef.Table) *scriptnames.Table {
 	described := &scriptnames.Table{Name: t.Name, BareKey: t.KeyFormat == connector.Raw, RawEncoding: t.RawEncoding()}
 	if t.Format == connector.Raw && len(t.Fields) == 1 {

@@ -21,6 +21,7 @@ func (l *lowering) windowRows(r *relation.Relation) stream {
 	l.retime(&s, r, role, k.Retime)
 
 	o := l.stateful(&s, r, role, "stream; each row is stored until its windows have closed")
+	// Without a partition of its own, the operator keeps the key that the records have.
 	if k.Rows.Key == nil {
 		o.set("key", "key")
 	} else {
@@ -37,7 +38,8 @@ func (l *lowering) windowRows(r *relation.Relation) stream {
 	return s
 }
 
-// windowRowsVerb gives the operator o its verb, and returns the section of that verb.
+// windowRowsVerb gives the operator o its verb, and returns the section of that verb. That is
+// sessions for a stream, and window_rows for an input whose rows change.
 func windowRowsVerb(o section, k *relation.WindowRows) section {
 	if k.Table == nil {
 		verb := o.sub("sessions")

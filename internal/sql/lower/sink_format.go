@@ -20,6 +20,8 @@ func writeMetadata(sink section, out *relation.Output) {
 		fields = append(fields, def.Name.Text)
 
 		switch {
+		// Only the headers can hold BYTES. JSON_TIME encodes those, and its 'T' matters only for
+		// times.
 		case def.Type.Holds(types.Bytes):
 			sink.at(def.Name.Pos).set("headers_from", expression("JSON_TIME("+name+"::MAP<STRING, BYTES>, 'T')"))
 			sink.set("headers_from_base64", "true")
@@ -28,6 +30,7 @@ func writeMetadata(sink section, out *relation.Output) {
 		case def.Metadata == expr.Headers:
 			sink.at(def.Name.Pos).set("headers_from", expression(name+"::MAP<STRING, STRING>"))
 		default:
+			// A null in the column leaves the record the timestamp that it has.
 			sink.at(def.Name.Pos).set("timestamp", expression("COALESCE("+name+"::BIGINT, METADATA('timestamp')::BIGINT)"))
 		}
 	}
@@ -39,6 +42,7 @@ func writeMetadata(sink section, out *relation.Output) {
 // allowTopics names the topics among which topic_from chooses, unless an option has done so.
 func allowTopics(sink section, choice *connector.TopicChoice) {
 	switch {
+	// The records do not choose their topic, or an option lists the allowed topics already.
 	case choice == nil, sink.index("topic_from") < 0, sink.index("topics") >= 0, sink.index("topic_pattern") >= 0:
 	case choice.List != nil:
 		sink.at(choice.Pos).setList("topics", choice.List...)

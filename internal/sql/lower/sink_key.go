@@ -6,7 +6,9 @@ import (
 	"github.com/weirstream/weir/internal/sql/relation"
 )
 
-// omitInternalKey keeps the key of a join or a partition out of a topic without key columns.
+// omitInternalKey is for an output whose table has no key columns. A join or a PARTITION BY gives
+// its records a key for its own purposes, and the sink is told not to write that one to Kafka. The
+// key stays for changing rows, which it identifies, and in the topic of a database or of files.
 func omitInternalKey(sink section, out *relation.Output) {
 	if out.Target.Destination == nil && !out.Relation.Updating && hasInternalKey(out.Relation) {
 		sink.setDefault("omit_key", "true")
@@ -19,8 +21,10 @@ func hasInternalKey(r *relation.Relation) bool {
 	switch {
 	case r.Query != nil && r.Query.Group != nil:
 		return false
+	// A broadcast lookup leaves each record the key that it came with.
 	case r.Join != nil && r.Join.Kind == relation.Latest && r.Join.Broadcast:
 		return hasInternalKey(r.Join.Left.Input)
+	// These keep the keys of their inputs. A table has no inputs, and so gives false.
 	case r.Table != nil, r.Union != nil, r.Unnest != nil, r.Query != nil:
 		return slices.ContainsFunc(r.Inputs(), hasInternalKey)
 	}

@@ -16,6 +16,8 @@ func (l *lowering) netChanges(sink section, out *relation.Output) {
 	}
 
 	switch {
+	// Nothing asks for it, or an option has set emit already. The table asks with
+	// sink.buffer-flush. The script's mini-batch setting counts only for changing rows.
 	case !t.Buffers && (!l.Script.Session.MiniBatch || !out.Relation.Updating), sink.index("emit") >= 0:
 	case slices.ContainsFunc(l.Outputs, sharesTopic):
 		l.report.Warnf(t.Pos, "%s gets every update, because several statements write to it; "+

@@ -31,6 +31,8 @@ func summaries(l *lowering) map[string]scriptnames.Summary {
 	return all
 }
 
+// of returns the summary of r. It starts with the words for a step that only stores the current
+// rows of a table, and then replaces those that differ for the kind of r.
 func (s summarizer) of(r *relation.Relation) scriptnames.Summary {
 	about := scriptnames.Summary{
 		Stores: "the current rows", Lifetime: "state is bounded by the rows of the input", Writes: writesOnArrival,
@@ -62,6 +64,7 @@ func (s summarizer) of(r *relation.Relation) scriptnames.Summary {
 		about.Stores, about.Lifetime, about.Writes = "every row of each open window", endsWithWindow, writesAtWindowEnd
 	case r.Union != nil:
 		about.Lifetime = s.unionBound(r)
+	// The only other state of a stream is that of the operator with which orderFor sorts it.
 	case !r.Updating:
 		about.Stores, about.Lifetime = "the rows that wait for their turn", "a row leaves when it is written"
 	}
@@ -96,6 +99,9 @@ func (s summarizer) ofGroup(about *scriptnames.Summary, r *relation.Relation) {
 	}
 }
 
+// ofRank fills in the summary of a top-N or a deduplication. Over changing rows it stores them all,
+// because any row may move up when another is deleted. For the first row of a stream it stores only
+// a mark that the key has been seen.
 func (s summarizer) ofRank(about *scriptnames.Summary, r *relation.Relation) {
 	k := r.Rank
 	rows := "one row"
@@ -128,6 +134,8 @@ func keptSide(j *relation.Join) string {
 	return ""
 }
 
+// ofJoin fills in the summary of a join. For an outer join, it also tells what becomes of a row
+// without a match.
 func (s summarizer) ofJoin(about *scriptnames.Summary, r *relation.Relation) {
 	j := r.Join
 	about.Stores = "the rows of both sides"
@@ -161,6 +169,8 @@ func (s summarizer) ofJoin(about *scriptnames.Summary, r *relation.Relation) {
 	}
 }
 
+// versionsBound describes how long a temporal join keeps the old versions of its table. If the left
+// rows change (RowTime is set), they may read any earlier time, so only a TTL ends a version.
 func versionsBound(j *relation.Join) string {
 	switch {
 	case j.RowTime == nil:

@@ -9,6 +9,9 @@ import (
 	"github.com/weirstream/weir/internal/sql/types"
 )
 
+// This file writes the two ends of a pipeline: the source of each table that the script reads, and
+// the sink of each INSERT or SELECT statement.
+
 // localKeys are the options of a source that also apply to a local run.
 var localKeys = []string{"on_error", "dead_letter", "on_late", "late_topic", "decimals", "encoding"}
 
@@ -39,6 +42,8 @@ func (l *lowering) source(r *relation.Relation) stream {
 		l.requireOptions(t)
 	}
 	s.apply(slices.DeleteFunc(slices.Clone(t.Source), func(option connector.Setting) bool {
+		// Returning true drops the option. primaryKey handles 'weir.primary_key' below, and an
+		// input file is plain JSON, to which the encodings of the topic do not apply.
 		if isPrimaryKey(option) || t.File != "" && option.Path[0] == "encoding" {
 			return true
 		}
@@ -58,6 +63,7 @@ func (l *lowering) source(r *relation.Relation) stream {
 	if l.timed[r] {
 		l.eventTime(s.sub("time"), r)
 	}
+	// Only a real topic has tombstones. In a table they are deletions, which must pass.
 	out := stream{names: []string{s.key.Value}, tombstones: !r.Updating && t.File == "" && !t.IsFilled()}
 	switch {
 	case t.LineKey != nil:
@@ -115,7 +121,9 @@ func (l *lowering) refuseNestedCSV(t *tabledef.Table) {
 	}
 }
 
-// decoding sets the format of a source. The expressions convert the fields to their SQL types.
+// decoding sets the format of a source, and for JSON and CSV its fields. The fields stay untyped,
+// because the expressions convert them to their SQL types. A table with an input file (t.File) is
+// read as plain JSON, whatever format it declares.
 func (l *lowering) decoding(s section, t *tabledef.Table) {
 	debezium := t.Format == connector.Debezium && t.File == ""
 	switch {
@@ -159,6 +167,7 @@ func (l *lowering) output(out *relation.Output) {
 	r := out.Relation
 	s := l.steps(r)
 	var projection section
+	// A query that only copies a view needs no map, unless that map must set the key of a stream.
 	if out.Key != nil && !r.Updating || !copiesView(r) {
 		projection = l.project(&s, r)
 	}
@@ -169,6 +178,7 @@ func (l *lowering) output(out *relation.Output) {
 	if t != nil && t.Trial == connector.Blackhole {
 		return
 	}
+	// The rows of a SELECT statement and of the connector print go to the caller.
 	if t == nil || t.Trial == connector.Print {
 		sink := l.add(l.sinks, l.sinks, relation.Result, r.Pos, describe(r.Facts))
 		sink.setFrom(s.names)

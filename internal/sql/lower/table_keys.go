@@ -19,6 +19,8 @@ func (l *lowering) primaryKey(s section, t *tabledef.Table) {
 	case i >= 0 && t.Source[i].Value != "":
 		l.report.Errorf(t.Source[i].Pos, "'weir.primary_key' follows from PRIMARY KEY; "+
 			"remove it, or set it to '' to identify the rows by their Kafka keys")
+	// The key can come from the row only in Debezium's events from a topic, and only if the value
+	// includes the key columns (ExceptKey is false).
 	case i < 0 && t.Format == connector.Debezium && t.File == "" && !t.ExceptKey && t.KeyNames() != nil:
 		s.setList("primary_key", t.KeyNames()...)
 	}
@@ -28,6 +30,7 @@ func (l *lowering) primaryKey(s section, t *tabledef.Table) {
 // time.
 func (l *lowering) versionsByTime(table *relation.Relation) {
 	for _, r := range upstream(nil, table) {
+		// A table from the lines of a file (LineKey) is made by an operator, and not by its source.
 		if r.Table != nil && r.Updating && r.Table.LineKey == nil && l.timed[r] {
 			l.sources.sub(l.built[r].names[0]).at(r.Pos).sub("time").setDefault("versions", "event_time")
 		}

@@ -16,6 +16,7 @@ import (
 // lookupTime sets the time at which the left side of a temporal join reads its table.
 func (l *lowering) lookupTime(o section, r *relation.Relation) {
 	j, verb := r.Join, o.sub("join")
+	// The left side is a stream, whose records read the table at their event time.
 	if j.RowTime == nil {
 		l.inEventTime(j.Left.Input)
 		return

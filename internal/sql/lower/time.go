@@ -81,7 +81,9 @@ func timedFor(all []*relation.Relation, measures func(*relation.Relation) bool) 
 	return timed
 }
 
-// spreadTime passes event time both ways between each relation that connects accepts and its inputs.
+// spreadTime extends timed along the edges of the graph, upstream and downstream, until nothing
+// changes. It follows the edge between a relation and an input only if both can have event time
+// (Timed), and if connects returns true for that relation.
 func spreadTime(all []*relation.Relation, timed map[*relation.Relation]bool, connects func(*relation.Relation) bool) {
 	for spreading := true; spreading; {
 		spreading = false
@@ -114,7 +116,7 @@ func needsTime(r *relation.Relation) bool {
 // localIdle is shorter than the default of a job, because a person waits for the windows.
 const localIdle = "2s"
 
-// batchDisorder holds the watermark back until the input ends.
+// batchDisorder, a century, holds the watermark back until the input ends.
 const batchDisorder = "36500d"
 
 // eventTime fills s, which is the section time of the source of r. A table without a WATERMARK goes
@@ -133,12 +135,14 @@ func (l *lowering) eventTime(s section, r *relation.Relation) {
 	} else {
 		s.set("disorder", duration(disorder))
 	}
+	// With on_demand, the steps downstream wait for the watermark only where a reader needs it.
 	if !l.Script.Session.InTimeOrder {
 		s.setDefault("order", "on_demand")
 	}
 	if t.Time == nil || !slices.Contains(l.validTimes, r) {
 		s.setDefault("invalid", "keep")
 	}
+	// time.ahead limits how far an event time may exceed the Kafka timestamp. This lifts the limit.
 	if l.Local != nil || t.IsFilled() {
 		s.setDefault("ahead", "100000d") // the lines of a file have no Kafka timestamps to compare with
 	}
@@ -152,16 +156,18 @@ func (l *lowering) eventTime(s section, r *relation.Relation) {
 	}
 }
 
-// chooseTimestamp keeps the Kafka timestamps of a table whose WATERMARK serves only TTLs, so that a TTL
-// changes no result but by expiry. The lines of a file have no such timestamps.
+// chooseTimestamp decides whether the records keep their Kafka timestamps, which the event time
+// would otherwise replace. They do if the WATERMARK serves only TTLs. Adding a TTL to a script then
+// changes no result except by expiry. The lines of a file have no Kafka timestamps to keep.
 func (l *lowering) chooseTimestamp(s section, r *relation.Relation) {
 	if !l.timedWithoutTTL[r] && !r.Table.OnLines() {
 		s.setDefault("timestamp", "keep")
 	}
 }
 
-// inEventTime prepares the relations upstream of a step for which a record can be late. Their
-// sources get a policy for late records.
+// inEventTime is called for each step for which a record can be late. It gives the sources of the
+// streams upstream a policy for late records. It also warns of each MATCH_RECOGNIZE upstream whose
+// last matches would be late for the step.
 func (l *lowering) inEventTime(step *relation.Relation) {
 	for _, r := range upstream(nil, step) {
 		switch {

@@ -21,8 +21,8 @@ type expiry struct {
 	// final has, for each relation whose rows become final, the TTL that causes that. If no later step
 	// needs its old rows, a step over a stream stores none, and so has none to make final.
 	final map[*relation.Relation]string
-	// rest has, for a join that feeds a subquery with its parameters, how long it keeps a parameter
-	// that has become final. That is its option left_rest.
+	// rest has the option left_rest of each join that computes a correlated subquery: how long the
+	// join keeps a left row that has become final; see setRest.
 	rest map[*relation.Relation]string
 	// retracted are the relations whose old rows a later step needs.
 	retracted []*relation.Relation
@@ -68,8 +68,11 @@ func newExpiry(outputs []*relation.Output, session connector.Session) *expiry {
 // because it gives the same answer for both rows.
 func (e *expiry) addReader(r *relation.Relation) {
 	switch q := r.Query; {
+	// HAVING filters the results of r itself, so r must supply its old rows too.
 	case q != nil && q.Having != nil:
 		e.retracted = upstream(e.retracted, r)
+	// These need the old rows of their inputs: any step that is no query, a query that stores its
+	// columns, a group, and a WHERE that reads more than the key or calls a user's function.
 	case q == nil, q.Once, q.Group != nil, q.Where != nil && !readsOnlyKey(q.Where), q.Where.CallsFunction():
 		for _, in := range r.Inputs() {
 			e.retracted = upstream(e.retracted, in)
@@ -97,10 +100,13 @@ func (e *expiry) derive(r *relation.Relation) (final string) {
 	switch {
 	case r.Query != nil && r.Query.Group != nil:
 		final = e.ofGroup(r)
+	// A top-N without PARTITION BY has a single list, which does not expire. The step that gives
+	// rows the key of a sink (LatestWins) gets no TTL, and inherits the final rows of its input.
 	case r.Rank != nil && !r.Rank.LatestWins:
 		final = e.ofKeys(r, r.Rank.TTL, len(r.Rank.Key.Args) > 0 || r.Rank.Deduplicates)
 	case r.Join != nil:
 		final = e.ofJoin(r, final)
+	// A union of a table with a stream stores each record of the stream as a row.
 	case slices.ContainsFunc(r.Union, isStream) && connector.Expires(e.session):
 		e.ttl[r], final = e.session, e.session
 	}
@@ -117,6 +123,7 @@ func (e *expiry) setRest(r *relation.Relation) {
 		return
 	}
 
+	// Find the join upstream, past steps with one input that neither group nor rank.
 	pairs := r.Inputs()[0]
 	for pairs.Join == nil && !combinesRows(pairs) && len(pairs.Inputs()) == 1 {
 		pairs = pairs.Inputs()[0]
@@ -126,6 +133,7 @@ func (e *expiry) setRest(r *relation.Relation) {
 	}
 }
 
+// combinesRows reports whether r is a rank or a group.
 func combinesRows(r *relation.Relation) bool {
 	return r.Rank != nil || r.Query != nil && r.Query.Group != nil
 }
@@ -143,7 +151,8 @@ func (e *expiry) omitsTable(r *relation.Relation) bool {
 	return e.ttl[r] != "" && r.Union == nil && !e.needsOldRows(r)
 }
 
-// grows reports whether a group or a rank gets rows that are never deleted.
+// grows reports whether a group or a rank gets rows that are never deleted: those of a stream, or
+// final rows.
 func (e *expiry) grows(r *relation.Relation) bool {
 	in := r.Inputs()[0]
 	return !in.Updating || e.final[in] != ""
@@ -182,11 +191,14 @@ func (e *expiry) ofKeys(r *relation.Relation, ttl string, applies bool) string {
 // ofJoin returns the TTL that makes the rows of a join final, or "". inherited is the one that does
 // so for its inputs.
 func (e *expiry) ofJoin(r *relation.Relation, inherited string) string {
+	// The results of other joins have the keys of their left rows, and become final with those.
 	if r.Join.Kind != relation.Regular {
 		return e.final[r.Join.Left.Input]
 	}
 
 	for _, side := range []*relation.Side{r.Join.Left, r.Join.Right} {
+		// A stream's rows expire in the join. If a later step has stored the results, it must learn
+		// that they are final.
 		if isStream(side.Input) && expires(side) && slices.Contains(e.retracted, r) {
 			return side.TTL
 		}
@@ -194,7 +206,8 @@ func (e *expiry) ofJoin(r *relation.Relation, inherited string) string {
 	return inherited
 }
 
-// ofSide returns the TTL of a side of a regular join. Final rows have that of their step by default.
+// ofSide returns the TTL of a side of a regular join. If the side has none of its own and its input
+// has final rows, that is the TTL which makes them final.
 func (e *expiry) ofSide(side *relation.Side) string { return cmp.Or(side.TTL, e.final[side.Input]) }
 
 // hasTTL reports whether some state of r expires by a TTL.

@@ -26,6 +26,7 @@ const maxApplies = 500
 
 // contents tells what the records of a stream hold besides their columns.
 type contents struct {
+	// calls has the calls whose results are fields of the records.
 	calls []analysis.HoistedCall
 	// raw is the SQL type of a value with the format raw, or empty. boxed is true once it is in rawField.
 	raw   string
@@ -37,6 +38,8 @@ type hoisting struct {
 	*lowering
 	// written has the operators as they were before.
 	written section
+	// streams has the contents of the output of each source and operator, by name. applies counts
+	// the operators that have been added for calls.
 	streams map[string]contents
 	applies int
 }
@@ -68,6 +71,7 @@ func hoistCalls(l *lowering) {
 			"compute the time with built-in functions, or write the rows to a topic first")
 	}
 
+	// Build the section again, so that each new operator precedes its reader.
 	operators := l.operators.children()
 	h.written.value = &yaml.Node{Content: slices.Concat(l.sources.value.Content, l.operators.value.Content)}
 	l.operators.value.Content = nil
@@ -81,6 +85,8 @@ func hoistCalls(l *lowering) {
 	}
 }
 
+// refuseCalls reports the first of formulas that calls a user's function as unsupported. what names
+// the construct in the message, and instead is the advice.
 func (h *hoisting) refuseCalls(formulas []formula, what, instead string) {
 	if i := slices.IndexFunc(formulas, formula.callsFunction); i >= 0 {
 		h.report.Unsupported(formulas[i].pos, what, instead)
@@ -115,6 +121,8 @@ func (h *hoisting) rewriteOperator(o section) {
 		return
 	}
 	for _, f := range formulas {
+		// Only the records that meet the filter's condition go on. So a result that was computed
+		// under that condition is present in all of them.
 		for i := 0; f.value == o.find("filter").value && i < len(left.calls); i++ {
 			left.calls[i] = left.calls[i].Behind(f.forms[0][0])
 		}
@@ -122,10 +130,12 @@ func (h *hoisting) rewriteOperator(o section) {
 	h.streams[o.key.Value] = left
 }
 
-// rewriteInput moves the calls that read one input of o into operators on that input. from is the key
-// that names the input, and side begins the names of its fields in the condition of a join.
+// rewriteInput moves the calls that read one input of o into operators on that input, and returns
+// what the records of that input then hold. from is the key that names the input. side is "left."
+// or "right.", the prefix of the input's fields in the condition of a join.
 func (h *hoisting) rewriteInput(o, from section, side string, formulas []formula) contents {
 	in := h.streams[from.value.Value]
+	// A raw value has no fields, so it must become a field itself before a result can be added.
 	if in.raw != "" && !in.boxed && slices.ContainsFunc(formulas, formula.callsFunction) {
 		h.insert(o, from, "value", "the value as a field").sub("map").set(rawField, expression("VALUE()::"+in.raw))
 		in.boxed = true
@@ -135,7 +145,10 @@ func (h *hoisting) rewriteInput(o, from section, side string, formulas []formula
 	}
 
 	hoister := analysis.Hoister{Calls: slices.Clone(in.calls)}
+	// In these verbs, equal calls at different places of the script each get a result of their own.
 	hoister.Separates = o.index("map") >= 0 || o.index("flat_map") >= 0 || o.index("filter") >= 0
+	// The first pass moves the calls that every record reaches. The second moves those under a
+	// condition, which can then share the results of the first.
 	for _, hoister.Unconditional = range []bool{true, false} {
 		for _, f := range formulas {
 			if aim(&hoister, o, f, side) {
@@ -160,7 +173,10 @@ func (h *hoisting) rewriteInput(o, from section, side string, formulas []formula
 	return in
 }
 
-// aim tells hoister how f names the fields of one input of o, and reports whether f reads that input.
+// aim tells hoister how the formula f of the operator o names the fields of the input side, and
+// reports whether f reads that input. join.on reads both inputs, with the prefixes "left." and
+// "right.". join.key reads only the right one, and every other formula only the left one. The names
+// in match.values are values of a pattern match, and no fields of the input.
 func aim(hoister *analysis.Hoister, o section, f formula, side string) bool {
 	hoister.Prefix = ""
 	if f.value == o.find("join", "on").value {
@@ -196,7 +212,8 @@ func readBoxed(formulas []formula) {
 	}
 }
 
-// insert adds an operator between a reader and the input that its key from names.
+// insert adds an operator before reader, and returns it. from is the key of reader that names an
+// input. The new operator reads that input, and from is changed to name the new operator.
 func (h *hoisting) insert(reader, from section, role, about string) section {
 	o := h.add(h.operators, h.written, itemName(reader.key.Value+"-"+role), reader.pos, about)
 	input := *from.value
@@ -234,7 +251,8 @@ func (h *hoisting) writeCall(reader, from section, call analysis.HoistedCall) {
 	o.apply(functionSettings(f))
 }
 
-// functionSettings returns the options of f as keys of its operators.
+// functionSettings returns the options of f as keys of its operators. on_error and dead_letter
+// belong to the operator itself, and all others to its verb apply.
 func functionSettings(f *syntax.Function) (settings []connector.Setting) {
 	for _, option := range f.Options {
 		path := strings.SplitN(option.Key, ".", 2)
@@ -246,7 +264,8 @@ func functionSettings(f *syntax.Function) (settings []connector.Setting) {
 	return settings
 }
 
-// dropResults keeps the results that only a filter has read out of a sink.
+// dropResults removes the results of calls from the records before they reach sink. A filter that
+// has called a function passes the result on as a field, which is no column of the output.
 func (h *hoisting) dropResults(sink section) {
 	from := sink.find("from")
 

@@ -9,7 +9,7 @@ import (
 
 // A GROUP BY window_end over the results of a window could free each key once that window has
 // closed. Its rows then become final with the window, and so can those of any step with a window
-// bound in its key. Such a step drops late records, and release 23b9540 cannot read its state. So a
+// bound in its key. Such a step drops late records, and release 0.3.0 cannot read its state. So a
 // script must ask for that, unless a join would otherwise keep every row, no record can be late,
 // and no sink mixes windows under one key.
 
@@ -39,7 +39,9 @@ func (e *expiry) findFinalWindows(all []*relation.Relation, asked bool) {
 	}
 }
 
-// finalWindowsFor returns the steps that become final for the sake of some joins, without the setting.
+// finalWindowsFor returns the steps that become final for the sake of the given joins, in a script
+// without weir.final_windows. A step with a TTL never does. A step that reads a stream does only if
+// it is one of the joins or upstream of one, and if no record of that stream can be late.
 func (e *expiry) finalWindowsFor(all, joins []*relation.Relation) *analysis.FinalWindows {
 	var needed []*relation.Relation
 	for _, r := range joins {
@@ -107,7 +109,8 @@ func (l *lowering) warnOfMixedWindows(r *relation.Relation) {
 		"deletes the final row of an earlier window; add the window bound to that key, or remove 'weir.final_windows'")
 }
 
-// lacksTTL reports whether r is a join that gets a warning unless it becomes final.
+// lacksTTL reports whether r is a regular join with a side that grows and has no TTL. Such a join
+// gets a warning unless it becomes final with a window.
 func (e *expiry) lacksTTL(r *relation.Relation) bool {
 	unbounded := func(side *relation.Side) bool { return side.Grows() && e.ofSide(side) == "" }
 	return r.Join != nil && r.Join.Kind == relation.Regular && (unbounded(r.Join.Left) || unbounded(r.Join.Right))
@@ -124,12 +127,16 @@ func mustKeepRows(all []*relation.Relation, found *analysis.FinalWindows, needs 
 	return closingSteps(next, found)
 }
 
-// boundedByInput reports whether the input of a group or a rank has a current row for each of its keys.
+// boundedByInput reports whether a group or a rank has state only for the current rows of its
+// input. That is not so if the input is a stream, or if its rows become final by a TTL or with a
+// window.
 func (e *expiry) boundedByInput(r *relation.Relation) bool {
 	return !e.grows(r) && closingSteps(slices.Clone(r.Inputs()), e.windows) == nil
 }
 
-// closingSteps returns the steps that make rows of the relations in next final.
+// closingSteps searches upstream from the relations in next, and returns the nearest steps that
+// become final with a window. The search ends at a stream, and at a group or a rank that does not
+// become final, because no final rows come from there. It may overwrite the array of next.
 func closingSteps(next []*relation.Relation, found *analysis.FinalWindows) (steps []*relation.Relation) {
 	for seen := map[*relation.Relation]bool{}; len(next) > 0; next = next[1:] {
 		r := next[0]
@@ -149,6 +156,9 @@ func closingSteps(next []*relation.Relation, found *analysis.FinalWindows) (step
 // has removed them.
 type punctuality map[*relation.Relation]bool
 
+// of reports whether the stream r has no late records. A topic can have them, and so can
+// MATCH_RECOGNIZE (see warnOfLastMatches). The results of a group or a top-N with a window have
+// none. Any other step has none if its input streams have none.
 func (p punctuality) of(r *relation.Relation) bool {
 	punctual, done := p[r]
 	switch {
