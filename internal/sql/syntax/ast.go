@@ -1,5 +1,15 @@
 // Package syntax parses SQL scripts and expressions. It recognizes the constructs of the dialect that
 // Weir cannot run, and refuses each by name; see unsupported.go.
+//
+// The dialect follows Flink SQL. The parser is recursive descent (parser.go): a method "reads" a
+// construct by consuming its tokens. The tree (ast.go) is unchecked. "The checker" is the packages
+// check and bind, which resolve its names and types.
+//
+// The parser also reads canonical texts. A canonical text spells a checked expression in one fixed
+// way, with a cast after each field, as in (price::BIGINT + 1); see package expr. Such texts appear
+// as sql("...") in the pipeline that a script compiles to, and checkpoints store them. A field
+// there may be named like a keyword that is not reserved, so the parser takes such a word for a
+// name if :: follows it.
 package syntax
 
 import "github.com/weirstream/weir/internal/sql/types"
@@ -14,8 +24,8 @@ type Name struct {
 	Quoted bool
 }
 
-// Statement is a *CreateTable, a *Function, a *View, an *Index, a *Drop, an *Insert, a *Select, an *Option
-// for SET, or an *Explain.
+// Statement is a *CreateTable, a *Function, a *View, an *Index, a *Drop, an *Insert, a *Select, an
+// *Option for SET, an *Unset for RESET, a *Show, or an *Explain.
 type Statement interface{ statement() }
 
 func (*CreateTable) statement() {}
@@ -42,7 +52,8 @@ type CreateTable struct {
 	Options    []Option
 	// PartitionedBy is nil without that clause.
 	PartitionedBy []Name
-	Distributed   bool
+	// Distributed is true with the clause DISTRIBUTED, which has no effect but a warning.
+	Distributed bool
 	// Like and Query are nil without LIKE and AS.
 	Like  *Like
 	Query *Select
@@ -54,10 +65,12 @@ type ColumnDef struct {
 	Type     types.Type
 	Computed *Expr
 	// Metadata names the attribute of the Kafka record that the column holds.
-	Metadata         string
+	Metadata string
+	// Virtual is true for METADATA ... VIRTUAL, a column that INSERT does not write.
 	Virtual, NotNull bool
 
-	// Spelling has the words of the type in upper case, each after a space.
+	// Spelling has the keywords and symbols of the type in upper case, each after a space. It tells
+	// apart declarations that have the same Type, such as FLOAT and DOUBLE.
 	Spelling string
 	// Lengths has an entry for each string or binary type within the type, from left to right. It is
 	// the n of VARCHAR(n) and the like, or NoLength.
@@ -150,10 +163,11 @@ type From struct {
 	Recognize *Recognize
 	// AsOf is the time of FOR SYSTEM_TIME AS OF, or nil.
 	AsOf *Expr
-	// Union has the branches of SetOp, which is parsed as the input of a SELECT *.
+	// Union has the branches of the set operation that SetOp names, such as UNION ALL or EXCEPT. A
+	// set operation is parsed as the input of a SELECT *.
 	Union []*Select
 	SetOp string
-	// Values has the rows of VALUES, which is parsed in the same way.
+	// Values has the rows of VALUES, which is also parsed as the input of a SELECT *.
 	Values [][]*Expr
 	// Window is nil unless Table or Query is the argument of a window function.
 	Window  *Window
@@ -166,8 +180,10 @@ type From struct {
 // Window has the arguments of a window function after the table.
 type Window struct {
 	Pos Pos
-	// Kind is TUMBLE, HOP or SESSION.
-	Kind      string
+	// Kind is TUMBLE, HOP, CUMULATE or SESSION.
+	Kind string
+	// Partition is the PARTITION BY of a SESSION, and Time is the time column. Intervals are the
+	// remaining arguments, in the order of windowParameters.
 	Partition []*Expr
 	Time      *Expr
 	Intervals []*Expr
@@ -210,7 +226,8 @@ type Expr struct {
 	// Function is set for the call of a function of the script. InFrom is true inside TABLE(...).
 	Function *Function
 	InFrom   bool
-	// Site is set in a script for a call such as RAND(), and tells it from other calls.
+	// Site is set in a script for a call such as RAND(). It is a label that tells the call from other
+	// calls of the same function; see callSites.
 	Site string
 	// Separate is true for a call of Function that shares its result with no other such call.
 	Separate bool
@@ -220,10 +237,11 @@ type Expr struct {
 	// Distinct and Filter belong to the call of an aggregate.
 	Distinct bool
 	Filter   *Expr
-	// Over is set for ROW_NUMBER.
+	// Over is set for a ROW_NUMBER, RANK or DENSE_RANK that may be a top-N; see completeFrames.
 	Over *Order
 	// Frame is set for every call with OVER.
 	Frame *Frame
 
+	// height counts the levels of calls below the expression, so that parser.call can limit them.
 	height int
 }

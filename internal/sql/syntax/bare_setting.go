@@ -5,6 +5,8 @@ import (
 	"strings"
 )
 
+// This file lexes a bare setting, which is SET key=value or RESET key without quotes.
+
 var (
 	bareKey = regexp.MustCompile(`^[A-Za-z][\w.-]*`)
 	// A bare value ends with its statement, with its line, or before a comment.

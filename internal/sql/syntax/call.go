@@ -48,7 +48,9 @@ func (p *parser) function() (e *Expr) {
 	return p.afterCall(e)
 }
 
-// functionName returns the key of t as the name of a function. Quotes cannot make an operator one.
+// functionName returns the name of the function that t names, in upper case. A quoted name counts
+// only if the script has declared that function, or if it would be a valid name without quotes. So
+// `+`(a, b) does not call the operator. For any other quoted name the result is "".
 func (p *parser) functionName(t token) string {
 	name := strings.ToUpper(t.text)
 	isWord := strings.TrimLeftFunc(name, continuesWord) == "" && mayNameFunction(name)
@@ -58,6 +60,8 @@ func (p *parser) functionName(t token) string {
 	return t.key
 }
 
+// mayNameFunction reports whether an unquoted word can name a function. LEFT and RIGHT are reserved
+// for joins, but are string functions too.
 func mayNameFunction(word string) bool { return !reserved[word] || word == "LEFT" || word == "RIGHT" }
 
 // atFunction reports whether a call comes next.
@@ -114,6 +118,7 @@ func (p *parser) arguments(function string) (args []*Expr) {
 	return args
 }
 
+// unit reads a unit of time, with or without quotes, and returns its name as a string literal.
 func (p *parser) unit() *Expr {
 	if kind := p.peek(0).kind; kind != wordToken && kind != stringToken {
 		p.expected("a unit such as DAY")

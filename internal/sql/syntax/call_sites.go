@@ -9,21 +9,24 @@ import (
 // unrepeatable are the functions whose arguments do not determine their results.
 var unrepeatable = wordSet("RAND RAND_INTEGER UUID CURRENT_WATERMARK")
 
-// callSites names the calls of those functions. Checkpoints store the names, so they depend on no
-// other statement. Outside a script, owner is empty.
+// callSites labels the calls of the unrepeatable functions, so that two calls of RAND() do not
+// count as one expression. A label is the owner and the number of the call within its statement,
+// such as "query 2". Checkpoints store the labels, so a label must not depend on other statements.
+// Outside a script, owner is empty and calls get no label.
 type callSites struct {
 	owner string
 	count int
 }
 
-// restartSites begins the statement that comes next. The calls in a table or a view carry its name,
-// because they can meet those of a query in one expression.
+// restartSites restarts the labels for the statement that comes next. The calls in a table or a
+// view carry its name, because they can end up in one expression with the calls of a query.
 func (p *parser) restartSites() {
 	p.sites = callSites{owner: "query"}
 	if !p.is("CREATE") {
 		return
 	}
 
+	// The name is the last token before one of these, as in CREATE TEMPORARY VIEW db.v AS.
 	afterName := []string{"(", "AS", "WITH", "LIKE", "COMMENT", ";"}
 	for i := 2; p.peek(i).kind != endToken && !slices.Contains(afterName, p.peek(i).key); i++ {
 		p.sites.owner = "in " + p.peek(i).text
@@ -56,6 +59,7 @@ func (s *Select) AsSelected(e *Expr) *Expr {
 	return e
 }
 
+// writtenAlike reports whether a and b are spelled alike, whatever their positions and their Site.
 func writtenAlike(a, b *Expr) bool {
 	return a.Kind == b.Kind && a.Text == b.Text && a.Type == b.Type && a.Query == b.Query &&
 		strings.EqualFold(a.Table.Text, b.Table.Text) && a.Name.Text == b.Name.Text &&
@@ -69,8 +73,9 @@ func (p *parser) columnValue() *Expr {
 	return e
 }
 
-// separateCalls sets Expr.Separate in e. It leaves out f(x).a and f(x)[1], because the parts of one
-// result belong together.
+// separateCalls sets Expr.Separate for the calls of user functions in e, so that each call gets a
+// result of its own. It leaves out the calls in f(x).a and f(x)[1]: f(x).a and f(x).b must come
+// from the same result. ITEM is the operator [].
 func separateCalls(e *Expr) {
 	e.Separate = e.Function != nil
 	for i, arg := range e.Args {

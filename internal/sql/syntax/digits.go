@@ -2,12 +2,15 @@ package syntax
 
 import "github.com/weirstream/weir/internal/sql/types"
 
-// Digits decides whether a timestamp with more than three digits keeps them. One that is declared as
-// TIMESTAMP(6 EXACT) always does. The zero value has the rule of sql("...") and of the first four releases.
+// Digits decides whether a timestamp that is declared with more than three digits of a second keeps
+// them, which makes its type Fine (see package types), or is cut to milliseconds. One that is
+// declared as TIMESTAMP(6 EXACT) always keeps them. The zero value cuts, as expressions in
+// sql("...") do and as the first four releases did.
 type Digits struct {
 	// Keep is true if such a timestamp keeps its digits.
 	Keep bool
-	// Matter becomes true once a type has depended on Keep.
+	// Matter becomes true once a type has depended on Keep. The script then has different types under
+	// the two rules.
 	Matter bool
 }
 

@@ -62,7 +62,9 @@ func (p *parser) call(at Pos, name string, args ...*Expr) *Expr {
 	return e
 }
 
-// cast reads the type to which arg is converted.
+// cast reads the type to which arg is converted. t is the token of the conversion, such as CAST or
+// ::. A Type keeps no length, so for a type such as VARCHAR(3) the result is the cast inside a call
+// that cuts or pads the value.
 func (p *parser) cast(t token, arg *Expr) *Expr {
 	e := p.call(t.pos, t.key, arg)
 	typeName, hasLength, length := p.peek(0), p.peek(1).key == "(", p.peek(2)
@@ -73,6 +75,7 @@ func (p *parser) cast(t token, arg *Expr) *Expr {
 	return e
 }
 
+// prefixed reads an operand with its prefix operators: NOT, - and +.
 func (p *parser) prefixed() *Expr {
 	switch at := p.pos(); {
 	case p.accept("NOT"):
@@ -162,6 +165,8 @@ func (p *parser) predicate(left *Expr) *Expr {
 	return p.call(t.pos, t.key, args...)
 }
 
+// operand reads a literal, a subquery, an expression in parentheses, a constructor, a CASE, a call
+// or the name of a column.
 func (p *parser) operand() *Expr {
 	p.refuse(unsupportedOperands)
 	if e := p.literal(); e != nil {
@@ -198,8 +203,9 @@ func (p *parser) columnReference() *Expr {
 	return e
 }
 
-// choice reads the rest of a CASE. Its arguments are the pairs of WHEN and THEN, and the value of ELSE.
-// CASE OF has its operand before them.
+// choice reads the rest of a CASE, and returns a call. Its arguments are the pairs of WHEN and
+// THEN, and then the value of ELSE. CASE x WHEN ... becomes a call of "CASE OF", with x before the
+// pairs. If one of its WHENs lists several values, it becomes a call of CaseIn.
 func (p *parser) choice(at Pos) *Expr {
 	name := "CASE"
 	var args []*Expr
@@ -217,6 +223,7 @@ func (p *parser) choice(at Pos) *Expr {
 		lists, args = append(lists, values), append(args, values[0], p.expr())
 	}
 	if name == CaseIn {
+		// args[0] is the operand, so args[1+2*i] is the value of the i-th WHEN.
 		for i, values := range lists {
 			args[1+2*i] = p.call(values[0].Pos, "ROW", values...)
 		}

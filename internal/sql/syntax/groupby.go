@@ -64,6 +64,7 @@ func (g groupParser) columns() []int {
 	return list
 }
 
+// key reads one expression, appends it to Select.GroupBy, and returns its index there.
 func (g groupParser) key() int {
 	const most = 1000
 	if len(g.query.GroupBy) == most {
@@ -91,7 +92,8 @@ func (g groupParser) atList() bool {
 	return false
 }
 
-// product returns the union of each set of left with each set of right.
+// product returns the union of each set of left with each set of right. It returns left if right is
+// only the empty set, as for (), or if the result would have too many sets, which is an error.
 func (g groupParser) product(left, right [][]int) (sets [][]int) {
 	if !g.allows(len(left)*len(right)) || len(right) == 1 && len(right[0]) == 0 {
 		return left
@@ -104,6 +106,8 @@ func (g groupParser) product(left, right [][]int) (sets [][]int) {
 	return sets
 }
 
+// allows fails if sets is too many grouping sets. It reports whether the parser is still without an
+// error.
 func (g groupParser) allows(sets int) bool {
 	if sets > maxGroupingSets {
 		g.fail(g.pos(), "GROUP BY has more than %d grouping sets; list those that you need with GROUPING SETS",

@@ -10,8 +10,9 @@ import (
 
 // This file has what a shell needs besides Parse.
 
-// lexLeniently splits text into tokens, and skips invalid characters. It stops in an open quote or
-// comment. The tokens have no endToken. ends has the offset after each token.
+// lexLeniently splits text that may be unfinished or invalid into tokens. It skips a character, a
+// word or a quoted text that the lexer refuses, and stops at a quote or a comment that is not
+// closed. The tokens have no endToken. ends has the offset after each token.
 func lexLeniently(text Source) (tokens []token, ends []int) {
 	l := lexer{text: string(text)}
 	for l.at < len(text) {
@@ -146,6 +147,8 @@ func ParseCommand(text Source) (*Command, *Error) {
 	return c, p.err
 }
 
+// command reads a Command. It returns nil, and consumes nothing, if another kind of statement comes
+// next. After a syntax error the result is meaningless but not nil.
 func (p *parser) command() *Command {
 	switch {
 	case p.accept("SHOW TABLES"):

@@ -35,6 +35,7 @@ func (p *parser) interval(at Pos) *Expr {
 		return &Expr{}
 	}
 	sign, numbers, units := m[1], fieldSeparator.Split(m[2], -1), m[3:]
+	// If the string has no unit, the units follow it.
 	if units[0] == "" {
 		units = p.intervalUnits()
 	}
@@ -50,6 +51,7 @@ func (p *parser) interval(at Pos) *Expr {
 			p.fail(at, "the INTERVAL has no valid unit, expected %s", types.UnitNames)
 		}
 		n, _ := new(big.Rat).SetString(sign + numbers[i]) // intervalText matches only numbers
+		// MICROSECOND and NANOSECOND have no Size, so their number is converted to milliseconds.
 		if unit.Digits > 0 {
 			n.Mul(n, big.NewRat(1000, int64(math.Pow10(unit.Digits))))
 			unit = types.Unit{Kind: types.Millis, Size: 1}
@@ -75,7 +77,8 @@ func (p *parser) intervalType() types.Type {
 	return types.Of(unit.Kind)
 }
 
-// intervalUnits reads a unit or a range of units.
+// intervalUnits reads a unit or a range of units. For DAY TO MINUTE it returns DAY, HOUR and
+// MINUTE.
 func (p *parser) intervalUnits() []string {
 	first := p.intervalUnit()
 	for _, fields := range intervalFields {
@@ -89,6 +92,7 @@ func (p *parser) intervalUnits() []string {
 	return []string{first}
 }
 
+// intervalUnit reads one unit. It ignores a precision, as in SECOND(3).
 func (p *parser) intervalUnit() string {
 	unit := p.next().key
 	if p.accept("(") {

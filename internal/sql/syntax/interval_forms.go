@@ -7,13 +7,16 @@ import (
 	"github.com/weirstream/weir/internal/sql/types"
 )
 
-// unitAt returns the unit that a token names. Its Size is 0 unless an interval can count it.
+// unitAt returns the unit that the token p.peek(ahead) names. Its Size is 0 if the token is no
+// unit, or one below a millisecond.
 func (p *parser) unitAt(ahead int) types.Unit {
 	unit, _ := types.UnitOf(types.UnitName(p.peek(ahead).key))
 	return unit
 }
 
-// atCountedInterval tells INTERVAL n DAY from the uses of a column or a function called interval.
+// atCountedInterval reports whether an interval comes next whose count is not a literal: INTERVAL n
+// DAY, INTERVAL t.n DAY or INTERVAL (n + 1) DAY. INTERVAL is not reserved, so it may also name a
+// column or a function of the script.
 func (p *parser) atCountedInterval() bool {
 	switch next := p.peek(1); {
 	case !p.is("INTERVAL"):
@@ -22,13 +25,14 @@ func (p *parser) atCountedInterval() bool {
 		return p.functions["INTERVAL"] == nil
 	case next.kind != wordToken, reserved[next.key]:
 		return false
+	// These keywords are not reserved and can follow a column, as in FLOOR(interval TO DAY).
 	case slices.Contains([]string{"TO", "ILIKE", "ESCAPE", "PLACING", "VALUE", "QUALIFY", "WINDOW"}, next.key):
 		return false
 	}
 	return p.unitAt(2).Size > 0 || p.peek(2).key == "."
 }
 
-// countedInterval returns INTERVAL n DAY as a product.
+// countedInterval reads INTERVAL n DAY, and returns n * INTERVAL '1' DAY.
 func (p *parser) countedInterval() *Expr {
 	at := p.next().pos
 	var count *Expr
@@ -47,10 +51,13 @@ func (p *parser) countedInterval() *Expr {
 	return p.call(at, "*", count, constant(at, unit.Kind, strconv.FormatInt(unit.Size, 10)))
 }
 
-// afterDistance has the tokens that show a unit before them not to be an alias.
+// afterDistance tells a unit from an alias. In (a - b) DAY, the word DAY counts as a unit only if
+// one of these tokens comes next. Otherwise it is the alias of the column.
 var afterDistance = wordSet("AS TO BETWEEN ( ) < <= = <> >= >")
 
-// distance reads the units of (later - earlier) DAY TO SECOND. Without them, it returns e.
+// distance reads the units of (later - earlier) DAY TO SECOND, where e is the expression in
+// parentheses. It returns the interval as TIMESTAMPDIFF times one millisecond or one month. If e is
+// no subtraction or no unit follows, it returns e.
 func (p *parser) distance(e *Expr) *Expr {
 	if !IsCallOf(e, "-") || len(e.Args) != 2 || p.unitAt(0).Size == 0 || !afterDistance[p.peek(1).key] {
 		return e

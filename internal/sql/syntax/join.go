@@ -89,6 +89,7 @@ func (p *parser) nestedJoin() *From {
 		p.expected("JOIN")
 	}
 	p.expect(")")
+	// These words begin the next clause. They are not reserved, and would pass as an alias.
 	if p.is("QUALIFY") || p.is("FETCH") || p.is("OFFSET") || p.is("WINDOW") {
 		return f
 	}

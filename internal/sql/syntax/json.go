@@ -16,10 +16,10 @@ func (p *parser) jsonTest(at Pos, text *Expr) *Expr {
 	return p.call(at, "IS JSON", text, constant(at, types.String, kind))
 }
 
-// pathCall reads the arguments of JSON_VALUE, JSON_QUERY or JSON_EXISTS. A call with a wrapper,
-// with ON EMPTY or with ON ERROR becomes a call of JSON_PATH. Its arguments are the text, the path,
-// the wanted form of the result, the values for ON EMPTY and ON ERROR, and the names of the cases
-// that must fail.
+// pathCall reads the arguments of JSON_VALUE, JSON_QUERY or JSON_EXISTS. A call with the clause
+// WRAPPER, ON EMPTY or ON ERROR becomes a call of JSON_PATH. Its arguments are the text, the path,
+// the wanted form of the result (see wrapper), the values for ON EMPTY and ON ERROR, and the names
+// of the cases that must fail, such as "EMPTY ERROR". RETURNING puts a conversion around the call.
 func (p *parser) pathCall(name token) *Expr {
 	at := name.pos
 	e := p.call(at, name.key, p.arguments(name.key)...)
@@ -30,6 +30,7 @@ func (p *parser) pathCall(name token) *Expr {
 	if name.key == "JSON_VALUE" && p.accept("RETURNING") {
 		result = p.cast(token{pos: at, key: "TRY_CAST"}, e)
 	}
+	// The clauses can follow only two arguments, the text and the path.
 	if p.is(")") || len(e.Args) != 2 {
 		return result
 	}
@@ -53,6 +54,7 @@ func (p *parser) pathCall(name token) *Expr {
 	// The conversion of RETURNING already points to e.
 	*e = *p.call(at, "JSON_PATH", e.Args[0], e.Args[1], constant(at, types.String, wanted),
 		fallbacks["EMPTY"], fallbacks["ERROR"], constant(at, types.String, strings.Join(failures, " ")))
+	// With ERROR ON ERROR, a value that RETURNING cannot convert must fail too, and not become null.
 	if result.Kind == Cast && slices.Contains(failures, "ERROR") {
 		result.Text = "CAST"
 	}
@@ -73,7 +75,10 @@ func (p *parser) returnsArray() bool {
 	return t != text
 }
 
-// wrapper reads the clause WRAPPER of JSON_QUERY, and returns the third argument of JSON_PATH.
+// wrapper reads the clause WRAPPER of JSON_QUERY, and returns the wanted form of the result, which
+// is the third argument of JSON_PATH. The form is ARRAY for WITH CONDITIONAL WRAPPER and WRAPPED
+// for an unconditional one. Otherwise it stays wanted: VALUE, EXISTS or QUERY after the name of the
+// function, or ELEMENTS for JSON_QUERY with RETURNING ARRAY<STRING>.
 func (p *parser) wrapper(wanted string) string {
 	switch {
 	case wanted != "QUERY" && wanted != "ELEMENTS":
@@ -111,7 +116,8 @@ func (p *parser) fallback(name string) *Expr {
 	return nil
 }
 
-// jsonListing reads the arguments of JSON_ARRAYAGG. The first tells whether nulls are written.
+// jsonListing reads the arguments of JSON_ARRAYAGG. It returns a call whose arguments are a boolean
+// that tells whether nulls are written, the value, and the terms of ORDER BY.
 func (p *parser) jsonListing(name token) *Expr {
 	args, listing := []*Expr{nil, p.expr()}, &Listing{}
 	if p.accept("ORDER BY") {

@@ -46,8 +46,11 @@ var (
 	longSymbols   = []string{"/*+", "->>", "->", "<=", ">=", "<>", "!=", "||", "::", "=>", "==", "&&"}
 )
 
+// lexer splits a text into tokens. It drops comments, but not hints (/*+ ... */), whose content
+// becomes tokens.
 type lexer struct {
-	text   string
+	text string
+	// at is the offset of the next byte to read. inHint is true within a hint, where */ is a token.
 	at     int
 	inHint bool
 	tokens []token
@@ -101,6 +104,7 @@ func (l *lexer) step() *Error {
 	return nil
 }
 
+// emit appends t, and consumes the length bytes that it takes in the text.
 func (l *lexer) emit(t token, length int) *Error {
 	t.pos = Pos(l.at)
 	switch {
@@ -129,6 +133,8 @@ func (l *lexer) quoted(kind tokenKind) *Error {
 	return Errorf(Pos(l.at), "the quote is not closed, expected another %s", quote)
 }
 
+// numberOrSymbol consumes the number or the longest symbol at the start of rest. first is the first
+// character of rest.
 func (l *lexer) numberOrSymbol(rest string, first rune) *Error {
 	if number := leadingNumber(rest); number != "" {
 		if next, _ := utf8.DecodeRuneInString(rest[len(number):]); startsWord(next) {
@@ -157,5 +163,7 @@ func leadingNumber(text string) string {
 	if c := text[0]; c != '.' && (c < '0' || c > '9') {
 		return "" // most calls are for symbols, and the pattern is slow
 	}
+	// The pattern sees only enough text for emit to notice a number that is too long. The 3 leaves
+	// room for the start of an exponent, such as e+1.
 	return numberPattern.FindString(text[:min(len(text), maxName+3)])
 }

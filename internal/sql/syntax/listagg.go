@@ -7,7 +7,9 @@ type Listing struct {
 	IgnoreNulls bool
 }
 
-// listing reads the rest of LISTAGG, ARRAY_AGG or COLLECT, up to FILTER.
+// listing reads the rest of LISTAGG, STRING_AGG, ARRAY_AGG or COLLECT, up to FILTER. IGNORE NULLS
+// and RESPECT NULLS may stand inside the parentheses or after them. The order is given either by
+// ORDER BY inside them, or by WITHIN GROUP (ORDER BY ...) after them.
 func (p *parser) listing(name token) *Expr {
 	distinct := !p.accept("ALL") && p.accept("DISTINCT")
 	args, l := commaList(p, p.expr), &Listing{}

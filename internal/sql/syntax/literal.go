@@ -14,7 +14,8 @@ func constant(at Pos, kind types.Kind, text string) *Expr {
 	return &Expr{Kind: Literal, Pos: at, Type: types.Of(kind), Text: text}
 }
 
-// literal returns nil if no literal comes next.
+// literal reads a literal, and returns nil if none comes next. Some literals, such as DATE '...',
+// become a cast or a call.
 func (p *parser) literal() *Expr {
 	switch t := p.peek(0); {
 	case t.kind == stringToken:
@@ -29,6 +30,8 @@ func (p *parser) literal() *Expr {
 		return p.countedInterval()
 	case p.atSignedInterval():
 		return p.interval(p.next().pos)
+	// The remaining forms are a word and then a string or a number. Without those, a word such as
+	// DATE is a name.
 	case p.peek(1).kind != stringToken && p.peek(1).kind != numberToken:
 	case p.accept("INTERVAL"):
 		return p.interval(t.pos)
@@ -36,6 +39,7 @@ func (p *parser) literal() *Expr {
 		return p.time(t)
 	case p.accept("TIME"):
 		return p.timeOfDay(t.pos)
+	// X'00FF' has no space before its quote.
 	case p.peek(1).pos == t.pos+1 && p.peek(1).kind == stringToken && p.accept("X"):
 		return p.bytes(t.pos)
 	default:
@@ -44,7 +48,9 @@ func (p *parser) literal() *Expr {
 	return nil
 }
 
-// number returns a literal whose Text is the same for all spellings with the same type.
+// number returns the literal for a number. With an exponent it is a DOUBLE. Otherwise it is an INT
+// or a BIGINT if it is whole and fits, and else a DECIMAL. Its Text is the same for all spellings
+// with the same type, such as 007 and 7.
 func (p *parser) number(at Pos, text string) *Expr {
 	if strings.ContainsAny(text, "eE") {
 		f, err := strconv.ParseFloat(text, 64)

@@ -48,6 +48,7 @@ func Mask(text Source, statements []Statement, isPlain func(Option) bool) []Mask
 		current.WriteString(written)
 		previousEnd = ends[i]
 
+		// STATEMENT SET BEGIN has no semicolon, but ends an entry, so that each INSERT gets its own.
 		opensSet := t.key == "BEGIN" && i > 0 && tokens[i-1].key == "SET"
 		if t.key == ";" || opensSet || i == len(tokens)-1 {
 			list[len(list)-1].Text = current.String()
@@ -74,6 +75,7 @@ func withoutHints(tokens []token, ends []int) (keptTokens []token, keptEnds []in
 	return keptTokens, keptEnds
 }
 
+// optionsByPos returns the options of all statements, by the position of their keys.
 func optionsByPos(statements []Statement) map[Pos]Option {
 	var all []Option
 	for _, s := range statements {
@@ -116,6 +118,7 @@ func shownStrings(tokens []token, options map[Pos]Option, isPlain func(Option) b
 // startsTime reports whether a string after the given tokens belongs to a time or an interval.
 func startsTime(before []token) bool {
 	last := len(before) - 1
+	// A sign may stand before the string, as in INTERVAL -'5' MINUTE.
 	if last > 0 && (before[last].key == "-" || before[last].key == "+") {
 		return before[last-1].key == "INTERVAL"
 	}

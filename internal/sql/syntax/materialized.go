@@ -8,6 +8,7 @@ type Index struct {
 
 func (*Index) statement() {}
 
+// createMaterializedView reads what follows CREATE MATERIALIZED VIEW.
 func (p *parser) createMaterializedView() *View {
 	v := &View{Materialized: true, IfNotExists: p.accept("IF NOT EXISTS"), Name: p.tableName()}
 	if p.accept("(") {

@@ -105,6 +105,7 @@ func (p *parser) qualifiers() database {
 	n := &p.namespace
 	d, first := n.current, p.qualifier()
 
+	// name is the default database of the catalog. In a.b.t, p.peek(3) is the second dot.
 	name, isCatalog := n.defaults[first]
 	isDatabase := n.databases[database{d.catalog, first}] && p.peek(3).key != "."
 	if first != "" && isCatalog && !isDatabase {

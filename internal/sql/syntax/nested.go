@@ -10,6 +10,7 @@ import (
 // maxFields limits the fields of a ROW type.
 const maxFields = 1000
 
+// dataType reads any type. ARRAY may also follow its element type, as in INT ARRAY.
 func (p *parser) dataType() (t types.Type) {
 	p.enter()
 	defer p.leave()
@@ -43,12 +44,15 @@ func (p *parser) dataType() (t types.Type) {
 	return t
 }
 
+// memberType reads a type within an ARRAY, a MAP or a ROW. It skips NULL and NOT NULL, because
+// every types.Type includes null.
 func (p *parser) memberType() types.Type {
 	t := p.dataType()
 	p.accept("NULL", "NOT NULL")
 	return t
 }
 
+// rowType reads the names and types of fields, and then the closing token end.
 func (p *parser) rowType(end string) types.Type {
 	taken := map[string]bool{}
 	fields := commaList(p, func() types.Member {
@@ -72,7 +76,8 @@ func (p *parser) constructor() *Expr {
 	return e
 }
 
-// part reads what follows the token [ or the dot after an operand.
+// part reads the rest of x.field or x[index], where t is the dot or the bracket and of is x.
+// x[index] becomes a call of ITEM.
 func (p *parser) part(t token, of *Expr) *Expr {
 	if t.key == "." {
 		e := p.call(t.pos, "", of)
@@ -84,8 +89,9 @@ func (p *parser) part(t token, of *Expr) *Expr {
 	return e
 }
 
-// document reads the arguments of JSON_OBJECT, JSON_ARRAY or JSON_OBJECTAGG. It returns a call
-// whose first argument tells whether nulls are written.
+// document reads the arguments of JSON_OBJECT, JSON_ARRAY or JSON_OBJECTAGG. A member of an object
+// is [KEY] k VALUE v, or k: v. The first argument of the returned call tells whether nulls are
+// written. The elements follow, or the keys and values in turn.
 func (p *parser) document(t token) *Expr {
 	isObject, args := t.key == "JSON_OBJECT" || t.key == "JSON_OBJECTAGG", []*Expr{nil}
 	for more := !p.is(")") && !p.is("NULL ON") && !p.is("ABSENT ON"); more; more = p.accept(",") {

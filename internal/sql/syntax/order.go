@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// Order is the OVER of ROW_NUMBER, or ORDER BY and LIMIT of a query.
+// Order is the PARTITION BY and ORDER BY after OVER, or the ORDER BY and LIMIT of a query.
 type Order struct {
 	// Call is the function before OVER, or nil.
 	Call      *Expr
@@ -38,6 +38,7 @@ func SelectAll(at Pos, from *From) *Select {
 func (p *parser) sortKey() SortKey {
 	k := SortKey{Expr: p.expr()}
 	k.Descending = !p.accept("ASC") && p.accept("DESC")
+	// By default null is the smallest value: first in ascending order, and last in descending order.
 	k.NullsFirst = p.accept("NULLS FIRST") || !p.accept("NULLS LAST") && !k.Descending
 	return k
 }

@@ -17,7 +17,8 @@ type Frame struct {
 	// with Unbounded, at the first.
 	Preceding *Expr
 	Unbounded bool
-	// Following and Endless are the same for the end.
+	// Following is the distance to the end. It is nil if the frame ends at the current row or, with
+	// Endless, at the last.
 	Following *Expr
 	Endless   bool
 }
@@ -30,6 +31,8 @@ func (f *Frame) CopyExtent(from *Frame) {
 }
 
 // CoversPartition reports whether all rows of a partition have the whole partition as their frame.
+// That holds if the frame is unbounded at both ends. It also holds for a RANGE or default frame
+// without ORDER BY and without distances, because all rows then sort equal to the current row.
 func (f *Frame) CoversPartition() bool {
 	return f.Unbounded && f.Endless || f.By == nil && f.Unit != "ROWS" && f.Preceding == nil && f.Following == nil
 }
@@ -56,6 +59,8 @@ func (p *parser) overClause(e *Expr) {
 // frame reads a window in parentheses.
 func (p *parser) frame(f *Frame) {
 	p.expect("(")
+	// The name of a window to extend may come first. The three keywords are not reserved, and would
+	// pass as such a name.
 	if p.atName() && !p.is("PARTITION") && !p.is("ROWS") && !p.is("RANGE") {
 		f.Base = p.name()
 	}
@@ -72,6 +77,8 @@ func (p *parser) frame(f *Frame) {
 	p.expect(")")
 }
 
+// bounds reads ROWS or RANGE and the ends of the frame. Without BETWEEN, it ends at the current
+// row.
 func (p *parser) bounds(f *Frame) {
 	f.Unit = p.next().key
 	between := p.accept("BETWEEN")
@@ -152,7 +159,9 @@ func (p *parser) inherit(f *Frame, named []namedFrame) {
 	}
 }
 
-// completeFrames fills in the named windows of s, and marks the calls that may be a top-N.
+// completeFrames sets s.WindowCalls, and fills in the windows that they name. It also sets
+// Expr.Over for the calls that may be a top-N: ROW_NUMBER, RANK and DENSE_RANK with an ORDER BY,
+// and without arguments, FILTER or DISTINCT.
 func (p *parser) completeFrames(s *Select, named []namedFrame) {
 	s.WindowCalls = windowCalls(s)
 	for _, e := range s.WindowCalls {
@@ -167,6 +176,7 @@ func (p *parser) completeFrames(s *Select, named []namedFrame) {
 // FindWindowCalls sets WindowCalls after a change of the items.
 func (s *Select) FindWindowCalls() { s.WindowCalls = windowCalls(s) }
 
+// windowCalls returns the calls with OVER in the SELECT list and the QUALIFY of s, each once.
 func windowCalls(s *Select) (calls []*Expr) {
 	seen := map[*Expr]bool{nil: true}
 	var visit func(e *Expr)

@@ -31,15 +31,17 @@ func wordSet(words string) map[string]bool {
 // parser keeps its first error, and then sees only the end of the text. Its methods therefore return
 // no errors, and their results are meaningless but not nil after one.
 type parser struct {
-	tokens       []token
-	at           int
+	tokens []token
+	// at is the index of the next token.
+	at int
+	// depth is the current nesting, and limit the greatest that is allowed.
 	depth, limit int
 	err          *Error
 	namespace    namespace
 	// functions has the functions that the script has declared so far, by their names in upper case.
 	functions map[string]*Function
 	sites     callSites
-	// lengths and timeDigits collect those of a ColumnDef.
+	// lengths and timeDigits collect ColumnDef.Lengths and ColumnDef.TimeDigits while a type is read.
 	lengths, timeDigits []int
 	digits              Digits
 }
@@ -86,6 +88,8 @@ func ParseExpr(text Source) (*Expr, *Error) {
 	return e, p.err
 }
 
+// peek returns a token without consuming it; peek(0) is the next one. After an error, and beyond
+// the last token, it returns the endToken.
 func (p *parser) peek(ahead int) token {
 	if p.err != nil || p.at+ahead >= len(p.tokens) {
 		return p.tokens[len(p.tokens)-1]
@@ -180,6 +184,7 @@ func (p *parser) names() (names []Name) {
 	return names
 }
 
+// text reads a string literal, and returns its content.
 func (p *parser) text() string {
 	if p.peek(0).kind != stringToken {
 		p.fail(p.pos(), "expected a string in single quotes")

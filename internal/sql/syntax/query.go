@@ -1,5 +1,7 @@
 package syntax
 
+// query reads a whole query: WITH, the SELECTs with the set operators between them, and ORDER BY
+// and LIMIT.
 func (p *parser) query() *Select {
 	p.enter()
 	defer p.leave()
@@ -24,6 +26,7 @@ func (p *parser) subquery() *Select {
 	return s
 }
 
+// commonTable reads one entry of WITH.
 func (p *parser) commonTable() *View {
 	v := &View{Name: p.name(), Columns: p.names()}
 	p.expect("AS")
@@ -31,6 +34,8 @@ func (p *parser) commonTable() *View {
 	return v
 }
 
+// selectBlock reads one operand of a set operator: a query in parentheses, VALUES, or a SELECT up
+// to its QUALIFY.
 func (p *parser) selectBlock() *Select {
 	if p.is("(") {
 		return p.subquery()
@@ -66,6 +71,7 @@ func (p *parser) selectBlock() *Select {
 	return s
 }
 
+// hint reads one hint, such as NAME, NAME(a, b) or NAME('a' = '1d').
 func (p *parser) hint() Hint {
 	h := Hint{Name: p.name()}
 	if !p.accept("(") {
@@ -112,7 +118,9 @@ func (p *parser) alias() Name {
 	return Name{}
 }
 
-// aliased reads one input of FROM with its alias.
+// aliased reads one input of FROM with its alias. The input is UNNEST, a window function, a table
+// function within TABLE(...), a table or a subquery. FOR SYSTEM_TIME AS OF may stand before the
+// alias or after it.
 func (p *parser) aliased() *From {
 	f := &From{}
 	isFunction := p.accept("TABLE (")
@@ -137,6 +145,7 @@ func (p *parser) aliased() *From {
 	if p.accept("FOR SYSTEM_TIME AS OF") {
 		f.AsOf = p.expr()
 	}
+	// These words begin the next clause. They are not reserved, and would pass as an alias.
 	if p.is("QUALIFY") || p.is("FETCH") || p.is("OFFSET") || p.atWindowClause() {
 		return f
 	}

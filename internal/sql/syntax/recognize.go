@@ -11,7 +11,8 @@ type Recognize struct {
 	Measures, Define []Item
 	// Timeouts is true for SHOW TIMEOUT MATCHES.
 	Timeouts bool
-	// Skip is a strategy of the verb match. SkipTo is its variable, if it has one.
+	// Skip is the strategy of AFTER MATCH SKIP, spelled as the verb match of a pipeline file spells
+	// it, such as past_last. SkipTo is the variable of TO FIRST or TO LAST.
 	Skip   string
 	SkipTo Name
 	// Variables has the name of each step of Pattern, whose own names are placeholders.
@@ -64,6 +65,8 @@ func (p *parser) recognize(f *From) {
 	f.Recognize = r
 }
 
+// measure reads one entry of MEASURES. FINAL and RUNNING are not reserved, so they count as
+// keywords only before a call, as in FINAL LAST(A.price).
 func (p *parser) measure() Item {
 	if p.peek(1).kind == wordToken && !reserved[p.peek(1).key] && p.peek(2).key == "(" {
 		p.accept("FINAL", "RUNNING") // they mean the same for the last row of a match
@@ -98,6 +101,7 @@ func (p *parser) skipStrategy() (strategy string, variable Name) {
 func (p *parser) rowPattern(r *Recognize) {
 	p.expect("PATTERN (")
 	var texts []string
+	// places has the position of each token and of the closing parenthesis, for an error.
 	places := []Pos{p.pos()}
 	for ; !p.done() && !p.is(")"); places = append(places, p.pos()) {
 		switch kind := p.peek(0).kind; {

@@ -2,8 +2,9 @@ package syntax
 
 import "slices"
 
-// Rewriter returns the replacement of an expression, or nil to rewrite its parts. No method changes
-// its argument or enters the query of a Subquery.
+// Rewriter returns the replacement of an expression, or nil to keep the expression and rewrite its
+// operands. Its methods return copies, and never change their arguments. They do not enter the
+// query of a Subquery.
 type Rewriter func(*Expr) *Expr
 
 // Expr rewrites e, which may be nil.

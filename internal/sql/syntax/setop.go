@@ -15,7 +15,9 @@ func (p *parser) setOperations() *Select {
 	return p.setChain(func() *Select { return p.setChain(p.selectBlock, Intersect) }, Union, Except)
 }
 
-// setChain reads operands from left to right. A run of one operator becomes one From.
+// setChain reads operands with the given operators between them, from left to right. A run of one
+// operator, as in a UNION b UNION c, becomes one From. Each change of the operator nests the query
+// so far, and so counts as a level of depth until the chain ends.
 func (p *parser) setChain(operand func() *Select, operators ...string) *Select {
 	s, previous := operand(), ""
 	defer func(depth int) { p.depth = depth }(p.depth)

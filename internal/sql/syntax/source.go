@@ -52,6 +52,7 @@ func (s Source) Position(at Pos) (line, column int) {
 // Excerpt returns the line of at, and a line with a caret. It never shows options, whose values may
 // be secrets, and returns "" for a position among them.
 func (s Source) Excerpt(at Pos) string {
+	// reach is the most bytes that are shown on each side of the position.
 	const reach = 80
 	from, to := s.withoutOptions(at)
 	if at < from || at > to {
@@ -64,7 +65,9 @@ func (s Source) Excerpt(at Pos) string {
 	return "  " + line + "\n  " + strings.Repeat(" ", utf8.RuneCountInString(before)) + "^"
 }
 
-// withoutOptions returns a range that has no options. It includes at, unless at is among options.
+// withoutOptions returns a range of s that has no options. Options reach from a token that
+// startsOptions accepts to the next semicolon. The range includes the position at, unless that is
+// among options. The result is then the empty range from 0 to -1.
 func (s Source) withoutOptions(at Pos) (from, to Pos) {
 	tokens, _ := lex(string(s)) // the text after an error is not shown
 	inOptions := false
@@ -87,7 +90,9 @@ func (s Source) withoutOptions(at Pos) (from, to Pos) {
 	return from, tokens[len(tokens)-1].pos
 }
 
-// startsOptions reports whether the rest of the statement may hold a secret from t on.
+// startsOptions reports whether the rest of the statement may hold a secret from t on. next is the
+// key of the token after t. STATEMENT SET BEGIN and the WITH of a query have no options. A string
+// before = counts as the key of an option wherever it stands.
 func startsOptions(t token, next string) bool {
 	switch t.key {
 	case "SET":

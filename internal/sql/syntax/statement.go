@@ -36,6 +36,8 @@ func (p *parser) skipShow() {
 	}
 }
 
+// statement reads one statement, without its semicolon. It returns several for a statement set, and
+// none for a statement that only the parser needs, such as USE.
 func (p *parser) statement() []Statement {
 	p.refuse(unsupportedStatements)
 	p.restartSites()
@@ -71,6 +73,8 @@ func (p *parser) statement() []Statement {
 	return p.runnable()
 }
 
+// create reads a CREATE statement. It returns nothing for a database or a catalog, which only
+// p.namespace records.
 func (p *parser) create() []Statement {
 	switch {
 	case p.accept("CREATE TABLE", "CREATE TEMPORARY TABLE", "CREATE OR REPLACE TABLE"):
@@ -102,6 +106,8 @@ func (p *parser) setting() *Option {
 	return &option
 }
 
+// drop reads a DROP statement. It returns nothing for a function, because the parser itself
+// resolves the names of functions.
 func (p *parser) drop() []Statement {
 	c := p.command()
 	if c.Action == DropFunction {
@@ -197,6 +203,8 @@ func (p *parser) optionsAfter(keyword string) []Option {
 	return options
 }
 
+// createTable reads what follows CREATE TABLE. DISTRIBUTED may stand before PARTITIONED BY or after
+// it.
 func (p *parser) createTable() *CreateTable {
 	t := &CreateTable{IfNotExists: p.accept("IF NOT EXISTS"), Name: p.tableName()}
 	if p.accept("(") {
@@ -231,6 +239,8 @@ func (p *parser) tableElements(t *CreateTable) {
 	}
 }
 
+// tableElement reads a PRIMARY KEY, a WATERMARK or a column into t. It skips the name in CONSTRAINT
+// name PRIMARY KEY.
 func (p *parser) tableElement(t *CreateTable) {
 	if p.peek(2).key == "PRIMARY" && p.accept("CONSTRAINT") {
 		p.name()
@@ -271,6 +281,8 @@ func (p *parser) wordsSince(first int) string {
 	return words.String()
 }
 
+// columnDef reads a computed, a metadata or a physical column. A PRIMARY KEY after its type goes to
+// t.
 func (p *parser) columnDef(t *CreateTable) ColumnDef {
 	c := ColumnDef{Name: p.name()}
 	if p.accept("AS") {

@@ -27,6 +27,9 @@ func (p *parser) atSubquery(ahead int) bool {
 	if leading == 0 || !queryStarts[p.peek(ahead+leading).key] {
 		return false
 	}
+	// The innermost leading parenthesis opens a query. Each one around it does too, unless the token
+	// after the inner query shows an expression or a join. leading counts the leading parentheses
+	// that are still open, and open counts all open ones.
 	for i, open := ahead+leading, leading; leading > 1 && p.peek(i).kind != endToken; i++ {
 		switch p.peek(i).key {
 		case "(":
@@ -46,6 +49,7 @@ func (p *parser) atSubquery(ahead int) bool {
 // Scalar, Exists, AsArray or a comparison. The result is an ArrayQuery if the query reads only
 // UNNEST of a value of the row, or only UNNEST inside ARRAY(...).
 func (p *parser) subqueryExpr(at Pos, text string, operands ...*Expr) *Expr {
+	// (a, b) IN (SELECT ...) has the operands a and b.
 	if len(operands) == 1 && operands[0].Kind == Call && operands[0].Text == "ROW" && text == "=" {
 		operands = operands[0].Args
 	}
@@ -70,7 +74,8 @@ func unnested(s *Select) *Expr {
 	return nil
 }
 
-// readsRow reports whether e names a column. Two functions without parentheses are parsed as names too.
+// readsRow reports whether e names a column. CURRENT_TIME and LOCALTIME without a table do not
+// count: they are parsed as names, but are functions without parentheses.
 func readsRow(e *Expr) bool {
 	return IsColumnName(e) && (e.Table.Text != "" || MatchNames(e.Name, []string{"CURRENT_TIME", "LOCALTIME"}) == nil)
 }

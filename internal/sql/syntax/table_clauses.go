@@ -29,6 +29,8 @@ func (l *Like) Mode(feature string) string {
 	return cmp.Or(l.modes[feature], l.modes["ALL"], byDefault)
 }
 
+// like reads what follows LIKE: a table, and an optional list such as (EXCLUDING ALL INCLUDING
+// OPTIONS). OVERWRITING applies only to some features.
 func (p *parser) like() *Like {
 	l := &Like{Table: p.tableName(), modes: map[string]string{}}
 	if !p.accept("(") {

@@ -11,7 +11,8 @@ func unsupported(at Pos, what, instead string) *Error {
 type construct struct {
 	// starts has the phrases that begin the construct, separated by |.
 	starts string
-	// name is empty if the phrase names the construct.
+	// name is what the error calls the construct. It is empty if the phrase serves as the name.
+	// instead is the advice in the error.
 	name, instead string
 }
 

@@ -51,6 +51,7 @@ func (p *parser) createFunction() []Statement {
 	return nil
 }
 
+// signature reads the parameters and RETURNS into f.
 func (p *parser) signature(f *Function) {
 	p.expect("(")
 	if !p.accept(")") {

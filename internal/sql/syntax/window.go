@@ -15,6 +15,7 @@ var windowParameters = map[string][]string{
 
 // namedWindowArguments reads DATA => TABLE t, TIMECOL => DESCRIPTOR(time) and the intervals, in any order.
 func (p *parser) namedWindowArguments(f *From) {
+	// given has an entry for each argument that was read. Only those of the intervals are not nil.
 	w, given := f.Window, map[string]*Expr{}
 	for more := true; more; more = p.accept(",") {
 		switch name := p.windowParameter(w.Kind, given); name {
@@ -50,6 +51,7 @@ func (p *parser) windowParameter(kind string, given map[string]*Expr) string {
 	return name
 }
 
+// windowData reads the input of a window function, with the PARTITION BY of a SESSION.
 func (p *parser) windowData(f *From) {
 	p.accept("TABLE")
 	p.input(f)

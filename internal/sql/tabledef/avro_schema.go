@@ -23,7 +23,9 @@ var avroScalars = map[types.Kind]string{
 	types.TimestampLTZ: `{"type":"long","logicalType":"timestamp-millis"}`,
 }
 
-// changesEncoding matches the words of a type that Avro needs, and that types.Type does not keep.
+// changesEncoding matches the words of ColumnDef.Spelling that change the binary encoding, and that
+// types.Type does not keep. FLOAT and REAL have the kind Double, but take 32 bits. NOT NULL occurs
+// in a spelling only for a member of a nested type.
 var changesEncoding = regexp.MustCompile(`\b(FLOAT|REAL|NOT NULL)\b`)
 
 // isUndeclared reports whether the type of a column comes from a query, a schema or a sample.
@@ -58,7 +60,7 @@ func (t *Table) avroSchema(report *syntax.Report, columns []syntax.ColumnDef, pr
 		case c.Type.IsNested():
 			report.Unsupported(c.Name.Pos, "deriving the format avro for a nested FLOAT or NOT NULL", nameOne)
 		default:
-			text = `"float"`
+			text = `"float"` // the type is not nested, so the match is FLOAT or REAL
 		}
 
 		inPrimaryKey := t.Upsert && slices.Contains(t.KeyNames(), c.Name.Text)
@@ -73,6 +75,8 @@ func (t *Table) avroSchema(report *syntax.Report, columns []syntax.ColumnDef, pr
 // avroWriter gives each record of a schema its own name.
 type avroWriter struct{ records int }
 
+// typeOf returns the Avro type for t as JSON. The members of a nested type are nullable, but the
+// result itself is not.
 func (w *avroWriter) typeOf(t types.Type) string {
 	switch {
 	case t.Kind == types.Decimal:
@@ -104,9 +108,10 @@ func avroNullable(text string) string { return `["null",` + text + `]` }
 
 func avroField(name, text string) string { return fmt.Sprintf(`{"name":%q,"type":%s}`, name, text) }
 
-// ForSchemaText returns a TIMESTAMP as an instant in UTC if the script has the schema. Flink's schemas
-// have timestamp-millis for such a column, and local-timestamp-millis takes that instant too.
-// section is schema or key_schema.
+// ForSchemaText converts a TIMESTAMP value to an instant in UTC, if the schema is given as text in
+// the script or derived from the columns. It returns any other value unchanged. Flink's schemas
+// have timestamp-millis for such a column, which needs an instant, and local-timestamp-millis takes
+// that instant too. section is schema or key_schema.
 func (t *Table) ForSchemaText(section string, value *expr.Expr) *expr.Expr {
 	if value.Type.Kind != types.Timestamp || t.SourceKey(section+".text") == "" {
 		return value

@@ -34,8 +34,10 @@ func (t *Table) NameInKey(i int) string {
 	return strings.TrimPrefix(t.Columns[i].Name.Text, t.KeyPrefix)
 }
 
-// KeyEncoding returns key_format of the table's source and sinks. It is empty for text and for JSON.
-// A source decodes such keys to Table.KeyType, so a query reads them as it reads JSON keys.
+// KeyEncoding returns key_format of the table's source and sinks: avro, csv, bytes or a format of
+// package fixedwidth. A source decodes such keys to Table.KeyType, so a query reads them as it
+// reads JSON keys. The result is empty for text and for JSON, and for the raw key of a table in a
+// database or in files, which has no Kafka keys to decode.
 func (t *Table) KeyEncoding() string {
 	switch {
 	case t.KeyFormat == connector.Avro:
@@ -78,6 +80,7 @@ func (t *Table) TypeOfKey() string {
 
 // CheckKeyFormat reports the columns that the key of a topic cannot hold.
 func (t *Table) CheckKeyFormat(report *syntax.Report) {
+	// The sum is not empty if the table has a key encoding or a key prefix.
 	if t.Format == connector.Debezium && t.KeyEncoding()+t.KeyPrefix != "" {
 		report.Errorf(t.Pos, "debezium-json has its own keys; use 'connector' = 'kafka' without the options for keys")
 	}
@@ -100,7 +103,7 @@ func (t *Table) KeyNames() (names []string) {
 	return names
 }
 
-// KeyPart reads the column with an index from the key of a Kafka record.
+// KeyPart returns the expression that reads column i from the key of a Kafka record.
 func (t *Table) KeyPart(i int) *expr.Expr {
 	// Debezium's keys are decoded, which replaces an object with one member by that member.
 	if t.HasTextKey() || t.Format == connector.Debezium && len(t.KeyIndexes) == 1 {

@@ -30,8 +30,10 @@ type likeMerger struct {
 	report *syntax.Report
 }
 
-// inherits reports whether the new table takes a part of the base table. redefined is true if it has
-// its own version of that part.
+// inherits reports whether the new table takes a part of the base table. feature is the word by
+// which LIKE selects the part, and part describes it for an error. redefined is true if the new
+// table has its own version of that part. That is an error with INCLUDING, which inherits adds to
+// the report.
 func (m likeMerger) inherits(feature, part string, redefined bool) bool {
 	mode := m.like.Mode(feature)
 	if redefined && mode == syntax.Including {
@@ -55,7 +57,9 @@ func (m likeMerger) options(base, own []syntax.Option) (merged []syntax.Option) 
 	return append(merged, own...)
 }
 
-// columns keeps an overwritten column in its place. Package catalog reports other duplicates.
+// columns returns the inherited columns, and then the table's own. Physical columns are always
+// inherited. A column that overwrites an inherited one takes its place. Package catalog reports
+// other duplicates.
 func (m likeMerger) columns(base, own []syntax.ColumnDef) (merged []syntax.ColumnDef) {
 	own = slices.Clone(own)
 	for _, column := range base {

@@ -75,6 +75,9 @@ func (t *Table) CheckRaw(report *syntax.Report) {
 	}
 }
 
+// checkRawColumns reports the message unfit unless columns is a single column of one of rawTypes.
+// It also refuses a DOUBLE that was not declared, because only the declaration tells whether the
+// value has 32 or 64 bits.
 func checkRawColumns(report *syntax.Report, at syntax.Pos, columns []syntax.ColumnDef, unfit string) {
 	switch {
 	case len(columns) != 1, columns[0].Type.Kind != types.String && RawType(columns[0]).Kind != types.Bytes:

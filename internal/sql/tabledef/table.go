@@ -32,10 +32,13 @@ type Table struct {
 	LineKey *expr.Expr
 	// KeyType is the ROW type to which the source converts the keys, or empty.
 	KeyType string
-	// StoredMetadata lists the attributes of a record that the source copies into its row. A row that
-	// changes must have the same values when it is taken back.
+	// StoredMetadata lists the attributes of a record that the source copies into its row. When a
+	// later record changes the row, the old row is retracted, and must still have the attributes of
+	// the record that it came from.
 	StoredMetadata []string
 
+	// Definition is the parsed statement. Columns has all columns, including computed and metadata
+	// ones.
 	Definition *syntax.CreateTable
 	Columns    []syntax.ColumnDef
 	// KeyIndexes has the indexes of the columns in the key of a record.
@@ -54,7 +57,8 @@ func (t *Table) TimeColumn() string { return t.Definition.TimeColumn.Text }
 // IsFilled reports whether a job copies the rows of the table to a topic in order to read them.
 func (t *Table) IsFilled() bool { return t.Destination != nil && t.File == "" }
 
-// OnLines reports whether the records are the lines of a file, which have no keys.
+// OnLines reports whether the records are the lines of a file, which have no keys. That is also
+// assumed for a table without options, whose Format is empty.
 func (t *Table) OnLines() bool { return t.File != "" || t.Format == "" }
 
 // Store adds an attribute to t.StoredMetadata, and returns the expression that reads it.

@@ -44,7 +44,9 @@ func (t Type) Counted() (Type, bool) {
 	return value, ok
 }
 
-// Same reports whether a and b are equal apart from Counted.
+// Same reports whether a and b are equal, at any depth, apart from the type that CountsOf
+// remembers. The operator == tells the result of COLLECT from a declared MAP<STRING, INT>, and Same
+// does not.
 func Same(a, b Type) bool {
 	sameMember := func(x, y Member) bool { return x.Name == y.Name && Same(x.Type, y.Type) }
 	return a == b ||

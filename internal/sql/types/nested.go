@@ -11,7 +11,9 @@ type Member struct {
 	Type Type
 }
 
-// link is a list of members that == compares by value. next is a link or nil.
+// link is a node of the linked list of a type's members. With a slice in its place, == could not
+// compare types. The fields are interfaces and not pointers, so that == compares the whole list by
+// value. next is a link or nil.
 type link struct {
 	Member
 	next any

@@ -16,7 +16,7 @@ func (t Type) KeptDigits() int {
 // UnitDigits returns the digits of the unit in which a schema counts the times of t: 3, 6 or 9.
 func (t Type) UnitDigits() int { return max(3, (t.KeptDigits()+2)/3*3) }
 
-// As returns the timestamp of kind k that holds the values of t.
+// As returns the timestamp type of kind k that holds the values of t.
 func (t Type) As(k Kind) Type {
 	if t.Fine {
 		return TimestampOf(k, t.Precision)
@@ -41,11 +41,13 @@ func (t Type) HoldsFine() bool {
 // InMillis returns t with three digits in each Fine timestamp.
 func (t Type) InMillis() Type { return t.replaceFine(func(fine Type) Type { return Of(fine.Kind) }) }
 
-// Declared returns t as a script declares it.
+// Declared returns the text of t as a script declares it, which is without the word EXACT that
+// String writes for a Fine timestamp.
 func (t Type) Declared() string {
 	return t.replaceFine(func(fine Type) Type { return Type{Kind: fine.Kind, Precision: fine.Precision} }).String()
 }
 
+// replaceFine returns t with each Fine timestamp, at any depth, replaced by the result of with.
 func (t Type) replaceFine(with func(Type) Type) Type {
 	switch {
 	case t.Fine:

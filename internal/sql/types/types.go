@@ -183,10 +183,13 @@ func Castable(from, to Type) bool {
 	case to.Kind == Boolean:
 		return from.Kind == Boolean || from.IsInteger()
 	}
+	// What remains are booleans, numbers, dates and timestamps. The last two convert only to each
+	// other.
 	return from.IsTime() == to.IsTime()
 }
 
-// Insertable reports whether INSERT converts from one type to the other without a CAST.
+// Insertable reports whether INSERT converts from one type to the other without a CAST. It allows
+// what Assignable does, and also DOUBLE to DECIMAL.
 func Insertable(from, to Type) bool {
 	if from.IsNested() {
 		return byMember(from, to, Insertable)
@@ -194,7 +197,9 @@ func Insertable(from, to Type) bool {
 	return Assignable(from, to) || from.Kind == Double && to.Kind == Decimal
 }
 
-// Assignable reports whether the target type has the same kind as the source type, or a wider one.
+// Assignable reports whether the target type has the same kind as the source type, or is a wider
+// kind of number. NULL fits every type, and the two kinds of timestamps fit each other. Precision
+// and scale do not count; see Lossless.
 func Assignable(from, to Type) bool {
 	if from.IsNested() {
 		return byMember(from, to, Assignable)
@@ -203,7 +208,10 @@ func Assignable(from, to Type) bool {
 		from.IsNumber() && to.IsNumber() && from.Kind < to.Kind
 }
 
-// Widens reports whether a cast leaves each value as it is, so that a database can compare without.
+// Widens reports whether a cast only widens its value, so that a condition that is sent to a
+// database can leave the cast out. That holds from a number to a DOUBLE, or to a number with at
+// least the same scale. It also holds from a DATE or a timestamp to a timestamp, and from a TIME to
+// a TIME, if no digit of a second is lost.
 func Widens(from, to Type) bool {
 	if from.IsNumber() && to.IsNumber() {
 		return to.Kind == Double || Lossless(from, to)
@@ -211,7 +219,8 @@ func Widens(from, to Type) bool {
 	return from.IsTemporal() && to.HasClock() && from.IsTime() == to.IsTime() && to.KeptDigits() >= from.KeptDigits()
 }
 
-// Lossless reports whether an assignment keeps different values apart.
+// Lossless reports whether an assignment keeps different values apart, which means that it does not
+// round. It does not check for overflow. A conversion of another kind to DOUBLE counts as rounding.
 func Lossless(from, to Type) bool {
 	switch {
 	case from.IsNested():

@@ -4,10 +4,11 @@ import "strings"
 
 // Unit is a unit of time.
 type Unit struct {
-	// Kind is Millis or Months, and Size counts those. Both are zero for a part of a millisecond.
+	// Kind is Millis or Months, and Size is the length of the unit in milliseconds or months. Both
+	// are zero for MICROSECOND and NANOSECOND.
 	Kind Kind
 	Size int64
-	// Digits is 6 or 9 for such a part, and otherwise 0.
+	// Digits is 6 for MICROSECOND, 9 for NANOSECOND, and otherwise 0.
 	Digits int
 }
 
@@ -28,7 +29,8 @@ var units = map[string]Unit{
 	"DECADE": {Kind: Months, Size: 120}, "CENTURY": {Kind: Months, Size: 1200}, "MILLENNIUM": {Kind: Months, Size: 12_000},
 }
 
-// UnitOf returns the unit with a result of UnitName, and reports whether there is one.
+// UnitOf returns the unit called name, and reports whether there is one. name must be spelled as
+// UnitName returns it.
 func UnitOf(name string) (Unit, bool) {
 	u, ok := units[name]
 	return u, ok
