@@ -5,7 +5,7 @@
 // would compile most packages a second time.
 package failpoint
 
-// Point is a moment.
+// Point names a moment in the life of a job at which the process can be killed.
 type Point string
 
 // The moments, in the order in which a checkpoint passes them.
@@ -40,7 +40,8 @@ const (
 const (
 	// SavepointFilesStored is when the files of a savepoint are in the store, and savepoint.json is not.
 	SavepointFilesStored Point = "savepoint-files-stored"
-	// SavepointPublished is when savepoint.json is in the store, and the pins are not released.
+	// SavepointPublished is when savepoint.json is in the store, and the pins are not released. A pin
+	// is a file that keeps a checkpoint from being collected; see package checkpoint.
 	SavepointPublished Point = "savepoint-published"
 	// SavepointUnlisted is when a deletion has removed savepoint.json, and none of the files.
 	SavepointUnlisted Point = "savepoint-unlisted"

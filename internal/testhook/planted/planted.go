@@ -76,12 +76,13 @@ const (
 // Is reports whether bug b is planted in this binary.
 func Is(b Bug) bool { return active == b }
 
-// Later runs do after two seconds, so that a kill can come first. It returns at once, with the blob
-// that content will become.
+// Later serves CommitBeforeDurable. It runs do, which writes content to the file called name, after
+// two seconds, so that a kill can come first. It returns at once, with the blob that content will
+// become.
 func Later(name string, content []byte, do func()) record.Blob {
 	time.AfterFunc(2*time.Second, do)
 	return record.Blob{Name: name, Size: int64(len(content)), Digest: digest.Of(content)}
 }
 
-// Now is true once in a while, at random.
+// Now reports true for one call in 500, at random. DropBuffered loses a record then.
 func Now() bool { return rand.IntN(500) == 0 }

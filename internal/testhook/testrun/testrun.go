@@ -8,8 +8,8 @@ import (
 	"testing"
 )
 
-// Number returns the value of an environment variable such as SEED or ROUNDS. The default is
-// otherwise. A value that is not a number fails the test.
+// Number returns the value of an environment variable such as SEED or ROUNDS. If the variable is
+// not set, it returns the parameter otherwise. A value that is not a number fails the test.
 func Number(t testing.TB, name string, otherwise uint64) uint64 {
 	t.Helper()
 	text := os.Getenv(name)
@@ -23,8 +23,8 @@ func Number(t testing.TB, name string, otherwise uint64) uint64 {
 	return n
 }
 
-// Seeds returns how many seeds a random test runs. That is the variable WEIR_SEEDS if it is set, a tenth
-// of all in the quick form, and otherwise all.
+// Seeds returns how many seeds a random test runs. The variable WEIR_SEEDS decides if it is set.
+// Without it, the result is the parameter all, or a tenth of that with go test -short.
 func Seeds(t testing.TB, all uint64) uint64 {
 	t.Helper()
 	count := all
@@ -34,8 +34,8 @@ func Seeds(t testing.TB, all uint64) uint64 {
 	return Number(t, "WEIR_SEEDS", count)
 }
 
-// Slow leaves a test out of the quick form, which "make test" and the gate run. It is for tests that
-// take more than a second of CPU time. The release check runs them with "make test-all".
+// Slow skips the test with go test -short, which "make test" runs. It is for tests that take more
+// than a second of CPU time. The release check runs them with "make test-all".
 func Slow(t testing.TB) {
 	t.Helper()
 	if testing.Short() {

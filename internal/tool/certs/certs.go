@@ -39,7 +39,8 @@ type Options struct {
 	Dir string
 	// Names are the instances, each by its host name or IPv4 address.
 	Names []string
-	// Role is an additional DNS name in every certificate.
+	// Role is an additional DNS name in every certificate. The instances of a job require it in each
+	// other's certificates.
 	Role string
 	// Life is how long certificates are valid, up to MaxLife.
 	Life time.Duration
@@ -116,7 +117,7 @@ func Make(o Options) (authority Pair, instances []Pair, err error) {
 		}
 		made = append(made, leaf)
 	}
-	// It holds the keys.
+	// Only the owner may enter the directory, because it holds the private keys.
 	if err := os.MkdirAll(o.Dir, 0o700); err != nil {
 		return authority, nil, fmt.Errorf("cannot create the directory of the certificates: %w", err)
 	}

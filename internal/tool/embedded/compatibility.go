@@ -23,7 +23,8 @@ import (
 // maxSchemaRequest is srfake's limit of a request, in bytes.
 const maxSchemaRequest = 1 << 20
 
-// compatibility adds the checks that srfake lacks: it accepts any schema as valid and compatible.
+// compatibility adds checks to srfake, the in-memory schema registry of franz-go. By itself, srfake
+// accepts any schema as valid and compatible.
 type compatibility struct {
 	next http.Handler
 	// mu makes a check and the registration after it atomic.
@@ -49,6 +50,9 @@ func (c *compatibility) check(w http.ResponseWriter, req *http.Request) {
 	respond(w, http.StatusOK, sr.CheckCompatibilityResult{Is: len(reasons) == 0, Messages: reasons})
 }
 
+// register passes a registration on to srfake, unless the schema is invalid or incompatible. A
+// schema that the subject has already passes despite conflicts, because it adds no version. The
+// POST to the subject's path looks the schema up.
 func (c *compatibility) register(w http.ResponseWriter, req *http.Request) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -90,6 +94,9 @@ func (c *compatibility) judge(req *http.Request) (body []byte, reasons []string,
 	return body, reasons, nil
 }
 
+// versionsToCheck returns the versions of subject with which a new schema must be compatible,
+// newest first. asked is the version that the request names, or "". level is the compatibility
+// level of the subject, such as BACKWARD.
 func (c *compatibility) versionsToCheck(subject, asked, level string) []string {
 	switch {
 	case level == "NONE":
@@ -108,8 +115,9 @@ func (c *compatibility) versionsToCheck(subject, asked, level string) []string {
 	return versions
 }
 
-// conflicts compares the first message of earlier with its counterpart in next, the parsed form of
-// proposed.
+// conflicts returns the reasons why proposed may not follow the schema earlier at the given level.
+// next is the parsed form of proposed. It compares the first message (record type) of earlier with
+// the message of that name in next, or else with the first of next.
 func (c *compatibility) conflicts(
 	level string, proposed registry.Schema, next schema.Schema, earlier registry.Schema,
 ) []string {

@@ -91,6 +91,8 @@ func batchBytes(records []Record) int32 {
 
 // ReadCommitted returns all committed records of a topic, partition by partition. No transaction may be open.
 func (b *Broker) ReadCommitted(ctx context.Context, topic string) ([]Record, error) {
+	// left has the end offset of each partition that is not read to its end yet. The client keeps
+	// control records, because the last offset may be the marker of a transaction.
 	from, left := map[int32]kgo.Offset{}, map[int32]int64{}
 	for _, p := range b.cluster.PartitionInfos(topic) {
 		if p.HighWatermark > 0 {

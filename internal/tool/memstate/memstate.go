@@ -29,15 +29,19 @@ func (k Key) Compare(other Key) int {
 type Table struct {
 	// Entries may be read and filled between two batches.
 	Entries map[Key][]byte
+	// changed has the keys that were written in this period, which is the time since the last
+	// EndPeriod. A period stands for the time between two barriers.
 	changed map[Key]bool
+	// expired is the greatest argument of Expire, or 0.
 	expired int64
-	lent    []byte
+	// lent is the copy that Get returned last.
+	lent []byte
 }
 
 // NewTable returns an empty table.
 func NewTable() *Table { return &Table{Entries: map[Key][]byte{}, changed: map[Key]bool{}} }
 
-// reclaim overwrites the value that Get returned last.
+// reclaim overwrites the value that Get returned last with garbage.
 func (t *Table) reclaim() {
 	for i := range t.lent {
 		t.lent[i] = 0xdb
@@ -82,7 +86,7 @@ func (t *Table) Delete(group record.KeyGroup, key []byte) error {
 	return nil
 }
 
-// Warm implements verb.Table.
+// Warm implements verb.Table. There is nothing to prefetch, so it covers all records.
 func (t *Table) Warm(records []record.Record, _ func(*record.Record) record.KeyGroup) int {
 	return max(len(records), 1)
 }
@@ -108,6 +112,8 @@ func (t *Table) Changed(group record.KeyGroup, f func(key, value []byte) error) 
 }
 
 // EndPeriod removes the expired entries, and starts a new period for Changed.
+// An entry has expired if its value begins with a number (eight bytes, big endian) below the
+// argument of Expire.
 func (t *Table) EndPeriod() {
 	clear(t.changed)
 	if t.expired != 0 {

@@ -11,7 +11,7 @@ import (
 	"github.com/weirstream/weir/internal/formats/duration"
 )
 
-// Topics names what to read. An empty name leaves a branch out.
+// Topics names the input topic, and the topic of each Branch. An empty name leaves a branch out.
 type Topics struct {
 	Input                                       string
 	Passed, ByUser, ByPage, DeadLetters, Ledger string
@@ -41,14 +41,15 @@ type Checker struct {
 	waiting []Batch
 	// ledger is the offset after the last committed record of the ledger.
 	ledger int64
-	// OnPoll is called after each round, to show how far the check is. It may be nil.
+	// OnPoll is called after each Poll, to show how far the check is. It may be nil.
 	OnPoll func(Progress)
 }
 
 // Progress is how far a check is.
 type Progress struct {
-	// Input counts the records read from the input, Effects those of the job that were seen, Outstanding those that are to
-	// come. Wrong counts all findings so far.
+	// Input counts the records read from the input. Effects counts the effects that were seen, and
+	// Outstanding those that are still to come. Wrong counts the findings so far that are Duplicated,
+	// Disordered, Invented, Wrong or Torn in a Verdict.
 	Input, Effects, Outstanding, Wrong int64
 	// Transactions counts the committed transactions, and Ledger is the offset after the last
 	// committed record of the ledger.
@@ -154,8 +155,8 @@ func (c *Checker) Follow(ctx context.Context) error {
 func (c *Checker) Drain(ctx context.Context) (Verdict, error) {
 	start := time.Now()
 	for {
-		// Brokers are asked one after the other: the poll that brings the last results may have
-		// been too early for their witness.
+		// Brokers are asked one after the other, so the poll that brings the last results may have been
+		// too early for their witness. One more poll must therefore follow it.
 		complete := c.verifier.Outstanding() <= 0
 		if err := c.Poll(ctx); err != nil {
 			return c.Verdict(), fmt.Errorf("not drained after %v, %d effects outstanding, a transaction open for %v: %w",

@@ -14,11 +14,13 @@
 // checkpoint that is torn between branches shows as well; except where checkpoints are unaligned,
 // see Verifier.
 //
+// A poison record is an input record that is no view. Its one effect is a dead letter.
+//
 // # Parts
 //
 //   - Generator makes views from a seed; Feeder writes them to a topic.
 //   - Tail reads topics with read_committed, keeping the boundaries of transactions and the last stable offsets.
-//   - Verifier is the comparison. It is pure, and holds only what is not settled yet.
-//   - Check ties Tail and Verifier together, up to a Verdict.
+//   - Verifier is the comparison. It is pure, and forgets a view once all its effects are seen.
+//   - Checker ties Tail and Verifier together, up to a Verdict.
 //   - Recording holds all topics of a job that was rolled back, and judges both of its histories.
 package verify

@@ -20,7 +20,8 @@ type Feeder struct {
 	// feedTick, and does not make up for that later. It does not pause, because an idle job takes no
 	// checkpoints.
 	Backlogged func() bool
-	failed     chan error
+	// failed delivers the first error of a write, once the producer is closed.
+	failed chan error
 }
 
 // Idempotent returns a copy of conf for a producer that writes each record once and in order, also
@@ -45,7 +46,8 @@ func NewFeeder(brokers []string, conf *sarama.Config, topic string) (*Feeder, er
 	return f, nil
 }
 
-// acknowledge counts answers until the producer is closed.
+// acknowledge counts the acknowledged records until the producer is closed. It then passes the
+// first error, if any, to f.failed.
 func (f *Feeder) acknowledge() {
 	defer close(f.failed)
 	successes, failures := f.producer.Successes(), f.producer.Errors()
@@ -86,6 +88,7 @@ func (f *Feeder) Feed(ctx context.Context, g *Generator, rate, count int) error 
 			<-tick.C
 			start, before = time.Now(), sent+1
 		}
+		// Wait while the views that were sent are ahead of the rate.
 		for rate > 0 && float64(sent-before) >= time.Since(start).Seconds()*float64(rate) && ctx.Err() == nil {
 			select {
 			case <-tick.C:
@@ -104,7 +107,7 @@ func (f *Feeder) Feed(ctx context.Context, g *Generator, rate, count int) error 
 	return f.close()
 }
 
-// close waits for all answers.
+// close waits for the result of every write, and returns the first error.
 func (f *Feeder) close() error {
 	f.producer.AsyncClose()
 	return <-f.failed

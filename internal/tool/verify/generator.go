@@ -18,7 +18,8 @@ type Workload struct {
 	Poison float64
 	// Text is the length of a text that each view carries, for a job that keeps it as state.
 	Text int
-	// Quiet users, a third of all, send nothing for the first QuietFor views, so that some partitions are idle.
+	// QuietFor is the number of records at the start during which every third user is quiet, so that
+	// some partitions are idle. Such a user still gets its share of the Hot views.
 	QuietFor int
 }
 
@@ -31,6 +32,8 @@ func DefaultWorkload() Workload {
 type Generator struct {
 	w      Workload
 	random *rand.Rand
+	// seqs has the last sequence number of each user. made counts all records so far, and poison
+	// those that are no views.
 	seqs   []int64
 	made   int
 	poison int
@@ -45,7 +48,7 @@ func NewGenerator(w Workload) *Generator {
 	}
 }
 
-// letters returns random ones, which do not get smaller when they are compressed.
+// letters returns random letters, so that the texts of the views compress badly.
 func letters(w Workload) string {
 	random, b := rand.New(rand.NewPCG(w.Seed, 0x74657874)), make([]byte, w.Users+w.Text)
 	for i := range b {
@@ -83,6 +86,8 @@ func (g *Generator) view() View {
 	return v
 }
 
+// user picks the user of the next view. While every third user is quiet, the next user takes its
+// views.
 func (g *Generator) user() int {
 	if g.random.Float64() < g.w.Hot {
 		return g.random.IntN(max(1, g.w.Users/100))

@@ -10,8 +10,9 @@ import (
 	"github.com/IBM/sarama"
 )
 
-// Rewind is a claim about a rollback: the job returned from checkpoint Until to checkpoint
-// Savepoint, and so wrote the results of the input from From up to, but not including, To twice.
+// Rewind describes a rollback, as a claim that Recording.Judge checks. The job had reached the
+// checkpoint with the number Until, and returned to the one with the number Savepoint. It therefore
+// wrote the results of some input twice: from the offsets From up to, but not including, To.
 type Rewind struct {
 	Savepoint, Until int64
 	// From and To are offsets by input partition.
@@ -87,6 +88,7 @@ func (r *Recording) Judge(claim Rewind) (abandoned, kept Verdict, err error) {
 	return abandoned, kept, errors.Join(r.hasPositions(claim.Savepoint, claim.From), r.hasPositions(claim.Until, claim.To))
 }
 
+// hasPositions fails unless the witness of a checkpoint has the input offsets want.
 func (r *Recording) hasPositions(checkpoint int64, want map[int32]int64) error {
 	for _, w := range r.witnesses {
 		if w.checkpoint == checkpoint && !maps.Equal(w.until, want) {
@@ -98,7 +100,8 @@ func (r *Recording) hasPositions(checkpoint int64, want map[int32]int64) error {
 	return fmt.Errorf("the ledger has no checkpoint %d", checkpoint)
 }
 
-// history judges the transactions of some checkpoints against the input below ends. A transaction
+// history judges the transactions of the checkpoints that includes accepts, against the input below
+// the offsets ends. gap is the rollback whose checkpoints are left out, or zero. A transaction
 // without a witness counts as checkpoint 0.
 func (r *Recording) history(gap Rewind, ends map[int32]int64, includes func(checkpoint int64) bool) Verdict {
 	branches := r.topics.branches()

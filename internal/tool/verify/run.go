@@ -49,6 +49,8 @@ func Run(ctx context.Context, p Plan) (Verdict, error) {
 	return v, errors.Join(err, c.Close())
 }
 
+// check feeds the input while c follows the output. It then waits up to p.Drain for the effects
+// that are still missing.
 func (p Plan) check(ctx context.Context, c *Checker) (Verdict, error) {
 	following, stop := context.WithCancel(ctx)
 	defer stop()
@@ -66,6 +68,7 @@ func (p Plan) check(ctx context.Context, c *Checker) (Verdict, error) {
 	return c.Drain(draining)
 }
 
+// feed writes the workload until p.Duration, p.Count or p.EndOfInput ends it.
 func (p Plan) feed(ctx context.Context) error {
 	if p.Duration == 0 && p.Count == 0 {
 		return nil
@@ -91,7 +94,8 @@ func (p Plan) feed(ctx context.Context) error {
 	return f.Feed(ctx, NewGenerator(p.Workload), p.Rate, p.Count)
 }
 
-// follow polls until ctx ends, with pauses and restarts.
+// follow polls until ctx ends. With p.Restart, it pauses and reconnects at random times, as a
+// consumer does that is restarted.
 func (p Plan) follow(ctx context.Context, c *Checker) error {
 	if p.Restart == 0 {
 		return c.Follow(ctx)

@@ -15,7 +15,7 @@ type Batch struct {
 	Topic     string
 	Partition int32
 	Txn       Txn
-	// FirstOffset is that which the deltas of the records count from.
+	// FirstOffset plus the OffsetDelta of a record is the offset of that record.
 	FirstOffset int64
 	Records     []*sarama.Record
 }
@@ -38,7 +38,8 @@ type Tail struct {
 type tailed struct {
 	topic     string
 	partition int32
-	next      int64
+	// next is the offset to fetch next.
+	next int64
 	// stable and end are the last stable offset and the high watermark of the last answer; end is
 	// negative where the last poll brought none.
 	stable, end int64
@@ -87,7 +88,8 @@ func (t *Tail) discover() error {
 // Close ends the connections.
 func (t *Tail) Close() error { return t.client.Close() }
 
-// Reconnect goes on with a new client where this one was.
+// Reconnect replaces the client, and keeps the read positions. If it cannot connect, the old client
+// stays.
 func (t *Tail) Reconnect(brokers []string, conf *sarama.Config) error {
 	client, err := sarama.NewClient(brokers, conf)
 	if err != nil {
@@ -98,9 +100,9 @@ func (t *Tail) Reconnect(brokers []string, conf *sarama.Config) error {
 	return old.Close()
 }
 
-// Drained says whether the last poll reached every partition, and everything that the answers told
-// of has been read: the last stable offset has met the high watermark. Reading to either alone
-// would take an open transaction for the end, or stop short of a marker.
+// Drained reports whether the last poll reached every partition, and each is read up to its high
+// watermark. A read_committed fetch stops at the last stable offset, so no transaction is open
+// then.
 func (t *Tail) Drained() bool {
 	return !slices.ContainsFunc(t.partitions, func(p *tailed) bool { return p.end < 0 || p.next < p.end })
 }
@@ -122,9 +124,9 @@ const (
 	tailRetryWait = 100 * time.Millisecond
 )
 
-// Poll asks every broker once and returns what is there. Brokers that fail, or have lost a
-// partition, are looked up again and asked the next time. The only error is a ctx that has ended
-// before: what is read is always returned.
+// Poll fetches once from every broker that leads a partition, and returns the committed records. If
+// a broker fails or has lost a partition, Poll refreshes the metadata for the next call. It returns
+// an error only if ctx had ended before the call, so no record that was read is dropped.
 func (t *Tail) Poll(ctx context.Context) ([]Batch, error) {
 	if ctx.Err() != nil {
 		return nil, context.Cause(ctx)
@@ -171,7 +173,8 @@ func (t *Tail) requests() map[*sarama.Broker]*sarama.FetchRequest {
 	return out
 }
 
-// take turns an answer into batches. moved says that a partition has another leader now.
+// take turns a fetch response into batches. moved is true if a partition has an error, as it does
+// when it has another leader.
 func (t *Tail) take(answer *sarama.FetchResponse) (out []Batch, moved bool) {
 	for _, p := range t.partitions {
 		block := answer.GetBlock(p.topic, p.partition)
@@ -207,9 +210,13 @@ func (p *tailed) watch(block *sarama.FetchResponseBlock, longest *time.Duration)
 func (p *tailed) take(block *sarama.FetchResponseBlock) (out []Batch) {
 	aborted := slices.Clone(block.AbortedTransactions)
 	slices.SortFunc(aborted, func(a, b *sarama.AbortedTransaction) int { return int(a.FirstOffset - b.FirstOffset) })
+	// open has the producers that are within an aborted transaction at the current batch. Such a
+	// transaction lasts from its first offset to the producer's next control batch.
 	open := map[int64]bool{}
 	for _, set := range block.RecordsSet {
 		b := set.RecordBatch
+		// Skip the legacy message format, a batch that the size limit has cut off, and a batch that was
+		// read before.
 		if b == nil || b.PartialTrailingRecord || b.LastOffset() < p.next {
 			continue
 		}

@@ -10,11 +10,12 @@ import (
 
 // Verdict counts what was found.
 type Verdict struct {
-	// Input is the number of records in the input topic; Valid of those that have effects, Poison
-	// of those that are no views.
+	// Input is the number of records in the input topic. Valid counts the views among them that must
+	// have effects, and Poison the records that are no views.
 	Input, Valid, Poison int64
-	// Effects is the number of effects seen in all branches, each counted once. Valid times the
-	// number of branches, and the poison where it has a topic, is what there must be.
+	// Effects is the number of effects seen in all branches, each counted once. Expected is the
+	// number that there must be: Valid for each branch with views or totals, plus Poison if the job
+	// has dead letters.
 	Effects, Expected int64
 	// Lost effects never came. Duplicated ones came again, Disordered ones out of their key's order.
 	Lost, Duplicated, Disordered int64
@@ -83,6 +84,8 @@ func (v Verdict) String() string {
 // maxExamples bounds Verdict.Examples.
 const maxExamples = 10
 
+// find records a finding. It increments count, which is a field of v, and keeps the first few
+// descriptions.
 func (v *Verdict) find(count *int64, format string, args ...any) {
 	*count++
 	if len(v.Examples) < maxExamples {

@@ -47,18 +47,24 @@ type Verifier struct {
 
 	// rewind names the checkpoints that are left out, if any.
 	rewind Rewind
-	has    [branches]bool
-	want   uint8 // a bit for each branch with an effect of every valid view
-	users  map[string]*user
-	pages  map[string]*running
+	// has tells which branches the job writes.
+	has   [branches]bool
+	want  uint8 // a bit for each branch with an effect of every valid view
+	users map[string]*user
+	pages map[string]*running
+	// poison has the input records that are no views, by their values.
 	poison map[string]*letter
+	// ledger has the position of each transaction in the ledger, from 1.
 	ledger map[Txn]int64
-	order  map[partition][]Txn
-	// witnesses are those of the ledger, in its order; spans are which parts of the input have results in a transaction.
+	// order lists the transactions in the order in which each output partition shows them.
+	order map[partition][]Txn
+	// witnesses are those of the ledger, in its order.
 	witnesses []witness
-	spans     map[Txn]map[int32]span
-	txns      map[Txn]struct{}
-	verdict   Verdict
+	// spans has, for each transaction and input partition, the offsets that have results in it.
+	spans map[Txn]map[int32]span
+	// txns has the transactions with output outside the ledger.
+	txns    map[Txn]struct{}
+	verdict Verdict
 }
 
 type partition struct {
@@ -71,17 +77,20 @@ type user struct {
 	// read is the newest sequence number in the input; pending holds the valid views that lack an effect, by number.
 	read    int64
 	pending []pending
+	// running is the expected total of ByUser, as of the effects seen so far.
 	running running
 }
 
-// pending is a valid view with a bit for each effect seen.
+// pending is a valid view that is kept until all its effects are seen.
 type pending struct {
 	seq, millis int64
 	page        string
 	at          place
-	seen        uint8
-	torn        bool
-	txn         Txn
+	// seen has a bit for each Branch in which the effect was seen.
+	seen uint8
+	// torn is true once the view has been counted as Torn. txn is the transaction of its last effect.
+	torn bool
+	txn  Txn
 }
 
 // letter is an input record that is no view.
@@ -107,7 +116,7 @@ func NewVerifier(of ...Branch) *Verifier {
 	return v
 }
 
-// Input takes the next record of a partition of the input topic.
+// Input takes the next record of the input partition with the number at.
 func (v *Verifier) Input(at int32, offset int64, value []byte) {
 	v.verdict.Input++
 	view, ok := decodeView(value)
@@ -132,10 +141,10 @@ func (v *Verifier) Input(at int32, offset int64, value []byte) {
 	}
 }
 
-// Output takes the next committed record of a branch. txn is the transaction that it belongs to,
-// zero where there is none. It returns false where the record comes from an input that was not fed:
-// the same output must be fed again after more of the input, or, where there is no more, be given
-// to Invented.
+// Output takes the next committed record of a branch, from the partition with the number at. txn is
+// its transaction, or zero. Output returns false if the record comes from an input that was not fed
+// yet. The caller must then feed the record again after more input, or pass it to Invented if there
+// is no more.
 func (v *Verifier) Output(b Branch, at int32, txn Txn, key, value []byte) bool {
 	v.note(partition{b, at}, txn)
 	switch b {
@@ -198,6 +207,9 @@ func (v *Verifier) deadLetter(txn Txn, value []byte) (known bool) {
 	return true
 }
 
+// total checks a record of ByUser or ByPage. Total.Last names the view that has caused it. The
+// record must have the key of that view, and its totals must be the previous ones plus that view.
+// known is false if the view has not been read from the input yet.
 func (v *Verifier) total(b Branch, txn Txn, key string, value []byte) (known bool) {
 	var t Total
 	if err := json.Unmarshal(value, &t); err != nil {
@@ -244,22 +256,28 @@ func (v *Verifier) running(b Branch, user, key string) *running {
 	return r
 }
 
-// effect notes that a view has had its effect in branch b. The view is nil where it is not known
-// yet, has no effects, or has had this one.
+// effect notes that view number seq of the user called name has had its effect in branch b. It
+// reports an effect that is duplicated, out of order or torn. known is false if the view has not
+// been read from the input yet. view is nil then, and also if the effect is one too many.
 func (v *Verifier) effect(b Branch, txn Txn, name string, seq int64) (view *pending, known bool) {
 	u := v.users[name]
 	if u == nil || seq > u.read {
 		return nil, false
 	}
 	i := sort.Search(len(u.pending), func(i int) bool { return u.pending[i].seq >= seq })
+	// The view is not pending, because it is invalid or has all its effects, or it has had this
+	// effect already.
 	if i == len(u.pending) || u.pending[i].seq != seq || u.pending[i].seen&(1<<b) != 0 {
 		v.verdict.find(&v.verdict.Duplicated, "%v: view %s:%d again", b, name, seq)
 		return nil, true
 	}
+	// The user's previous view still lacks its effect. ByPage is exempt, because the views of one
+	// user have different keys there, and so no order.
 	if b != ByPage && i > 0 && u.pending[i-1].seen&(1<<b) == 0 {
 		v.verdict.find(&v.verdict.Disordered, "%v: view %s:%d before %d", b, name, seq, u.pending[i-1].seq)
 	}
 	p := &u.pending[i]
+	// An earlier effect of the view is in another transaction. Each view counts as torn only once.
 	if p.seen != 0 && p.txn != txn && !p.torn && !v.Unaligned {
 		p.torn = true
 		v.verdict.find(&v.verdict.Torn, "%v: view %s:%d is in %v and in %v", b, name, seq, p.txn, txn)
@@ -325,6 +343,7 @@ func (v *Verifier) Verdict() Verdict {
 	return d
 }
 
+// lost adds to d each effect that the view p still lacks.
 func (v *Verifier) lost(d *Verdict, name string, p pending) {
 	for b := Passed; b <= ByPage; b++ {
 		if v.has[b] && p.seen&(1<<b) == 0 {

@@ -23,8 +23,8 @@ type place struct {
 // span is the part of an input partition that has results in a transaction.
 type span struct{ first, last int64 }
 
-// decodeWitness reads a ledger record as its format is documented, with the positions in one topic,
-// or in the only one; it does not use the job's own reader.
+// decodeWitness reads a ledger record by its documented format, and not with the job's own reader.
+// It keeps the positions in topic, or all positions if topic is empty.
 func decodeWitness(value []byte, topic string) (witness, error) {
 	var form struct {
 		Checkpoint, Attempt int64
@@ -103,6 +103,7 @@ func (v *Verifier) judgeWitnesses(d *Verdict) {
 		if i > 0 {
 			before = v.witnesses[i-1]
 		}
+		// After a rollback, the checkpoint that follows the savepoint is the one after rewind.Until.
 		if before.checkpoint == v.rewind.Savepoint {
 			before.checkpoint = v.rewind.Until
 		}
@@ -112,6 +113,9 @@ func (v *Verifier) judgeWitnesses(d *Verdict) {
 		}
 		for _, p := range partitionsOf(v.spans[w.txn]) {
 			s := v.spans[w.txn][p]
+			// A result is from before the previous witness's position, or from beyond that of this
+			// witness. The former is allowed with unaligned checkpoints, whose in-flight records have
+			// their results in a later transaction.
 			if s.first < before.until[p] && !v.Unaligned || s.last >= w.until[p] {
 				d.find(&d.Contradicted, "%v has results of input partition %d from %d to %d, "+
 					"its witness says from %d to below %d", w.txn, p,
