@@ -51,14 +51,16 @@ func (c *acceptedConn) Read(p []byte) (int, error) {
 	if c.called > maxCall {
 		err = fmt.Errorf("%w: a call of Raft of more than %d bytes", errInvalid, maxCall)
 	}
+	// The RPC is too large, or has stalled for stalledAfter.
 	if c.called > maxCall || c.limited && errors.Is(err, os.ErrDeadlineExceeded) {
 		c.refuse(err)
 	}
 	return n, c.excuse(err)
 }
 
-// excuse returns net.ErrClosed for an error that the graceful stop of the peer has caused. Raft logs
-// such an error without the name of the peer.
+// excuse returns net.ErrClosed in place of err if the peer has stopped gracefully. Raft logs a
+// failed connection without the name of the peer, so the log filter (Node.expects) can tell only
+// from the error that the failure is harmless.
 func (c *acceptedConn) excuse(err error) error {
 	if err != nil && c.left != nil && c.left() {
 		return net.ErrClosed
@@ -66,7 +68,8 @@ func (c *acceptedConn) excuse(err error) error {
 	return err
 }
 
-// limit sets the deadline of the next read. The first read of an RPC has none.
+// limit sets the deadline of the next read. The first read of an RPC has none, because a connection
+// may be idle between RPCs.
 func (c *acceptedConn) limit() error {
 	var until time.Time
 	if c.called > 0 {

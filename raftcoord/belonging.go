@@ -13,6 +13,9 @@ import (
 // A disk that Raft has not used yet keeps its identity. The bootstrapping instance may already have
 // listed this server, and if a majority came back with new identities, no leader could be elected.
 // A disk that has lost its log has also lost its votes, and gets a new identity.
+//
+// A used disk without an identity, or without a cluster in it, is refused: nothing tells whose log
+// it holds.
 func (n *Node) identify(snapshots raft.SnapshotStore) error {
 	used, err := n.used(snapshots)
 	if err != nil {
@@ -93,7 +96,7 @@ func (n *Node) self() identity {
 }
 
 // bound reports whether this server participates in its cluster: it has a log, or may have voted.
-// Until then it has only learned the ID of a cluster, which may no longer exist.
+// Until then it has at most learned the ID of a cluster, which may no longer exist.
 func (n *Node) bound() bool { return n.raft.CurrentTerm() > 0 || n.raft.LastIndex() > 0 }
 
 // cluster returns the ID of the cluster in which this server participates, or "". An ID that it has
@@ -107,7 +110,7 @@ func (n *Node) cluster() string {
 }
 
 // adopt makes this server accept Raft connections from cluster, unless it participates in another.
-// Only the goroutine of form calls it.
+// Only the goroutine of form, or of discover in an ephemeral instance, calls it.
 func (n *Node) adopt(cluster string) error {
 	if n.self().Cluster == cluster || !n.release() {
 		return nil

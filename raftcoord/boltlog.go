@@ -30,6 +30,7 @@ const openWithin = time.Second
 
 const logFile = "log.db"
 
+// openBoltLog opens the log in dir, and creates the file and its buckets if they are missing.
 func openBoltLog(dir string) (*boltLog, error) {
 	path := filepath.Join(dir, logFile)
 	db, err := bbolt.Open(path, 0o600, &bbolt.Options{
@@ -63,6 +64,7 @@ func (l *boltLog) FirstIndex() (uint64, error) { return l.end((*bbolt.Cursor).Fi
 // LastIndex implements raft.LogStore.
 func (l *boltLog) LastIndex() (uint64, error) { return l.end((*bbolt.Cursor).Last) }
 
+// end returns the index of the entry to which the cursor method of moves, or 0 for an empty log.
 func (l *boltLog) end(of func(*bbolt.Cursor) (key, value []byte)) (index uint64, err error) {
 	err = l.db.View(func(tx *bbolt.Tx) error {
 		if k, _ := of(tx.Bucket(entriesBucket).Cursor()); k != nil {

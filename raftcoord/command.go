@@ -120,7 +120,7 @@ func (c Restored) check() error {
 }
 
 func (c Prepared) check() error {
-	// empty without transactions
+	// These names may be empty, as the transactional ID is in a job without transactions.
 	for _, v := range []string{c.Identity.TransactionalID, c.Manifest.Name, c.Manifest.Digest} {
 		if len(v) > maxText {
 			return fmt.Errorf("%w: a name of %d bytes, at most %d", errInvalid, len(v), maxText)

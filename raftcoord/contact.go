@@ -26,6 +26,7 @@ type silence map[raft.ServerID]time.Duration
 type contact struct {
 	mu struct {
 		sync.Mutex
+		// since has the start of the silence of each server whose heartbeats fail under this leader.
 		since map[raft.ServerID]time.Time
 		// reported is the last report of a leader, which arrived at reportedAt. It lacks the servers
 		// that have answered since.
@@ -124,10 +125,13 @@ func newContact() *contact {
 // within half of it.
 const promiseTime = 5 * time.Second
 
-// promises ensures that an instance without a cluster takes part in only one bootstrap at a time.
+// promises ensures that an instance without a cluster takes part in only one bootstrap at a time. A
+// server that wants to bootstrap first asks each future member for a promise to take part in no
+// other bootstrap for promiseTime.
 type promises struct {
 	mu struct {
 		sync.Mutex
+		// to is the server that holds the promise, and until is when the promise expires.
 		to    string
 		until time.Time
 	}

@@ -40,6 +40,8 @@ func (n *Node) depart(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, n.opts.leaveWithin())
 	defer cancel()
 	var leaderless timer
+	// patience is how long a leader keeps its leadership before it transfers it. The first try does
+	// not wait. Later ones do, for the reason given at maxLeaveGrace.
 	for patience := time.Duration(0); ; patience = min(n.opts.Heartbeat/2, maxLeaveGrace) {
 		err := n.requestRemoval(ctx, patience)
 		if err == nil {
@@ -65,8 +67,9 @@ func (o Options) leaveWithin() time.Duration {
 	return leaveTimeout
 }
 
-// requestRemoval returns nil once this server is not in the cluster. A leader transfers leadership
-// after patience, and returns an error.
+// requestRemoval makes one try to leave, and returns nil once this server is not in the cluster. A
+// follower asks the leader to remove it. A leader waits for the duration patience, transfers the
+// leadership, and returns an error, so that the next try asks its successor.
 func (n *Node) requestRemoval(ctx context.Context, patience time.Duration) error {
 	ctx, cancel := context.WithTimeout(ctx, patience+askTimeout)
 	defer cancel()
@@ -189,6 +192,7 @@ func (e electorate) dismiss(id raft.ServerID) (changes []change) {
 			changes = append(changes, change{remove, s.ID, ""})
 		}
 	}
+	// The silent voters are a minority of those that remain, so they can stay.
 	if 2*len(changes) < voters(rest) {
 		changes = nil
 	}

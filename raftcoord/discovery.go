@@ -33,9 +33,14 @@ var ErrRejoin = errors.New("this instance joins again as a new member")
 // answer on the peer port, which checks certificates.
 type discovery struct {
 	*Node
-	// Each timer runs while its condition holds.
+	// Each timer runs while its condition holds:
+	//   - leaderless: this server knows no leader.
+	//   - noQuorum: it knows no leader, and the group lacks a majority of the voters.
+	//   - outranked: there is another cluster for which it should give up its own.
+	//   - refused: the leader refuses to admit it.
 	leaderless, noQuorum, outranked, refused timer
-	invalid                                  seldom.Log
+	// invalid limits the rate of the warnings about invalid listings.
+	invalid seldom.Log
 }
 
 // timer measures for how long a condition has held without interruption.
@@ -71,6 +76,9 @@ func (n *Node) publish() {
 	}.encode())
 }
 
+// round publishes this server's listing, and applies the rules of discovery once. A member then
+// asks the leader for a new address or a vote, if it needs one. An error, such as ErrRejoin, ends
+// the discovery.
 func (d *discovery) round(ctx context.Context) error {
 	d.publish()
 	r, invalid := newRoster(d.opts.Group.View())
@@ -125,6 +133,7 @@ func (d *discovery) enter(ctx context.Context, r roster) error {
 	}
 	// A member may have joined a cluster since it last published.
 	exists := slices.ContainsFunc(replies, func(r reply) bool { return r.Cluster != "" })
+	// The group may have changed while the members were asked, so a fresh view decides.
 	if now, _ := newRoster(d.opts.Group.View()); !exists && r.stable && now.mayBootstrap(d.self().server()) {
 		return d.bootstrapAlone(ctx)
 	}
@@ -169,8 +178,11 @@ func (d *discovery) bootstrapAlone(ctx context.Context) error {
 	return nil
 }
 
-// survey asks the members of other clusters for their leader. If adrift is set, it also asks those
-// of this cluster, because nobody tells a server that it was removed.
+// survey asks the members of other clusters for their leader, and returns ErrRejoin if this server
+// should give up its cluster for one of those. adrift is true if this server has had no leader for
+// longer than an election, or is missing from its own configuration. It then also asks the members
+// of its own cluster, because nobody tells a server that it was removed, and applies to their
+// leader.
 func (d *discovery) survey(ctx context.Context, r roster, adrift bool) error {
 	own := d.cluster()
 	others := r.addresses(func(l listing) bool { return d.isOther(l) && l.Cluster != "" && (adrift || l.Cluster != own) })
@@ -179,7 +191,9 @@ func (d *discovery) survey(ctx context.Context, r roster, adrift bool) error {
 		return err
 	}
 	led, found := oldestLed(replies)
-	// After a pause a process still names its old leader, for up to two heartbeat timeouts.
+	// Another cluster wins if this server is adrift, or if that cluster is older; cluster IDs sort by
+	// age. The condition must last for three heartbeat timeouts, because after a pause a process
+	// still names its old leader for up to two.
 	if d.outranked.exceeds(found && led.Cluster != own && (adrift || led.Cluster < own), 3*d.opts.Heartbeat) {
 		return fmt.Errorf("%w: cluster %s merges into cluster %s", ErrRejoin, own, led.Cluster)
 	}

@@ -61,6 +61,7 @@ type watchedLog struct {
 	first sync.Once
 	mu    struct {
 		sync.Mutex
+		// started has the start of each pending write, by a serial number. next is the next number.
 		next    int
 		started map[int]time.Time
 	}
@@ -110,6 +111,8 @@ func (w *watchedLog) begin(err error) error {
 	return err
 }
 
+// timed runs write, and lists it as pending meanwhile. It reports an error to w.failed as ErrDisk.
+// what names the written data in that error.
 func (w *watchedLog) timed(what string, write func() error) error {
 	w.mu.Lock()
 	id := w.mu.next

@@ -46,4 +46,18 @@
 // that runs lead; one that finds the cluster (formation); one that watches the disk (watchDisk);
 // and a short one for each request from a peer. An ephemeral instance also has one that removes
 // silent servers, one that reports them to the other voters, and one for the group.
+//
+// Terms:
+//
+//   - A spare is a non-voter. A server is lost, or silent, while the leader's heartbeats to it
+//     fail.
+//   - A server is bound once it belongs to a cluster, as described above.
+//   - A question is a request outside Raft's own protocol, such as one to join (join.go).
+//   - A round is one pass of the loop that keeps an instance in a cluster.
+//   - The group is the consumer group of ephemeral instances. A listing is the metadata of one of
+//     its members, and a roster has all listings. The group's leader, which Kafka chooses, need not
+//     be Raft's.
+//   - A hello is the first message on the peer port, and names the instance, its process and its
+//     address. Its level, such as peer.LevelSilence, tells which optional additions to the protocol
+//     the instance understands. Package peer defines both.
 package raftcoord

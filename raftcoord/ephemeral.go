@@ -10,7 +10,8 @@ import (
 	"sync"
 )
 
-// runEphemeral is Run for an instance with Options.Group.
+// runEphemeral is Run for an instance with Options.Group. It marks the log for deletion if the
+// server has left its cluster at a stop, or has given it up with ErrRejoin.
 func (n *Node) runEphemeral(ctx context.Context, lead func(context.Context) error) error {
 	quit := n.joinGroup(ctx)
 	defer quit()

@@ -34,6 +34,7 @@ const (
 // it, requests promotion while it is a non-voter, and keeps its address current. It returns only
 // errors that need an administrator.
 func (n *Node) form(ctx context.Context) error {
+	// led is when this server last knew a leader or was no member.
 	var led time.Time // zero, so discovery starts at once: all members may have restarted at new addresses
 	for ctx.Err() == nil {
 		wait := spareEvery
@@ -99,6 +100,7 @@ func (n *Node) find(ctx context.Context) error {
 	return n.bootstrap(ctx, replies)
 }
 
+// question returns a question that describes this server. The caller adds a request such as Join.
 func (n *Node) question() question {
 	return question{
 		Server: string(n.self().server()), Address: n.opts.Peer.Addr(), Cluster: n.cluster(),
@@ -178,6 +180,8 @@ func (n *Node) askEach(ctx context.Context, addresses []string, q question) ([]r
 func (n *Node) unanswered(address string, err error) error {
 	var refusal *peer.RefusedError
 	switch {
+	// The address is this instance's own, or that of an instance that has announced its stop. Neither
+	// deserves a warning.
 	case errors.As(err, &refusal) && refusal.Reason == peer.ReasonSelf, n.stops.hasAddress(address):
 		return nil
 	case errors.As(err, &refusal) && refusal.Reason == peer.ReasonDuplicate && !n.bound():
@@ -235,6 +239,7 @@ func (n *Node) bootstrap(ctx context.Context, replies []reply) error {
 	if !n.promises.give(own.Server, "", asked) {
 		return nil
 	}
+	// The promises must not be close to their expiry, or a server might join another bootstrap too.
 	if !n.gather(ctx, all[1:]) || time.Since(asked) > promiseTime/2 {
 		return nil
 	}
@@ -258,6 +263,7 @@ func sameInstance(servers []reply) (one, other reply, found bool) {
 	return reply{}, reply{}, false
 }
 
+// firstConfiguration returns the configuration of a new cluster. The first MaxVoters servers vote.
 func (n *Node) firstConfiguration(all []reply) (c raft.Configuration) {
 	for _, r := range all {
 		server := raft.Server{

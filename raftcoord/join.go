@@ -70,6 +70,7 @@ func (n *Node) ask(ctx context.Context, hostPort string, q question) (reply, err
 		return reply{}, err
 	}
 	n.stream.meet(conn.Peer())
+	// A peer refuses unknown fields, so these two are sent only if its level has them.
 	q.Silent, q.Stopping = n.silenceFor(conn.Peer()), q.Stopping && conn.Peer().Level >= peer.LevelStopping
 	if err := writeMessage(conn, q); err != nil {
 		return reply{}, fmt.Errorf("peer %s: %w", hostPort, err)
@@ -117,6 +118,8 @@ func (n *Node) answer(conn *peer.Conn) {
 	}
 }
 
+// replyTo returns this server's cluster and leader, and carries out the request in q: a promise, a
+// removal or an admission. It refuses a sender that belongs to another cluster.
 func (n *Node) replyTo(q question) reply {
 	self := n.self()
 	_, leader := n.Leader()
@@ -193,6 +196,7 @@ func (n *Node) commitChange(ctx context.Context, c change) error {
 	servers := n.servers()
 	n.moves.keepOnly(servers)
 	moved := func(s raft.Server) bool { return s.ID == c.id && s.Address != c.address }
+	// Only the change of an existing server's address must pass the moveGate.
 	if c.address == "" || !slices.ContainsFunc(servers, moved) {
 		return commit()
 	}

@@ -18,7 +18,8 @@ import (
 
 // raftLogger forwards the log of hashicorp/raft at lower levels. Its errors are typically
 // unreachable peers, which it retries several times a second, so they become rate-limited warnings.
-// Everything else is logged at debug level, and so is an error with an argument that is expected.
+// Everything else is logged at debug level. So is an error if expected reports true for one of its
+// log arguments.
 func raftLogger(to *slog.Logger, expected func(arg any) bool) hclog.Logger {
 	from := hclog.NewInterceptLogger(&hclog.LoggerOptions{Name: "raft", Level: hclog.Debug, Output: io.Discard})
 	from.RegisterSink(&slogSink{to: to, expected: expected, told: map[string]*seldom.Log{}})

@@ -61,6 +61,10 @@ func (e electorate) admit(a applicant) ([]change, error) {
 			"stop it, or clear its directory "+
 			"of Raft to let it join as new", a.ID)
 	}
+	// A new server joins as a non-voter. The configuration may still have a server of the same
+	// instance: either its former disk, or another process that uses the same instance ID. That
+	// server is removed first, but only if it does not answer. If it is at another address, it must
+	// have been silent for lostAfter.
 	changes := []change{{addSpare, a.ID, a.Address}}
 	for _, s := range e.servers {
 		if instanceOf(s.ID) != instanceOf(a.ID) {
@@ -84,8 +88,9 @@ func (e electorate) admit(a applicant) ([]change, error) {
 	return changes, nil
 }
 
-// keep updates the address of an existing member. Or it promotes a non-voter, if there are fewer
-// than maxVoters or a voter is lost.
+// keep returns the changes for an applicant that is a member already, as s. It updates an address
+// that has changed. Otherwise it promotes a non-voter that has caught up, if there are fewer than
+// maxVoters, or in place of a voter that has been silent for lostAfter.
 func (e electorate) keep(s raft.Server, a applicant) []change {
 	voter := s.Suffrage == raft.Voter
 	switch {

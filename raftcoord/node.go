@@ -44,11 +44,13 @@ type Node struct {
 	moves     *moveGate
 	promises  promises
 	stops     plannedStops
-	// appliedAt is the leader that discovery last asked for a place. Only discovery writes it.
+	// appliedAt is the address of the leader that discovery last asked to admit this server. Only
+	// discovery writes it.
 	appliedAt string
 	// answering has one unit taken by each pending Raft request. stopping is true from shutdown on.
 	answering *semaphore.Weighted
 	stopping  atomic.Bool
+	// admitting is a lock with room for one token. It is held during a change of the membership.
 	admitting chan struct{}
 	// transferred is when the last transfer of the leadership began, or nil.
 	transferred atomic.Pointer[time.Time]
@@ -57,7 +59,9 @@ type Node struct {
 	// leading receives Raft's notifications of leadership changes.
 	leading chan bool
 	// fatal receives the first fatal error.
-	fatal                  chan error
+	fatal chan error
+	// These limit the rate of warnings: about failed questions, about the wait for a cluster or a
+	// leader, and about two instances with the same ID.
 	asking, waiting, twins seldom.Log
 	// belonging is locked while the identity of the disk changes. refusing is true if the server
 	// rejects Raft connections from every cluster.
@@ -77,6 +81,7 @@ type Node struct {
 // before. Run must be called next, or Close.
 func Open(opts Options) (*Node, error) { return open(opts, openLog) }
 
+// open is Open with the function that opens the log store as a parameter, for tests.
 func open(opts Options, logs func(dir string) (logStore, error)) (*Node, error) {
 	opts = opts.withDefaults()
 	if err := errors.Join(opts.validate(), validInstance(opts.Peer.Instance())); err != nil {
@@ -142,7 +147,8 @@ func (n *Node) start() error {
 	return nil
 }
 
-// maxCommitTimeout is half of the time after which a follower applies the last command at the latest.
+// maxCommitTimeout caps Raft's CommitTimeout. An idle leader sends its commit index after one to
+// two such timeouts, so a follower applies the last command within twice this time.
 const maxCommitTimeout = 250 * time.Millisecond
 
 func (n *Node) config(server raft.ServerID, logger hclog.Logger) *raft.Config {
@@ -168,6 +174,7 @@ func (n *Node) observe(o *raft.Observation) bool {
 	return false
 }
 
+// announce wakes the goroutines that wait on Changed.
 func (n *Node) announce() {
 	n.mu.Lock()
 	defer n.mu.Unlock()

@@ -50,7 +50,8 @@ type Options struct {
 	DiskTimeout time.Duration
 	Logger      *slog.Logger
 	// IsGraceful reports whether the cause with which the context of Run has ended is a planned stop.
-	// The other instances log no warnings about such a stop. If it is nil, every cause is.
+	// The other instances log no warnings about such a stop. If IsGraceful is nil, every stop counts
+	// as planned.
 	IsGraceful func(cause error) bool
 }
 

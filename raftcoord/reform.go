@@ -45,6 +45,7 @@ func (d *discovery) votersReplaced(ctx context.Context, r roster) bool {
 	servers := d.servers()
 	own := reply{Server: string(d.self().server()), Cluster: d.cluster()}
 	addresses := r.addresses(func(l listing) bool { return d.isOther(l) && !isVoter(servers, l.Server) })
+	// No instance waits for a vote, not even this one, so none can have replaced a voter.
 	if len(addresses) == 0 && isVoter(servers, own.Server) {
 		return false
 	}

@@ -62,7 +62,8 @@ func decodeListing(data []byte) (l listing, err error) {
 	return l, nil
 }
 
-// isHostPort reports whether address is a host name or an IP address, and a port.
+// isHostPort reports whether address is a host name or an IP address, and a port. It refuses port 0
+// and addresses such as 0.0.0.0, which name no particular peer.
 func isHostPort(address string) bool {
 	host, port, err := net.SplitHostPort(address)
 	number, bad := strconv.ParseUint(port, 10, 16)
@@ -74,7 +75,8 @@ func isHostPort(address string) bool {
 // has none, the first other member acts as the leader.
 type roster struct {
 	listings []listing
-	// connected and stable are as in rendezvous.View.
+	// connected is true if this process has joined the group, and no request has failed since. stable
+	// is true if the listings are also those of the group's current generation.
 	connected, stable bool
 }
 

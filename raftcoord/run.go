@@ -17,7 +17,7 @@ import (
 var (
 	errStopped = errors.New("the instance stops")
 	errDeposed = errors.New("this instance does not lead any more")
-	// errDiskAtEnd is ErrDisk of a server that stops.
+	// errDiskAtEnd is the error of a Close that has timed out, because a write to the log hangs.
 	errDiskAtEnd = fmt.Errorf("%w: Raft does not stop, a write hangs", ErrDisk)
 )
 
@@ -47,8 +47,8 @@ func (n *Node) Run(ctx context.Context, lead func(context.Context) error) error 
 	return n.finish(err)
 }
 
-// takePart follows Raft until ctx ends or something is fatal. Meanwhile find keeps this server in a
-// cluster, and the chores run.
+// takePart calls lead whenever this server leads, until ctx ends or an error is fatal. Meanwhile it
+// runs find, which keeps this server in a cluster, and each of chores in a goroutine of its own.
 func (n *Node) takePart(
 	ctx context.Context, lead, find func(context.Context) error, chores ...func(context.Context),
 ) error {
@@ -106,7 +106,8 @@ func (n *Node) shutDown(ctx context.Context) error {
 	return errors.Join(n.transport.Close(), n.store.Close(), n.lock.Close())
 }
 
-// term is one period in which this instance is the leader.
+// term is one period in which this instance is the leader. cancel ends the context of lead, and
+// ended is closed once lead has returned for the last time.
 type term struct {
 	cancel context.CancelCauseFunc
 	ended  chan struct{}
@@ -201,8 +202,8 @@ func (n *Node) settle(ctx context.Context) error {
 	return n.Apply(ctx, SetCluster{cluster})
 }
 
-// watchDisk ends this instance's part when a write to the log hangs. It takes two looks in a row,
-// because a write also looks old when the process resumes from a pause.
+// watchDisk reports a fatal error when a write to the log hangs. The write must be overdue at two
+// checks in a row, because a write also looks old when the process resumes from a pause.
 func (n *Node) watchDisk(ctx context.Context) {
 	var overdue repeated
 	for sleep.For(ctx, n.opts.DiskTimeout/4) == nil {

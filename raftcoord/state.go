@@ -14,7 +14,7 @@ const maxPrepared = 64
 type State struct {
 	// Cluster is the ID of the cluster that holds this state. Recover gives the cluster a new ID.
 	Cluster string `json:"cluster,omitempty"`
-	// Members are the instances, by id.
+	// Members are the instances, sorted by ID.
 	Members []Member `json:"members,omitempty"`
 	// Attempt is the newest attempt, 0 before the first. Leader coordinates it, Participants run it.
 	Attempt      record.Attempt `json:"attempt,omitempty"`

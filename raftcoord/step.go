@@ -84,6 +84,9 @@ func (s State) restored(c Restored) (State, error) {
 	return s, nil
 }
 
+// prepare appends a checkpoint to s.Prepared. The attempt must be the newest and restored, and the
+// checkpoint must directly follow the last one. A repeated command changes nothing, so the
+// coordinator may retry.
 func (s State) prepare(c Prepared) (State, error) {
 	switch {
 	case c.Attempt != s.Attempt:
@@ -102,6 +105,8 @@ func (s State) prepare(c Prepared) (State, error) {
 	return s, nil
 }
 
+// commit moves the oldest prepared checkpoint to s.Committed. The attempt must be the newest and
+// restored. A repeated command changes nothing, so the coordinator may retry.
 func (s State) commit(c Committed) (State, error) {
 	switch {
 	case c.Attempt != s.Attempt:

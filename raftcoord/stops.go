@@ -15,7 +15,8 @@ import (
 // they log no warning about them. An announcement changes nothing but the log.
 
 const (
-	// plannedAbsence is how long an announcement excuses a server. A roll brings it back sooner.
+	// plannedAbsence is how long an announcement excuses a server, which means that failures to reach
+	// it cause no warning. A roll brings the server back sooner.
 	plannedAbsence = 5 * time.Minute
 	// lateReports is how long the excuse outlasts the return. Raft logs a failure some time after it has
 	// happened, and does not say which process it has failed to reach.
@@ -52,9 +53,10 @@ func (p *plannedStops) note(id raft.ServerID, from peer.Hello) {
 	}
 }
 
-// meet takes the hello of any connection. Another process of an instance ends the excuse of that
-// instance after lateReports, so that a crash of the new process is reported. meet returns the process
-// that is replaced, or "".
+// meet takes the hello of any connection. If it comes from a new process with the instance ID or
+// the address of a stopped one, that process has replaced the stopped one. The excuse then ends
+// after lateReports, so that a crash of the new process is reported. meet returns the ID of the
+// replaced process, or "".
 func (p *plannedStops) meet(hello peer.Hello) (replaced string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -69,8 +71,9 @@ func (p *plannedStops) meet(hello peer.Hello) (replaced string) {
 	return replaced
 }
 
-// meet is plannedStops.meet. Raft's pool may still hold connections to the replaced process, so meet
-// marks those.
+// meet passes hello to s.stops. If hello shows that a stopped process was replaced, Raft's pool may
+// still hold connections to the old process. meet marks those as obsolete, so that a write to them
+// fails with net.ErrClosed, which causes no warning.
 func (s *stream) meet(hello peer.Hello) {
 	replaced := s.stops.meet(hello)
 	if replaced == "" {

@@ -23,7 +23,7 @@ type preamble struct {
 	To      string `json:"to"`
 }
 
-// errCut is the answer of a stream that was closed.
+// errCut is the error of a Dial on a stream that was closed.
 var errCut = errors.New("the connections of Raft are closed")
 
 // stream is the raft.StreamLayer of the transport. Each connection begins with a preamble, so that
@@ -48,6 +48,8 @@ type stream struct {
 	once     sync.Once
 	mu       struct {
 		sync.Mutex
+		// dialled and accepted are the open outgoing and incoming connections. dialled is nil after
+		// Close.
 		dialled  map[*dialledConn]struct{}
 		accepted map[*acceptedConn]struct{}
 	}
@@ -212,6 +214,7 @@ func (s *stream) reach(address raft.ServerAddress, timeout time.Duration) (net.C
 	return conn, nil
 }
 
+// call opens a Raft connection to server at hostPort, and exchanges the preamble.
 func (s *stream) call(server raft.ServerID, hostPort string, timeout time.Duration) (*peer.Conn, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
@@ -233,6 +236,8 @@ func (s *stream) call(server raft.ServerID, hostPort string, timeout time.Durati
 	return conn, nil
 }
 
+// introduce sends the preamble, and reads the response of welcome. That is the reason for a
+// refusal, or "" if the connection is accepted.
 func (s *stream) introduce(conn net.Conn, to raft.ServerID, timeout time.Duration) error {
 	if err := conn.SetDeadline(time.Now().Add(timeout)); err != nil {
 		return err
@@ -254,7 +259,8 @@ func (s *stream) introduce(conn net.Conn, to raft.ServerID, timeout time.Duratio
 type dialledConn struct {
 	net.Conn
 	of *stream
-	// process is that of the peer. obsolete is true once it has stopped gracefully and has a successor.
+	// process is the ID of the peer's process. obsolete is true once that process has stopped
+	// gracefully and another has replaced it.
 	process  string
 	obsolete atomic.Bool
 }

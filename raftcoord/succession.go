@@ -32,6 +32,8 @@ func (n *Node) succeed(leader raft.ServerID, hostPort string) {
 		return
 	}
 	rank := n.rankAfter(leader)
+	// A non-voter does not stand. A voter waits half a heartbeat timeout for each voter before it,
+	// and stands only if it still follows the dead leader then.
 	if rank < 0 || !n.stream.pause(time.Duration(rank)*n.opts.Heartbeat/2) || !n.follows(leader) {
 		return
 	}
