@@ -17,13 +17,13 @@ type Barrier struct {
 	Next Identity
 	// Final ends the stream: no record follows.
 	Final bool
-	// Settle asks for a settled checkpoint, which has all results of the records before its
-	// barrier. It is set only in a trigger, while results wait for such a checkpoint. The sources
-	// then pause until they are resumed, and the barrier waits for unfinished work even if others
-	// do not.
+	// Settle asks for a settled checkpoint, which has all results of the records before its barrier.
+	// It is set only in the barrier with which the coordinator triggers a checkpoint, while results
+	// wait for such a checkpoint. The sources then pause until they are resumed, and the barrier
+	// waits for unfinished work, which an ordinary barrier may overtake.
 	Settle bool `json:",omitempty"`
 	// Unsettled is true if records before the barrier may still have results that follow it. It is
-	// set only in a channel.
+	// set only in a barrier that travels through a channel between subtasks.
 	Unsettled bool `json:"-"`
 }
 

@@ -27,7 +27,8 @@ type Record struct {
 	// those of the record that caused them.
 	Offset    int64
 	Partition int32
-	// Source is the index of the source in the plan.
+	// Source is the index of the source in the plan. It is -1 for a record that comes from no single
+	// input record, such as a row that an operator reads from its state.
 	Source int32
 	// Group is the key group of Key, or NoGroup if it has not been computed. Code that replaces Key
 	// must reset Group.
@@ -35,11 +36,14 @@ type Record struct {
 	// Side tells an operator with two inputs which of them the record belongs to.
 	Side uint8
 	// Dated is true if the Kafka timestamp agrees with the time at which the consumer saw the record
-	// appear. Only jobs with lookups set it. Results carry that of their cause, and checkpoints omit it.
+	// appear, so that the timestamp can be trusted. Only jobs with lookups set it. A result has the
+	// value of the record that caused it. Checkpoints omit it.
 	Dated bool
-	// Stamp is nil if the record is due at its Timestamp and its origin is its input record.
+	// Stamp holds the due time and the origin; see time.go. It is nil if the record is due at its
+	// Timestamp, and if Source, Partition and Offset give its origin.
 	Stamp *Stamp
-	// Written keeps the Kafka timestamp beside an event time. Results carry that of their cause.
+	// Written keeps the Kafka timestamp when Timestamp is an event time. A result has the value of
+	// the record that caused it.
 	Written Written
 }
 
@@ -65,7 +69,7 @@ type Batch struct {
 	headers []Header
 	// stamps is the newest block of LendStamp.
 	stamps *stampBlock
-	// kept makes the stamps of Keep.
+	// kept allocates the stamps that Keep copies.
 	kept Stamps
 }
 
@@ -92,7 +96,8 @@ func (b *Batch) Alloc(n int) []byte {
 	return b.chunks[last][at : at+n : at+n]
 }
 
-// Adopt makes b the owner of memory to which its records may refer. Reset gives that memory to others.
+// Adopt makes b the owner of memory to which its records may refer. Reset returns that memory to
+// the shared pool.
 func (b *Batch) Adopt(memory []byte) { b.chunks = append(b.chunks, memory[:cap(memory)]) }
 
 // Overhead returns the size in bytes of the given numbers of records and headers, excluding their

@@ -4,16 +4,19 @@ package record
 // about the records that producers have yet to write, so it stops short of the last records of a
 // quiet topic. A front passes them, and makes no record late.
 //
-// Read, Settled and Released are at least the watermark, except for one that is estimated.
+// Steps with a TTL use the front to tell how far time has got. Package sourceclock computes it. Read,
+// Settled and Released are at least the watermark, unless that watermark is only an estimate from
+// Kafka timestamps.
 type Front struct {
 	// Read is a time before which Kafka had no unread record.
 	Read int64
 	// Settled is a time before which Kafka had no unread record, and no active producer is expected
 	// to write one.
 	Settled int64
-	// Released is a time before which records wait no longer, even if it is not settled.
+	// Released is a time before which operators stop holding records back, even if Settled is earlier.
+	// Unlike Settled, it does not wait for a slow producer.
 	Released int64
-	// Greatest is the greatest time of any record, apart from those of a fast clock.
+	// Greatest is the greatest time of any record, apart from those of a producer whose clock is fast.
 	Greatest int64
 	// Current is the wall-clock time at which no partition had a backlog. It falls to NoTime while one
 	// has, and downstream of an operator that still holds a part of it.

@@ -2,7 +2,8 @@ package record
 
 import "sync"
 
-// stampBlock holds stamps of one batch. It fits into 512 bytes.
+// stampBlock holds stamps that one batch has lent, which means that they are valid only until its
+// Reset. The blocks of a batch form a list, newest first. A block fits into 512 bytes.
 type stampBlock struct {
 	next   *stampBlock
 	used   int

@@ -35,7 +35,8 @@ type Position struct {
 	Offset int64 `json:"offset"`
 	// LeaderEpoch is the epoch of the last record batch read, -1 where none was read.
 	LeaderEpoch int32 `json:"leader_epoch"`
-	// Clock is zero unless the source has event time or is a table.
+	// Clock has the partition's watermark and related progress. It is zero unless the source has
+	// event time or is a table.
 	Clock Clock `json:"clock,omitzero"`
 	// ClusterID is the ID of the Kafka cluster if Topic is CLUSTER:TOPIC, and empty otherwise.
 	ClusterID string `json:"cluster_id,omitempty"`

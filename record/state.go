@@ -31,11 +31,13 @@ type StateHandle struct {
 	// Databases lists the key groups of each database if the state spans several, as it does after
 	// rescaling.
 	Databases [][]KeyGroup `json:"databases,omitempty"`
-	// Backfilling is true for a table whose new readers still lack rows. Only the report of a subtask
-	// has it. A manifest records the backfill in its blueprint.
+	// Backfilling is true for a table whose new readers still lack some of its stored rows (see
+	// recomputation in the glossary). It is set only in the report with which a subtask acknowledges
+	// a checkpoint. A manifest records the backfill in its blueprint, the stored job graph.
 	Backfilling bool `json:"backfilling,omitempty"`
-	// Omitted counts the bytes of changes before Inline that earlier reports have carried. Only the
-	// report of a subtask has it, and statestore.Journal completes such a handle.
+	// Omitted counts the bytes of changes that precede Inline, and that are left out because earlier
+	// reports of the subtask have carried them. It is set only in such a report. statestore.Journal
+	// puts those bytes back.
 	Omitted int `json:"omitted,omitempty"`
 }
 
@@ -52,6 +54,8 @@ type InFlight struct {
 	// Channels describes where the records were, indexed by the channel numbers in the file. It
 	// covers the subtask's replay queues, its input channels and its channels to other instances.
 	// The records of a replay queue precede those of the inputs.
+	// A replay queue holds records that the subtask processes before any new input, such as restored
+	// in-flight records.
 	Channels []Channel `json:"channels"`
 	Blob     Blob      `json:"blob"`
 }

@@ -59,6 +59,7 @@ func (r *Record) AppendOrigin(dst []byte, sources []string) []byte {
 
 // OriginSize returns the number of bytes that AppendOrigin adds.
 func (r *Record) OriginSize(sources []string) int {
+	// The name of the source is followed by a zero byte, the partition and the offset.
 	const position = 1 + 4 + 8
 	switch {
 	case r.Stamp != nil && r.Stamp.Origin != "":
@@ -89,17 +90,19 @@ type Watermark struct {
 	// Front serves the operators that sort a backlog, and those for which no record is late.
 	Front Front
 	// Leads is set only in the watermarks with which subtasks tell each other how far their sources
-	// are. Min and Raise leave it out.
+	// have read. Min and Raise leave it out.
 	Leads *Leads
 	// Rounds serves the streams that wait for the tables of their lookups. Operators get the zero value.
 	Rounds Rounds
 }
 
-// Rounds tells how far the job has got with reading the tables of lookups. In each numbered round, it
-// reads them to their current ends.
+// Rounds tells how far the job has got with reading the tables of lookups. If a service writes a
+// customer and then an order, the lookup for the order must find the customer. The order therefore
+// stays unread for one round, in which all subtasks read the tables to their current ends. Rounds are
+// numbered; see package rounds.
 type Rounds struct {
-	// Passed promises that all changes of that round have come. Beside Leads, it promises that for all
-	// lookups of the subtask.
+	// Passed is the last round whose changes of the tables have all arrived. In a watermark that tells
+	// other subtasks of the progress (see Watermark.Leads), it holds for all lookups of the sender.
 	Passed int64
 	// Joined is the last round that the subtask has begun. Loading is true while it reads the initial rows
 	// of such a table, or the records of earlier rounds. Like Leads, both are only for other subtasks.
@@ -107,8 +110,11 @@ type Rounds struct {
 	Loading bool
 }
 
-// Leads has one Lead for each group of sources that share operators with the same sources.
-// Subtasks share a value, so it is never changed.
+// Leads is the list through which subtasks tell each other how far their sources have read. It
+// begins with one Lead for each group of sources with event time. Two sources meet if their records
+// reach the same step that goes by time, such as a window. Sources that meet the same sources and
+// have the same idle period form a group. Later entries use a Lead as three plain numbers; package
+// sourceclock has the layout. Subtasks share a value, so it is never changed.
 type Leads []Lead
 
 // Lead tells a group of sources how far one subtask has got with the partitions that they meet.
@@ -171,8 +177,9 @@ type Clock struct {
 	// wall clock: state does not expire beyond Greatest until the wall clock has reached Watermark.
 	Watermark int64 `json:"watermark,omitempty"`
 	Greatest  int64 `json:"greatest,omitempty"`
-	// Ahead is the greatest event time of the partition's last records, if those are ahead and have yet
-	// to raise the watermark. Otherwise it is 0.
+	// Ahead is the greatest event time of the partition's last records, if that time is too far ahead
+	// of their Kafka timestamps or of the wall clock to have raised the watermark yet. Otherwise it
+	// is 0.
 	Ahead int64 `json:"ahead,omitempty"`
 	// Measured is true if InitialEnd is set.
 	Measured bool `json:"measured,omitempty"`

@@ -5,6 +5,7 @@ package record
 type Written int64
 
 const (
+	// writtenKnown tells a timestamp of 0 from none. writtenVisible is the result of Visible.
 	writtenKnown Written = 1 << iota
 	writtenVisible
 	writtenFlagBits = iota
