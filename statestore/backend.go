@@ -17,7 +17,8 @@ import (
 type backend interface {
 	// Restore fills the cache from handles.
 	Restore(ctx context.Context, handles []record.StateHandle, reader *handlescan.Reader) error
-	// Settle is called once the local copies of earlier processes are out of the way.
+	// Settle moves the restored files to their final directory. It is called once the local copies
+	// of earlier processes are out of the way.
 	Settle() error
 	// Opened is called at the end of Open, whether that succeeds or not.
 	Opened()
@@ -26,12 +27,15 @@ type backend interface {
 	Freeze(n record.CheckpointID) (*memtable.Frozen, chain.PersistFunc)
 	// Resize replaces Options.CacheBytes and Options.DeltaBytes for the next snapshots.
 	Resize(cacheBytes, deltaBytes int64)
+	// Committed, Discarded and HasDatabase implement the methods of Store with the same names.
 	Committed(n record.CheckpointID) error
 	Discarded() []record.Blob
 	HasDatabase() bool
 	Close() error
 }
 
+// newBackend returns the backend that o.Backend selects. The names of its uploads begin with the
+// run, the operator and the subtask, so that no two stores use the same name.
 func newBackend(o Options, config lsm.Config, cache *memtable.Cache) backend {
 	prefix := fmt.Sprintf("%s/%s/%d/", o.Run, o.Operator, o.Subtask)
 	switch o.Backend {

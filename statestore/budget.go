@@ -9,8 +9,9 @@ import (
 const (
 	// A store lends its cache down to leastLent bytes, and borrows up to mostBorrowed bytes.
 	leastLent, mostBorrowed = 256 << 10, 8 << 20
-	// headroom is the cache that a store asks for, as a multiple of the memory that it uses. Changes
-	// of a quarter of the cache request a checkpoint, so the store has room to double before that.
+	// headroom is the cache that a store asks for, as a multiple of the memory that it uses. By
+	// default a store requests an early checkpoint once its changes fill a quarter of its cache
+	// (Store.Filling). With this headroom, the changes can be twice the memory in use before that.
 	headroom = 8
 )
 
@@ -57,6 +58,7 @@ func (b *Budget) divide(n record.CheckpointID) {
 // fairShares divides total by max-min fairness: the smallest demands are met, and the others get
 // equal parts of the rest. What is left after all demands is divided equally, up to mostBorrowed.
 func fairShares(total int64, demands []int64) []int64 {
+	// level is the largest share, and left is the bytes that no demand has taken yet.
 	level, left := int64(mostBorrowed), total
 	for i, demand := range slices.Sorted(slices.Values(demands)) {
 		if equal := left / int64(len(demands)-i); demand > equal {
@@ -73,7 +75,9 @@ func fairShares(total int64, demands []int64) []int64 {
 	return shares
 }
 
-// demand returns the cache that the store can use until the next checkpoint.
+// demand returns the size of the cache, in bytes, that the store asks for until the next
+// checkpoint. A store that is still loading its restored state (Store.Refill) asks for at least its
+// own share.
 func (s *Store) demand() int64 {
 	least := int64(leastLent)
 	if s.cache.WarmingUp() { // a warm-up that runs out of memory does not resume

@@ -4,6 +4,22 @@
 //
 // This package is part of Weir's implementation. Programs that embed Weir use package weir.
 //
+// # Terms
+//
+//   - The cache is the tables in memory. The cold tier is the Pebble database below them. A flush
+//     writes entries from the cache into the cold tier, after which the cache may evict them.
+//   - Changes are dirty until a snapshot has persisted them, which means stored them for a
+//     checkpoint. At the dirty limit (Options.DirtyBytes) the subtask stops taking input.
+//   - A handle (record.StateHandle) is the entry of one store in a checkpoint's manifest. It lists
+//     the store's files, each as a record.Blob, and may carry a little state inline.
+//   - A snapshot file is Weir's own format for a list of entries. A delta is a snapshot file with
+//     changes only. A base is a copy of the Pebble database. A Pebble handle lists a base, SSTables
+//     to ingest on top of it, and deltas; each may be missing (package internal/chain).
+//   - The tail is the newest changes of a store while they are too few for a file of their own. The
+//     Journal stores the tails of all stores together.
+//   - A local copy is a directory within Options.Dir that keeps the files of a recent checkpoint,
+//     so that a restore need not download them.
+//
 // # Data flow
 //
 //	operator ── Upsert ──▶ Table ─▶ one shard per key group         owner goroutine

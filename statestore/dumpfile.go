@@ -14,7 +14,8 @@ import (
 // DumpFormat is the version of the files that DumpFile writes, and of the blocks of a savepoint.
 const DumpFormat = snapfile.Version
 
-// fileBuffer is the memory of a DumpFile, beside a block.
+// fileBuffer is the size of the write buffer of a DumpFile, in bytes. The block that is being
+// filled takes further memory.
 const fileBuffer = 64 << 10
 
 // DumpFile writes state into a file that every backend can restore. One goroutine uses it.
@@ -22,8 +23,8 @@ type DumpFile struct {
 	file   *os.File
 	buffer *bufio.Writer
 	dump   snapfile.Writer
-	block  int
-	groups []bool
+	block  int    // the size in bytes at which a block of entries is written
+	groups []bool // by key group: whether it has an entry
 }
 
 // CreateDump creates a snapshot file for a job with the given number of key groups. block is the
@@ -75,7 +76,7 @@ func (d *DumpFile) Close() error {
 // key groups.
 func ReadDump(ctx context.Context, path string, groups int, visit func(Entry) error) error {
 	return snapfile.ReadFile(path, groups, func(e snapfile.Entry) error {
-		if e.Deleted {
+		if e.Deleted { // a DumpFile never writes a deletion
 			return layout.ErrCorrupt
 		}
 		if err := ctx.Err(); err != nil {

@@ -27,6 +27,7 @@ type full struct {
 	) (record.StateHandle, error)
 }
 
+// Restore implements backend. It reads every owned entry of the handles into the cache.
 func (b *full) Restore(ctx context.Context, handles []record.StateHandle, reader *handlescan.Reader) error {
 	for _, h := range handles {
 		if err := reader.Read(ctx, h, b.cache.Apply); err != nil {
@@ -37,6 +38,7 @@ func (b *full) Restore(ctx context.Context, handles []record.StateHandle, reader
 	return ctx.Err()
 }
 
+// Freeze implements backend. The returned function writes the whole state as one snapshot file.
 func (b *full) Freeze(n record.CheckpointID) (*memtable.Frozen, chain.PersistFunc) {
 	frozen := b.cache.Freeze(memtable.Everything)
 	return frozen, func(ctx context.Context, up chain.Uploader) (record.StateHandle, error) {
@@ -87,6 +89,8 @@ type snapshotFiles struct {
 	pending string // the file that is written and not yet uploaded, for a retry
 }
 
+// store writes the snapshot file of checkpoint n into dir, uploads it, and removes the local file.
+// After a failed upload the file stays, and a retry uploads it without writing it again.
 func (d *snapshotFiles) store(
 	ctx context.Context, n record.CheckpointID, up Uploader, write func(io.Writer) error,
 ) (record.StateHandle, error) {

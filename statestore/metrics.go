@@ -31,6 +31,7 @@ type Metrics struct {
 	Freeze, Persist time.Duration
 }
 
+// figures holds the values behind Metrics. They are atomic, so that any goroutine may read them.
 type figures struct {
 	entries, bytes, dirtyBytes, hits, misses, freezeNanos, persistNanos, changed, uploaded atomic.Int64
 
@@ -55,7 +56,8 @@ func (c counting) Upload(ctx context.Context, name, path string) (record.Blob, e
 	return blob, err
 }
 
-// publish is called by the owner goroutine, just after a freeze.
+// publish updates the metrics that the owner goroutine maintains. That goroutine calls it just
+// after a freeze, with the duration of the freeze and the bytes of changes that were frozen.
 func (s *Store) publish(freeze time.Duration, dirty int64) {
 	stats := s.cache.Stats()
 	s.figures.entries.Store(stats.Entries)

@@ -54,13 +54,16 @@ type Options struct {
 	// TailBytes is, with Pebble, the size up to which small changes are left to a Journal instead of
 	// being uploaded. Unless it is 0, every result of Persist must go through Journal.Append.
 	TailBytes int
-	// FreeRequests tells that an upload costs only its bytes. The Journal saves requests by writing
-	// changes several times, so it then gets only the smallest ones.
+	// FreeRequests is true if the checkpoint store does not charge for each request, as with a
+	// directory in place of S3. The Journal saves requests at the price of writing changes several
+	// times, so it then gets only the smallest changes.
 	FreeRequests bool
-	// Volume, if not nil, tells that a free upload still costs fsyncs. While the stores that share it
-	// have few changes, the Journal then gets the same ones as without FreeRequests.
+	// Volume, if not nil, adds up the changes of the stores that share it. It matters only with
+	// FreeRequests, where each uploaded file still costs fsyncs. While those stores have few
+	// changes in all, the Journal gets the same changes as without FreeRequests.
 	Volume *Volume
-	// Compression, if not nil, compresses the deltas. No release before plan version 2 can read them.
+	// Compression, if not nil, compresses the deltas. Releases that know only plan version 1 cannot
+	// read compressed deltas.
 	Compression *Compression
 	// Groups is the number of key groups of the job.
 	Groups int
@@ -96,6 +99,7 @@ type Options struct {
 	backgroundFlush int64
 }
 
+// uploadName matches the values of Run and Operator that are safe as a part of a file path.
 var uploadName = regexp.MustCompile(`^[A-Za-z0-9_-][A-Za-z0-9._-]*$`)
 
 // String names the store in messages.
@@ -103,6 +107,8 @@ func (o Options) String() string {
 	return fmt.Sprintf("state of operator %s in subtask %d", o.Operator, o.Subtask)
 }
 
+// withDefaults returns o with defaults in its unset fields, and without the options that do not
+// apply to its backend.
 func (o Options) withDefaults() Options {
 	if o.Backend == "" {
 		o.Backend = Pebble
@@ -170,7 +176,8 @@ func (o Options) logger() *slog.Logger {
 	return o.Log.With("operator", o.Operator, "subtask", o.Subtask)
 }
 
-// lsmConfig returns the configuration of the databases, without Fail and Err.
+// lsmConfig returns the configuration of the databases, without Fail and Err. A round of TTL
+// cleanup examines twice DeltaBytes, so that it keeps up with what the flushes add.
 func (o Options) lsmConfig() lsm.Config {
 	return lsm.Config{
 		Dir: o.Dir, Groups: o.Groups, CacheBytes: o.CacheBytes, CleanupBytes: 2 * o.DeltaBytes, SSTableLimit: o.layers,

@@ -7,7 +7,8 @@ import (
 	"time"
 )
 
-// The stores of a process begin with firstWindow bytes in all. No window is smaller than leastWindow.
+// The windows of all stores of a process (see Pace) add up to firstWindow bytes at the start. No
+// window is smaller than leastWindow bytes.
 const firstWindow, leastWindow = 4 << 20, 128 << 10
 
 // Pace keeps snapshots small enough for a checkpoint store that takes only so many bytes per second.
@@ -18,7 +19,7 @@ const firstWindow, leastWindow = 4 << 20, 128 << 10
 // share one Pace, and any goroutine may use it.
 type Pace struct {
 	target time.Duration
-	bytes  atomic.Int64
+	bytes  atomic.Int64 // the current window of each store
 	// mu orders the changes of bytes.
 	mu sync.Mutex
 }

@@ -16,13 +16,15 @@ const (
 
 // reloadMeter computes the share of recent accesses that read an evicted key back from disk.
 type reloadMeter struct {
+	// at and last are the arguments of the previous call of observe.
 	at   time.Time
 	last memtable.Stats
 	// accesses and reloads are sums in which older counts have less weight.
 	accesses, reloads float64
 }
 
-// observe takes the cumulative counters at a time, and returns the share.
+// observe takes the current time and the cumulative counters of the cache. It returns the share of
+// reloads among the recent accesses, from 0 to 1.
 func (m *reloadMeter) observe(now time.Time, stats memtable.Stats) float64 {
 	weight := math.Exp(-now.Sub(m.at).Seconds() / reloadMemory.Seconds())
 	m.accesses = m.accesses*weight + float64(stats.Accesses-m.last.Accesses)

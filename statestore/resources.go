@@ -7,6 +7,9 @@ import (
 	"github.com/weirstream/weir/statestore/internal/storedir"
 )
 
+// This file exports what the stores of one process share, such as downloads and caches, and the
+// functions for the directory of a store. The internal packages implement them.
+
 // ForeignError means that Options.Dir has files that are not known to be Weir's. Open deletes
 // nothing in that case. Its field Dir is the directory.
 type ForeignError = storedir.ForeignError

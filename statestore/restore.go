@@ -12,7 +12,12 @@ import (
 	"github.com/weirstream/weir/statestore/internal/storedir"
 )
 
-// open creates the backend and fills the tables from the handles.
+// open claims the store's directory, creates the backend and fills the tables from the handles. The
+// local copies of earlier processes are discarded only afterwards, because the restore takes files
+// from them.
+//
+// Without verifyAll, the restore may use a local file without checking its digest. If it then finds
+// corrupt state, the error wraps storedir.ErrUnverified, and Open tries again with verifyAll.
 func (s *Store) open(
 	ctx context.Context, handles []record.StateHandle, fetch Fetcher, owned func(record.KeyGroup) bool, verifyAll bool,
 ) error {
@@ -42,6 +47,7 @@ func (s *Store) open(
 	if err := s.backend.Settle(); err != nil {
 		return err
 	}
+	// Once every file has passed its check, an earlier report of corruption there is void.
 	if verifyAll {
 		if err := storedir.ClearSuspect(o.Dir); err != nil {
 			return err

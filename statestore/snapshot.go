@@ -27,8 +27,9 @@ type Snapshot struct {
 	store  *Store
 	n      record.CheckpointID
 	frozen *memtable.Frozen
-	write  chain.PersistFunc
-	// began is the time of Freeze, and window that of the Pace then.
+	write  chain.PersistFunc // stores frozen in the way of the backend
+	// began is the time of Freeze. window is the limit, in bytes, that Options.Pace set at that
+	// time.
 	began  time.Time
 	window int64
 }
@@ -69,6 +70,8 @@ func (s *Snapshot) Persist(ctx context.Context, up Uploader) (record.StateHandle
 	return handle, nil
 }
 
+// persist stores the snapshot unless the store has failed. It completes the handle with the fields
+// that are the same for all backends.
 func (s *Snapshot) persist(ctx context.Context, up Uploader) (record.StateHandle, error) {
 	s.store.checkDir()
 	if err := s.store.Err(); err != nil {
@@ -76,6 +79,8 @@ func (s *Snapshot) persist(ctx context.Context, up Uploader) (record.StateHandle
 	}
 	handle, err := s.write(ctx, counting{up, &s.store.figures.uploaded})
 	o := s.store.options
+	// The inline bytes of a Pebble handle are its tail. They reach the checkpoint store through the
+	// Journal and not through up, so they are counted here.
 	if o.Backend == Pebble {
 		s.store.figures.uploaded.Add(int64(len(handle.Inline)))
 	}

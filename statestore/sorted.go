@@ -29,7 +29,7 @@ type sortedFile struct {
 }
 
 // OpenSorted indexes files by reading the first entry of each. groups is the job's number of key
-// groups.
+// groups. files must be in the order of their entries. Files without entries are left out.
 func OpenSorted(
 	ctx context.Context, groups int, files []record.Blob, open func(context.Context, record.Blob) (io.ReadCloser, error),
 ) (
@@ -50,6 +50,7 @@ func OpenSorted(
 	return s, nil
 }
 
+// compare orders entries by table, key group and key.
 func (e *Entry) compare(o *Entry) int {
 	return cmp.Or(strings.Compare(e.Table, o.Table), cmp.Compare(e.Group, o.Group), bytes.Compare(e.Key, o.Key))
 }
@@ -91,7 +92,7 @@ func (s *Sorted) Get(
 func (s *Sorted) from(ctx context.Context, start Entry, visit func(Entry) error) error {
 	at, exact := slices.BinarySearchFunc(s.files, start, func(f sortedFile, e Entry) int { return f.first.compare(&e) })
 	if !exact {
-		at = max(0, at-1) // it lies in the file that begins before
+		at = max(0, at-1) // start can only lie in the last file that begins below it
 	}
 	for _, f := range s.files[at:] {
 		if err := s.read(ctx, f.Blob, start, visit); err != nil {
@@ -101,7 +102,8 @@ func (s *Sorted) from(ctx context.Context, start Entry, visit func(Entry) error)
 	return nil
 }
 
-// read visits the entries of one file at or after start.
+// read visits the entries of one file at or after start. A file consists of blocks, each with
+// entries of one table and key group. Blocks before the key group of start are skipped whole.
 func (s *Sorted) read(ctx context.Context, blob record.Blob, start Entry, visit func(Entry) error) (err error) {
 	file, err := s.open(ctx, blob)
 	if err != nil {
@@ -117,7 +119,7 @@ func (s *Sorted) read(ctx context.Context, blob record.Blob, start Entry, visit 
 			return err
 		}
 		table, group, err := d.Next()
-		if err != nil || table == "" {
+		if err != nil || table == "" { // an empty name marks the end of the file
 			return err
 		}
 		if cmp.Or(strings.Compare(table, start.Table), cmp.Compare(group, start.Group)) < 0 {

@@ -54,10 +54,11 @@ type Store struct {
 	options Options
 	cache   *memtable.Cache
 	backend backend
-	deleter storedir.Deleter
-	failure atomic.Pointer[error]
+	deleter storedir.Deleter      // removes the files of earlier processes in the background
+	failure atomic.Pointer[error] // the result of Err
 	figures figures
 
+	// queue enforces that snapshots are persisted one at a time and in order.
 	queue struct {
 		sync.Mutex
 		pending []*Snapshot // in the order of freezing: not persisted yet
@@ -69,8 +70,9 @@ type Store struct {
 // restore holds the state handles of one checkpoint, written with any parallelism and any backend.
 // Handles of other operators are ignored, and without handles the store is empty.
 //
-// Existing files in the directory are deleted and never read, because only a checkpoint is known to
-// be consistent.
+// Existing files in the directory are deleted, because only a checkpoint is known to be consistent.
+// The restore reuses a local file only if it is known to be a file of that checkpoint. If the state
+// then turns out corrupt, Open tries once more and verifies the digest of every file.
 func Open(ctx context.Context, o Options, restore []record.StateHandle, fetch Fetcher,
 	owned func(record.KeyGroup) bool) (*Store, error) {
 	if err := o.Validate(); err != nil {
@@ -80,6 +82,7 @@ func Open(ctx context.Context, o Options, restore []record.StateHandle, fetch Fe
 		owned = func(record.KeyGroup) bool { return true }
 	}
 	o = o.withDefaults()
+	// A directory is suspect if a corrupt file was found in it earlier.
 	verifyAll := storedir.IsSuspect(o.Dir)
 	s, err := openStore(ctx, o, restore, fetch, owned, verifyAll)
 	if errors.Is(err, storedir.ErrUnverified) {
@@ -90,6 +93,8 @@ func Open(ctx context.Context, o Options, restore []record.StateHandle, fetch Fe
 	return s, err
 }
 
+// openStore is one try of Open. With verifyAll it checks the digest of every restored file. It
+// closes the store after an error.
 func openStore(
 	ctx context.Context, o Options, restore []record.StateHandle, fetch Fetcher, owned func(record.KeyGroup) bool,
 	verifyAll bool,
@@ -190,4 +195,5 @@ func (s *Store) Err() error {
 	return nil
 }
 
+// fail makes the store unusable. Only the first error is kept.
 func (s *Store) fail(err error) { s.failure.CompareAndSwap(nil, &err) }

@@ -103,7 +103,8 @@ func untilEnough(yield func(Entry, error) bool) func(Entry) error {
 	}
 }
 
-// walk visits a table of the database.
+// walk calls visit for the entries of the table with the given ID, key group by key group. Assemble
+// has flushed all entries, so the database alone has the whole state.
 func (a *Assembly) walk(ctx context.Context, id uint32, table string, visit func(Entry) error) error {
 	for group := range a.store.options.Groups {
 		if err := ctx.Err(); err != nil {

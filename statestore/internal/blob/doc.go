@@ -10,6 +10,11 @@
 // Numbers are little endian. The highest bit of the value length marks a value that is compressed
 // with S2. The file ends with the offsets of some sample records (samples.go).
 //
+// A database key is a key in Pebble, with its table and key group (package layout). A database
+// entry is what Pebble stores under that key: an encoded Reference. An SSTable is pending while it
+// is written but Pebble has not ingested it (package lsm). A TTL stamp is the first eight bytes of
+// a value in a table with a TTL, and tells when the value was last used.
+//
 // # Value-location index
 //
 // An in-memory index maps the hash of a key to the location of its newest value (index.go). The

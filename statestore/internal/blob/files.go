@@ -40,7 +40,8 @@ type Files struct {
 	// epoch counts the calls of ClearIndex.
 	epoch int
 	files map[uint64]*File
-	// handles has the files by the small number under which the index knows them. 0 is unused.
+	// handles has the files by their handle, the small number under which the index knows them.
+	// Handle 0 is unused.
 	handles   [1 << fileBits]*File
 	last      uint64 // the highest file number so far
 	estimates int    // the number of estimates so far
@@ -51,11 +52,11 @@ type Files struct {
 // File is one blob file.
 type File struct {
 	*diskio.LazyFile
-	number    uint64
-	handle    int
+	number    uint64 // in the file name and in a Reference
+	handle    int    // the index in Files.handles, or 0 if none was free
 	size      int64
 	live      float64 // the live share at the last estimate
-	estimated int     // the value of Files.estimates at that time
+	estimated int     // the value of Files.estimates at that time; 0 before the first estimate
 }
 
 // Indexable reports whether the index can refer to the file. The number of such files is limited.
@@ -86,7 +87,8 @@ func fileName(number uint64) string { return fmt.Sprintf("%08d%s", number, layou
 
 func (v *Files) path(number uint64) string { return v.fs.PathJoin(v.dir, fileName(number)) }
 
-// add registers a complete file.
+// add registers a complete file, and gives it the first free handle, if there is one. The file
+// counts as fully live until its first estimate.
 func (v *Files) add(number uint64) (*File, error) {
 	info, err := v.fs.Stat(v.path(number))
 	if err != nil {
@@ -96,7 +98,8 @@ func (v *Files) add(number uint64) (*File, error) {
 	defer v.Readers.Unlock()
 	f := &File{LazyFile: v.open.File(v.fs, v.path(number)), number: number, size: info.Size(), live: 1}
 	v.files[number] = f
-	for i := 1; i < len(v.handles)-1 && f.handle == 0; i++ { // the last would make a location equal to deleted
+	// The highest handle stays unused: a location with all bits set marks a deleted key.
+	for i := 1; i < len(v.handles)-1 && f.handle == 0; i++ {
 		if v.handles[i] == nil {
 			v.handles[i], f.handle = f, i
 		}

@@ -94,9 +94,12 @@ func (v *Files) sorted(order func(a, b *File) int) []*File {
 	})
 }
 
-// pick selects the files to collect: those with the smallest live share while all files take too
-// much space, or else the smallest files if there are more than most. It limits the work, to at
-// least one file, so that no checkpoint takes much longer than the others.
+// pick selects the files to collect. While all files take too much space (spaceAmplification), it
+// takes those with the smallest live share. Otherwise, if the number of files exceeds the parameter
+// most, it takes the smallest ones, and at least two so that the number falls.
+//
+// pick limits the work so that no checkpoint takes much longer than the others, but takes at least
+// one file. The limits are relative to the size of the newest file, or of the largest with catchUp.
 func (v *Files) pick(most int, catchUp bool) (chosen []*File) {
 	// least is the number of files to take whatever the limits, and tooMuch the excess in bytes.
 	files, least := v.sorted(func(a, b *File) int { return cmp.Compare(a.live, b.live) }), 1
@@ -122,6 +125,7 @@ func (v *Files) pick(most int, catchUp bool) (chosen []*File) {
 	for i, f := range files[:min(len(files), collectedAtOnce)] {
 		left -= float64(f.size) * f.live
 		room -= f.size
+		// Stop if this file would exceed a limit on the work, or if enough space is freed already.
 		if i >= least && (left < 0 || room < 0 || tooMuch <= 0) {
 			break
 		}
@@ -190,8 +194,8 @@ type liveReader struct {
 	values  *Files
 	file    *File
 	in      *bufio.Reader
-	entries *pebble.Iterator
-	at, end int64
+	entries *pebble.Iterator // of the database, to check whether a value is live
+	at, end int64            // the offsets of the next byte to read and of the end of the records
 	// stored is the current record, as encoded in the file. key points into it, and is nil at the
 	// end of the file.
 	stored, key []byte
@@ -267,7 +271,10 @@ func (r *liveReader) lookAhead() (n int) {
 	var keys [prefetchAhead][]byte
 	b, _ := r.in.Peek(r.in.Buffered()) // cannot fail: the bytes are buffered
 	for ; n < prefetchAhead && len(b) >= recordHeader; n++ {
+		// The key length is at byte 4 of the header.
 		size, end := recordSize(b), recordHeader+int(binary.LittleEndian.Uint32(b[4:]))
+		// Stop at a key that is not wholly buffered, or that is garbage: no checksum is verified
+		// yet.
 		if end > len(b) || !r.values.index.possible(b[recordHeader:end]) {
 			break
 		}

@@ -28,6 +28,8 @@ type index struct {
 	bytes  atomic.Int64
 }
 
+// indexShard is the index of one key group: a hash table with linear probing. used counts the slots
+// that are not free.
 type indexShard struct {
 	sync.Mutex
 	slots []Slot
@@ -35,7 +37,8 @@ type indexShard struct {
 }
 
 // Slot is an entry of the index. The lower 48 bits of rest are the location, and its other bits
-// belong to the hash. A free slot has the location 0.
+// belong to the hash. A free slot has the location 0. A location tells where a record is; see
+// fileBits.
 type Slot struct{ hash, rest uint64 }
 
 const (
@@ -69,7 +72,8 @@ func (v *Files) UpdateIndex(moves []Move, file *File) { v.index.set(moves, file)
 // IndexBytes returns the memory of the index. Any goroutine may call it.
 func (v *Files) IndexBytes() int64 { return v.index.bytes.Load() }
 
-// Move is a pending update of the index: the new offset of a key, or its deletion.
+// Move is an update of the index that is not applied yet: the new offset of a key's value, or the
+// key's deletion. UpdateIndex adds the file to the location.
 type Move struct {
 	group record.KeyGroup
 	slot  Slot
@@ -92,11 +96,12 @@ func newIndex(groups int) *index {
 	return &index{seeds: [2]maphash.Seed{maphash.MakeSeed(), maphash.MakeSeed()}, shards: make([]indexShard, groups)}
 }
 
+// hash returns a Slot with the 80 hash bits of key and no location.
 func (p *index) hash(key []byte) Slot {
 	return Slot{maphash.Bytes(p.seeds[0], key), maphash.Bytes(p.seeds[1], key) << locationBits}
 }
 
-// locationOf packs a location, without its file.
+// locationOf packs the offset and the size of a record into a location, without its file.
 func locationOf(at, size uint64) uint64 { return at/recordAlign<<classBits | classOf(size) }
 
 // classOf returns the smallest size class that holds size bytes. Each class is at most a quarter
@@ -113,7 +118,8 @@ func classOf(size uint64) uint64 {
 // sizeOfClass returns the largest record size in a class. Records in the last class may be larger.
 func sizeOfClass(class uint64) uint64 { return (4 + class%4) << (class / 4) * recordAlign }
 
-// find returns the location of key, deleted, or 0 if the index does not have the key.
+// find returns the location of key. That is the constant deleted for a deleted key, and 0 if the
+// index does not have the key.
 func (p *index) find(key []byte) uint64 {
 	s, wanted := &p.shards[layout.GroupOf(key)], p.hash(key)
 	s.Lock()
@@ -136,6 +142,7 @@ func (s *indexShard) slot(wanted Slot) int {
 		if i == len(s.slots) {
 			i = 0
 		}
+		// The slot is free, or all 80 hash bits match: the 64 in hash and the upper 16 in rest.
 		if slot := s.slots[i]; slot.rest&locationMask == 0 ||
 			slot.hash == wanted.hash && (slot.rest^wanted.rest)>>locationBits == 0 {
 			return i
@@ -176,6 +183,8 @@ func (p *index) findAll(keys []multiget.Key, slots []Slot) {
 	}
 }
 
+// findIn is findAll for keys of one shard. It first prefetches the slots of all keys, and then
+// reads them. In between, slots holds the hashes.
 func (p *index) findIn(s *indexShard, keys []multiget.Key, slots []Slot) {
 	s.Lock()
 	defer s.Unlock()
@@ -192,9 +201,10 @@ func (p *index) findIn(s *indexShard, keys []multiget.Key, slots []Slot) {
 	}
 }
 
-// set applies moves into file, which is nil if all are deletions.
+// set applies moves into file, which is nil if all are deletions. It locks a shard once for each
+// run of moves in the same key group.
 func (p *index) set(moves []Move, file *File) {
-	in := uint64(0)
+	in := uint64(0) // the bits of a location that name the file
 	if file != nil {
 		in = uint64(file.handle) << fileShift //nolint:gosec // a small number
 	}

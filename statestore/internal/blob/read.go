@@ -27,7 +27,7 @@ func (v *Files) resolve(location uint64, entry func() ([]byte, error)) (r Refere
 	switch location {
 	case deleted:
 		return r, false, nil
-	case 0:
+	case 0: // the index does not have the key
 		stored, err := entry()
 		if stored == nil || err != nil {
 			return r, false, err
@@ -37,6 +37,7 @@ func (v *Files) resolve(location uint64, entry func() ([]byte, error)) (r Refere
 		}
 		return r, found, err
 	}
+	// Unpack the location: the handle of the file, the offset and the size class (index.go).
 	return Reference{
 		File: v.handles[location>>fileShift].number,
 		at:   location >> classBits & (1<<(fileShift-classBits) - 1) * recordAlign,
@@ -74,7 +75,7 @@ func (v *Files) GetAt(buffer, key []byte, slot Slot, entry []byte) (grown, value
 // size in its header.
 func (v *Files) value(buffer, key []byte, r Reference) (grown, value []byte, err error) {
 	at := len(buffer)
-	if r.File == 0 {
+	if r.File == 0 { // a small value, which the database entry holds itself
 		buffer = append(buffer, r.inline...)
 		return buffer, buffer[at:], nil
 	}
@@ -113,12 +114,14 @@ func (v *Files) Expired(key, entry []byte, before int64) (expired bool, size int
 	newest, found, err := v.find(key, func() ([]byte, error) { return entry, nil })
 	r, _ := ParseReference(entry)
 	size = int64(r.size) //nolint:gosec // no more than a file has
+	// The entry is outdated if the index shows that the key was deleted or written again.
 	if !found || r.File != newest.File || r.at != newest.at {
 		return false, size, err
 	}
 	if len(r.Stamp) > 0 {
 		return layout.StampedBefore(r.Stamp, before), size, nil
 	}
+	// The value is inline, or its reference carries no stamp. So the stamp comes from the value.
 	_, value, err := v.value(nil, key, r)
 	return layout.StampedBefore(value, before), size, err
 }
@@ -134,6 +137,8 @@ func (v *Files) read(f *File, b []byte, at int64) error {
 	return nil
 }
 
+// damage reports the file of r as corrupt to the callback, and returns an error that wraps
+// layout.ErrCorrupt.
 func (v *Files) damage(r Reference, details error) error {
 	path := v.path(r.File)
 	v.damaged(path, details)

@@ -11,6 +11,9 @@ import (
 	"github.com/weirstream/weir/statestore/internal/layout"
 )
 
+// This file encodes and decodes one record of a blob file. Its header has the checksum at byte 0,
+// the key length at byte 4 and the value length at byte 8.
+
 // recordHeader is the size of the header before a record's key.
 const recordHeader = 12
 
@@ -25,10 +28,12 @@ const compressed = 1 << 31
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// packer compresses values. After a run of values that did not shrink enough, it tries only one
-// value in every untried, until one shrinks again.
+// packer compresses values. A value is stored compressed only if that saves over an eighth. failed
+// counts the values in a row that were stored uncompressed.
 type packer struct{ failed int }
 
+// After untried values in a row that were stored uncompressed, a packer tries only one value in
+// every untried, until one shrinks again.
 const untried = 16
 
 // pack appends a value to b, and reports whether it is compressed.

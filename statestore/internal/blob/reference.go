@@ -27,7 +27,8 @@ type Reference struct {
 // AppendInline appends the database entry for a value that is not in a blob file.
 func AppendInline(b, value []byte) []byte { return append(append(b, inlined), value...) }
 
-// Append appends the database entry for a value in a blob file.
+// Append appends the database entry for a value in a blob file. After the kind come the file
+// number, the offset and the size as varints, and then the TTL stamp, if any.
 func (r Reference) Append(b []byte) []byte {
 	return append(binary.AppendUvarint(binary.AppendUvarint(binary.AppendUvarint(append(b, referred), r.File), r.at),
 		r.size), r.Stamp...)
@@ -50,6 +51,7 @@ func ParseReference(entry []byte) (r Reference, ok bool) {
 		*field, entry = value, entry[n:]
 	}
 	r.Stamp = entry
+	// File numbers start at 1. What follows the numbers must be a whole TTL stamp or nothing.
 	return r, r.File > 0 && (len(entry) == 0 || len(entry) == layout.StampSize)
 }
 

@@ -31,10 +31,14 @@ func appendSamples(b []byte, offsets []uint64) []byte {
 	return append(b, valuesVersion...)
 }
 
+// samplesEnd is the size of the footer without the offsets: the count, the checksum and the
+// version.
 const samplesEnd = 4 + 4 + len(valuesVersion)
 
-// samples reads the end of a file: offsets of values, and where the values end.
+// samples reads and verifies the footer of a file (see appendSamples). It returns the offsets of
+// the sampled records, and the offset at which the records end and the footer begins.
 func (v *Files) samples(f *File) (offsets []uint64, end int64, err error) {
+	// A footer has at most 2*valueSamples offsets of 8 bytes each.
 	tail := make([]byte, min(f.size, int64(samplesEnd+2*valueSamples*8)))
 	if err := v.read(f, tail, f.size-int64(len(tail))); err != nil {
 		return nil, 0, err
@@ -58,7 +62,8 @@ func (v *Files) samples(f *File) (offsets []uint64, end int64, err error) {
 	return offsets, f.size - int64(len(tail)-begin), nil
 }
 
-// estimateSome estimates the live share of the files with the oldest estimates.
+// estimateSome estimates the live share of the files with the oldest estimates. One call takes a
+// sixteenth of the files and eight more, which spreads the lookups over many flushes.
 func (v *Files) estimateSome(db Database) error {
 	files := v.sorted(func(a, b *File) int { return cmp.Compare(a.estimated, b.estimated) })
 	if len(files) == 0 {
@@ -80,6 +85,8 @@ func (v *Files) estimateSome(db Database) error {
 // clearlyLive of those are live, because only such a file may soon be collected.
 const fewSamples, clearlyLive = 16, 0.8
 
+// estimate updates the live share of f from its samples. entries is an iterator over the database.
+// A file that was below clearlyLive at its last estimate gets all samples looked up at once.
 func (v *Files) estimate(f *File, entries *pebble.Iterator) error {
 	offsets, _, err := v.samples(f)
 	if err != nil {

@@ -18,14 +18,15 @@ type Writer struct {
 	files  *Files
 	create func(path string) (vfs.File, error)
 	file   vfs.File
-	number uint64
-	at     uint64
+	number uint64 // of the file
+	at     uint64 // the offset of the next record
 	stored []byte // scratch
 	packer
 	// written is the file once it is complete.
 	written *File
-	// samples has the offsets of the records that contain a sampled byte; see valueSamples. every
-	// is the distance between sampled bytes, and due is the offset of the next one.
+	// The Writer samples bytes of the file at equal distances; see valueSamples. samples has the
+	// offsets of the records that contain those bytes. The field every is the distance, and due is
+	// the offset of the next sampled byte.
 	samples []uint64
 	due     uint64
 	every   uint64

@@ -28,8 +28,9 @@ type Config struct {
 	DeltaBytes int64
 	// TailBytes limits the tail. With 0, all changes go into files.
 	TailBytes int
-	// FreeRequests keeps changes above tinyDelta out of the tail, unless Volume is not nil and
-	// shows that the process is quiet.
+	// FreeRequests is true if the checkpoint store does not charge for each request. Changes above
+	// tinyDelta bytes then stay out of the tail, unless Volume is not nil and shows that the whole
+	// process has few changes. See tailLimit.
 	FreeRequests bool
 	Volume       *Volume
 	// Compression, if not nil, selects the compressed format for deltas.
@@ -67,7 +68,8 @@ type Backend struct {
 	hasBase, complete atomic.Bool
 	// flushing is true from the Freeze that plans a flush in the background until its job ends.
 	flushing atomic.Bool
-	// newCopy is the checkpoint at which the local copy begins, or 0 once the older ones are removed.
+	// newCopy is the checkpoint at which the chain last moved to a new local copy. It is 0 once
+	// Committed has removed the older copies.
 	newCopy atomic.Int64
 	// deltaFiles counts the deltas of the last stored checkpoint.
 	deltaFiles atomic.Int64
@@ -79,10 +81,12 @@ type Backend struct {
 	merge   *merge    // nil if none is running
 	flush   *flush    // nil if none is running or waits to be installed
 	reclaim reclaim
-	// priced is the size of the ingested SSTables at which the cost of a base was last computed.
+	// priced is the size of the ingested SSTables at the time when considerNextBase last computed
+	// how much a base would upload.
 	priced int64
 	// ready is the directory of a Pebble checkpoint that is complete and not yet uploaded.
 	ready string
+	// delta and out write the deltas. They are kept so that their buffers are reused.
 	delta snapfile.Writer
 	out   *bufio.Writer
 }
@@ -101,10 +105,11 @@ type snapshot struct {
 	reviewed bool
 	// held is the view for the flush that follows a snapshot of kind flushedLater.
 	held *memtable.Frozen
-	// written is true once its delta or SSTables are on disk, flushed once lookups find its
-	// entries.
+	// written is true once the snapshot's delta or SSTables are on disk. flushed is true once
+	// lookups in the databases find its entries. A retry skips the steps that are done.
 	written, flushed bool
-	// batch has its SSTables, which go on top of the files of below.
+	// batch has the SSTables of the snapshot. below has the files of the chain that stay, on top of
+	// which those SSTables go.
 	batch *lsm.Batch
 	below chain
 }
@@ -126,7 +131,9 @@ func New(config Config, cache *memtable.Cache) *Backend {
 	return b
 }
 
-// learnIngested notes that the checkpoint store has an SSTable that was pending until now.
+// learnIngested is called when Pebble has ingested a pending SSTable, and so has given it a new
+// name. If the chain has uploaded the file under its first name, learnIngested records that, so
+// that the next base does not upload it again.
 func (b *Backend) learnIngested(t lsm.SSTable) {
 	c := &b.chain
 	if b.flush != nil { // its goroutine may be the caller, and must not read b.chain
@@ -141,7 +148,7 @@ func (b *Backend) learnIngested(t lsm.SSTable) {
 func (b *Backend) Opened() { b.dbs.Opened() }
 
 // Freeze freezes the cache as the state of checkpoint n. The caller releases the view after the
-// function has succeeded.
+// function has succeeded. Freeze also chooses the kind of file that the returned function stores.
 func (b *Backend) Freeze(n record.CheckpointID) (*memtable.Frozen, PersistFunc) {
 	u := b.usage()
 	s := &snapshot{n: n, kind: b.planner.next(u)}
@@ -175,6 +182,7 @@ func (b *Backend) Resize(cacheBytes, deltaBytes int64) {
 	b.planner.cacheBytes, b.planner.deltaBytes = cacheBytes, deltaBytes
 }
 
+// usage collects the facts from which the planner chooses the kind of the next snapshot.
 func (b *Backend) usage() usage {
 	u := usage{
 		bytes: b.cache.Bytes(), limit: b.cache.Limit(), dirty: b.cache.DirtyBytes(),
@@ -194,7 +202,10 @@ func (b *Backend) usage() usage {
 // persist stores a snapshot as the kind of file that the planner has chosen. It first puts the
 // results of finished background jobs into the chain, so that this checkpoint refers to them.
 func (b *Backend) persist(ctx context.Context, s *snapshot, up Uploader) error {
-	if s.kind != base { // all bases that may be in flight at the start are stored
+	// uploadAhead pauses compactions, so that the files it has uploaded still exist for the first
+	// base. Snapshots are persisted in order, so one of another kind shows that this base is
+	// stored.
+	if s.kind != base {
 		b.dbs.ResumeCompactions()
 	}
 	if s.kind.scope() == memtable.Flush {
@@ -216,7 +227,7 @@ func (b *Backend) persist(ctx context.Context, s *snapshot, up Uploader) error {
 	}
 	switch {
 	case planted.Is(planted.StaleBase) && s.kind != delta && len(b.chain.files)+len(b.tail.blocks) > 0:
-		return nil
+		return nil // a bug that only test builds plant: the checkpoint repeats the previous state
 	case s.kind == base:
 		return b.persistBase(ctx, s, up)
 	case s.kind == compactedDelta:
@@ -260,8 +271,9 @@ func (b *Backend) prepareDir(next chain) error {
 	return next.linkFrom(b.chain.dir)
 }
 
-// advance makes next the current chain, and lists the digests of the files that are new in its
-// directory. Its first kept files are from the previous chain.
+// advance makes next the current chain. It records the digests of the files that are new in the
+// directory of next, so that a restore can reuse them. The first kept files of next are from the
+// previous chain.
 func (b *Backend) advance(next chain, kept int) {
 	switch {
 	case next.dir != b.chain.dir:
@@ -305,10 +317,11 @@ func (b *Backend) Discarded() []record.Blob { return b.uploads.takeDiscarded() }
 // it.
 func (b *Backend) Committed(n record.CheckpointID) error {
 	begin := b.newCopy.Load()
-	if begin == 0 {
+	if begin == 0 { // there are no older copies
 		return nil
 	}
 	err := storedir.DropCopies(b.config.Dir, n)
+	// A checkpoint before begin still needs an older copy, which a later call must remove.
 	if err == nil && int64(n) >= begin {
 		b.newCopy.CompareAndSwap(begin, 0)
 	}

@@ -15,6 +15,10 @@ import (
 	"github.com/weirstream/weir/statestore/internal/storedir"
 )
 
+// A base is a Pebble checkpoint of the databases, with which a chain begins. This file stores one
+// either as the snapshot itself (persistBase), or in the background to replace a chain that has
+// grown long (nextBase).
+
 // ingestedPerBase is how many times the upload of a base the ingested SSTables must hold before a
 // base is made. It limits the extra uploads to a third of the changes, and the SSTables in the
 // checkpoint store to three times the state. SSTables of separated tables do not count: they hold
@@ -26,17 +30,18 @@ const ingestedPerBase = 3
 // the new one is complete. The new base then replaces it, with the files added in the meantime on
 // top.
 type nextBase struct {
-	// after is the checkpoint whose state it has.
+	// after is the checkpoint whose state the base has. dir holds the files of the base.
 	after record.CheckpointID
 	dir   string
-	// known are the files that the checkpoint store had when it began.
+	// known are the uploaded files of the databases at the time when the base began.
 	known []string
 	job
 }
 
-// persistBase flushes the snapshot and stores the databases as the start of a new chain.
+// persistBase flushes the snapshot and stores the databases as the start of a new chain. A retry
+// repeats neither the flush nor a complete Pebble checkpoint.
 func (b *Backend) persistBase(ctx context.Context, s *snapshot, up Uploader) error {
-	if err := b.cancelNextBase(); err != nil { // it would be older
+	if err := b.cancelNextBase(); err != nil { // that base would be older than this one
 		return err
 	}
 	if !s.flushed {
@@ -71,9 +76,14 @@ func (b *Backend) persistBase(ctx context.Context, s *snapshot, up Uploader) err
 	return nil
 }
 
-// considerNextBase begins the next base if the ingested SSTables are many, or large compared with
-// what the base would upload. It computes that cost only after they have grown by an eighth.
-// A reclaim also ends with a base.
+// considerNextBase begins the next base after a flush, unless one is being uploaded. There are
+// three reasons for a base:
+//
+//   - The ingested SSTables have reached Config.SSTableLimit for each database.
+//   - A reclaim has reached its last phase.
+//   - The ingested SSTables hold ingestedPerBase times what the base would upload. Computing that
+//     cost lists the directories of the databases, so it is repeated only after the SSTables have
+//     grown by an eighth.
 func (b *Backend) considerNextBase(ctx context.Context, s *snapshot, up Uploader) error {
 	count, size := b.chain.ingestedAfter(0)
 	due := count >= b.config.SSTableLimit*b.dbs.Len() // a checkpoint has one or a few per database
@@ -113,7 +123,9 @@ func (b *Backend) beginNextBase(n record.CheckpointID, up Uploader) error {
 }
 
 // installNextBase switches to the next base if its upload is complete. It waits for the upload once
-// the ingested SSTables are too many. It does nothing for a snapshot that has begun.
+// the SSTables that were ingested in the meantime are too many. After a failed upload, checkpoints
+// continue on the old base. It does nothing for a snapshot that has already written into the chain
+// or moved it (see begun).
 func (b *Backend) installNextBase(ctx context.Context, s *snapshot) error {
 	next := b.next
 	if next == nil || b.begun(s) {
@@ -142,9 +154,12 @@ func (b *Backend) installNextBase(ctx context.Context, s *snapshot) error {
 // extend puts the files that current has gained since the base began on top of it, and moves the
 // result to dir. After an error it may be called again.
 func (next *nextBase) extend(current chain, dir string) (chain, error) {
+	// Garbage collection may have deleted blob files of the base while the base was uploaded.
 	collected := func(file string) bool { return layout.IsBlob(file) && !slices.Contains(current.files, file) }
 	fresh := next.result.without(collected, dir)
 	for i, file := range current.files {
+		// Skip what the new base covers: the blob files that it has itself, the files of the old
+		// base (for which CheckpointOf is 0), and the SSTables and deltas up to its checkpoint.
 		if layout.IsBlob(file) && slices.Contains(fresh.files, file) ||
 			!layout.IsBlob(file) && layout.CheckpointOf(file) <= next.after {
 			continue

@@ -80,9 +80,10 @@ func (c *chain) mergedEnd() int {
 	return 0
 }
 
-// singleDeltas returns the deltas after the last merged one. A merge must not take earlier ones,
-// because that would change the order. They exist if a flush has outlasted a merge, and has then
-// been lost in a restart.
+// singleDeltas returns the deltas after the last merged one. "Single" means that one checkpoint
+// wrote the delta and no merge has taken it. A merge must not take such deltas from before a merged
+// one, because that would change the order of changes. They exist there if a merge left them out
+// for a background flush to replace, and a restart then lost that flush.
 func (c *chain) singleDeltas() chain {
 	from := c.mergedEnd()
 	rest := chain{files: c.files[from:], blobs: c.blobs[from:]}

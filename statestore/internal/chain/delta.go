@@ -15,6 +15,10 @@ import (
 	"github.com/weirstream/weir/statestore/internal/storedir"
 )
 
+// This file stores a snapshot as a delta, a file of unsorted entries. An ordinary delta adds the
+// changes since the last file. A compacted delta has all unflushed entries, and replaces the
+// earlier deltas.
+
 // persistChanges adds the changes of a snapshot to the tail, or else to the chain.
 func (b *Backend) persistChanges(ctx context.Context, s *snapshot, up Uploader) error {
 	if !s.frozen.Changed() {
@@ -52,6 +56,7 @@ func (b *Backend) persistDelta(ctx context.Context, s *snapshot, up Uploader) er
 	b.chain.add(file, stored)
 	b.tail = tail{}
 	storedir.ListDigests(b.chain.dir, []string{file}, []record.Blob{stored})
+	// A snapshot of kind flushedLater needs no merge: its flush will replace the deltas.
 	if s.kind == delta {
 		b.beginMerge(s, up)
 	}

@@ -1,6 +1,23 @@
 // Package chain is the Pebble backend: it turns frozen memory into incremental checkpoints, and
 // restores a store from them.
 //
+// # Terms
+//
+//   - Memory is the store's tables in a memtable.Cache. A generation is their changes between two
+//     barriers. The databases are the Pebble databases below them (lsm.Set).
+//   - A flush writes entries from memory into the databases. An entry is unflushed until then, and
+//     memory cannot evict it.
+//   - A handle (record.StateHandle) lists the files of one store in a checkpoint. A record.Blob is
+//     any such file in the checkpoint store. A blob file is one kind of them, with large values
+//     that are kept outside of Pebble (package blob).
+//   - A separated table has all its values in blob files. Its SSTables may stay pending:
+//     checkpoints have them, but Pebble ingests them later (package lsm).
+//   - A local copy is a directory on the store's disk with the files of a chain. A chain that drops
+//     files moves to a new directory, so the old one stays whole until a later checkpoint is
+//     committed.
+//   - Dead data is deleted, replaced or expired entries that files still hold. A reclaim removes
+//     it.
+//
 // # Bases, ingested SSTables and deltas
 //
 // A checkpoint is a chain of files, of which each part may be missing:

@@ -74,9 +74,11 @@ func (b *Backend) storeFlush(ctx context.Context, f *flush, up Uploader) (_ chai
 	return chain{dir: all.dir, files: all.files[len(f.below.files):], blobs: all.blobs[len(f.below.files):]}, nil
 }
 
-// installFlush switches to the SSTables of the flush once they are uploaded. It waits for them
-// unless s is a delta for which memory has room. If the job has failed, installFlush does the rest
-// of its work, so that a lasting failure shows as that of a checkpoint.
+// installFlush switches to the SSTables of the background flush once they are uploaded. It waits
+// for them if s is more than an ordinary delta, or if the changes that must stay in memory until
+// the flush ends would leave too little room for new ones (FitsHold). If the job has failed,
+// installFlush does the rest of its work, so that a lasting failure shows as that of a checkpoint.
+// A failed fsync is not retried, because the retry would appear to succeed.
 func (b *Backend) installFlush(ctx context.Context, s *snapshot, up Uploader) error {
 	f := b.flush
 	if f == nil || b.begun(s) {
@@ -107,6 +109,9 @@ func (b *Backend) installFlush(ctx context.Context, s *snapshot, up Uploader) er
 }
 
 // replaceWithFlush continues the chain in dir, with the files of the flush below the later deltas.
+// The new chain has three parts in this order: next, the files that stay below the flush; added,
+// the files of the flush; and later, the deltas that the flush does not cover. Blob files that
+// garbage collection had deleted before the flush began are left out.
 func (b *Backend) replaceWithFlush(f *flush, dir string) error {
 	next := b.chain.without(func(file string) bool {
 		return layout.IsDelta(file) || layout.IsBlob(file) && !f.blobs[file]

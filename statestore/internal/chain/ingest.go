@@ -10,6 +10,9 @@ import (
 	"github.com/weirstream/weir/statestore/internal/layout"
 )
 
+// This file stores a snapshot as SSTables while its checkpoint waits. The same files are uploaded
+// and given to Pebble. flush.go does this work in the background.
+
 // persistIngested stores all unflushed entries as SSTables, which replace the deltas, and makes the
 // databases ingest them. A restore ingests them again, without reading them.
 func (b *Backend) persistIngested(ctx context.Context, s *snapshot, up Uploader) error {
@@ -39,8 +42,10 @@ func (b *Backend) persistIngested(ctx context.Context, s *snapshot, up Uploader)
 	return nil
 }
 
-// writeSSTables writes the files into a directory with the rest of the chain. That rest has neither
-// deltas nor the blob files that earlier checkpoints have collected.
+// writeSSTables writes the SSTables of a snapshot, and sets s.below to the files of the chain that
+// stay. The deltas go, because the SSTables replace them. So do the blob files that garbage
+// collection has deleted at earlier checkpoints. If any file goes, the others are linked into a new
+// directory, and the SSTables are written there.
 func (b *Backend) writeSSTables(ctx context.Context, s *snapshot) (err error) {
 	s.below = b.chain
 	blobs := b.dbs.BlobFiles()
@@ -64,7 +69,7 @@ func (b *Backend) uploadBatch(ctx context.Context, s *snapshot, up Uploader) (ch
 		if err != nil {
 			return chain{}, err
 		}
-		if t.PebbleFile != "" {
+		if t.PebbleFile != "" { // Pebble has ingested it, and a base need not upload it again
 			b.uploads.learn(t.PebbleFile, stored)
 		}
 		next.add(t.File, stored)

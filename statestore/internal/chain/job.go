@@ -2,7 +2,9 @@ package chain
 
 import "context"
 
-// job is an upload in the background, which no checkpoint waits for.
+// job is work in a goroutine of its own, which a checkpoint normally does not wait for: the next
+// base, a merge, a flush, or the compaction of a reclaim. Its result is the files that it has
+// uploaded.
 type job struct {
 	stop context.CancelFunc
 	done chan struct{}

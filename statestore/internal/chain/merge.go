@@ -19,16 +19,17 @@ import (
 // unflushed entries, and its checkpoint waits for that. While the deltas are smaller, they are
 // merged instead: their blocks are copied into one file, in order and in the background.
 type merge struct {
-	path   string
-	deltas []string
-	// kept are the single deltas before those, which are too large to be worth a copy. They only get
-	// the names of merged files. Earlier releases merge all deltas without such a name, wherever they are.
+	path   string   // of the merged file
+	deltas []string // the files that it replaces
+	// kept are the unmerged deltas before those in deltas. They are too large to be worth a copy,
+	// so they are only renamed as if they were merged. Earlier releases need that name: they merge
+	// all deltas without it, wherever those are in the chain.
 	kept []string
 	job
 }
 
-// largeDelta is the stored size from which a copy of a delta costs more than its entries in the
-// manifests of several hundred checkpoints.
+// largeDelta is the stored size, in bytes, from which copying a delta costs more than listing it in
+// the manifests of several hundred checkpoints.
 const largeDelta = 128 << 10
 
 // deltasToKeep returns how many of the oldest deltas a merge should leave out, up to limit. It
@@ -44,11 +45,12 @@ func deltasToKeep(deltas []record.Blob, limit int) (count int) {
 	return count
 }
 
-// mergeDue reports whether a merge should begin at a number of single deltas. It waits for one more
-// than maxDeltas, because at that number the next snapshot may be a delta compaction. After a failed
-// merge, the next attempt comes maxDeltas checkpoints later.
+// mergeDue reports whether a merge should begin when the chain has singles unmerged deltas. It
+// waits for one more than maxDeltas, because at that number the next snapshot may be a delta
+// compaction. After a failed merge, the next attempt comes maxDeltas checkpoints later.
 //
-// A merge that seems wasted is put off only once, because the traffic may fall.
+// wasted is true if a flush or a delta compaction is expected to replace the deltas soon. That puts
+// the merge off only once, because the traffic may fall.
 func mergeDue(singles int, wasted bool) bool {
 	least := maxDeltas
 	if wasted {
@@ -57,7 +59,9 @@ func mergeDue(singles int, wasted bool) bool {
 	return singles > least && singles%maxDeltas == 1
 }
 
-// beginMerge starts a merge after a snapshot, if one is due.
+// beginMerge starts a merge after a snapshot, if one is due. The merge leaves out the deltas that a
+// running flush will replace. It also leaves out large ones at the start, as long as no more than
+// maxDeltas deltas stay uncopied in the chain.
 func (b *Backend) beginMerge(s *snapshot, up Uploader) {
 	deltas := b.chain.singleDeltas()
 	if b.flush != nil {
@@ -111,12 +115,14 @@ func copyDelta(to *snapfile.Writer, path string, groups int) error {
 
 // installMerge replaces the deltas with the merged file once that is uploaded. A snapshot that
 // replaces the deltas itself cancels the merge. A retried snapshot that has already written into
-// the directory of the chain leaves the merge alone.
+// the directory of the chain leaves the merge alone. The snapshot waits for the merge only if about
+// 4*maxDeltas further deltas have piled up. A failed merge leaves the deltas as they are.
 func (b *Backend) installMerge(ctx context.Context, s *snapshot) error {
 	m := b.merge
 	if m == nil || s.written {
 		return nil
 	}
+	// If the chain has moved since the merge began, a base or a flush may have replaced the deltas.
 	if s.kind != delta || b.chain.dir != filepath.Dir(m.path) {
 		return b.cancelMerge()
 	}
@@ -165,7 +171,8 @@ func (b *Backend) replaceDeltas(m *merge, dir string) error {
 	return nil
 }
 
-// cancelMerge leaves the deltas as they are.
+// cancelMerge stops the merge and leaves the deltas as they are. If the merged file was already
+// uploaded, Discarded returns it.
 func (b *Backend) cancelMerge() error {
 	m := b.merge
 	if m == nil {

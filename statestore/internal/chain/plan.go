@@ -45,13 +45,14 @@ const maxDeltas = 64
 
 // When memory is short, the changes of one checkpoint become SSTables if they are at least
 // Config.DeltaBytes divided by ingestShare. Smaller changes are stored twice, as a delta and later
-// in an SSTable, to avoid tiny SSTables. If SSTables can stay pending they pay sooner
-// (pendingShare).
+// in an SSTable, to avoid tiny SSTables. pendingShare replaces ingestShare in a store with
+// separated tables. Pebble ingests their SSTables many at a time, so smaller ones pay.
 const ingestShare, pendingShare = 8, 16
 
-// A large cache must not make a small state expensive. From smallState bytes on, deltas are
-// compacted once they are deltasPerState times the size of the result. From half of that on, memory
-// that is mostly tombstones is flushed, which frees them.
+// A large cache allows large deltas, but that must not make a small state expensive. So deltas of
+// at least smallState bytes are compacted once they are deltasPerState times the size of the
+// result. Memory that is mostly tombstones is flushed, which frees them, once the unflushed entries
+// reach half of smallState.
 const smallState, deltasPerState = 64 << 20, 4
 
 // A delta has every key in full. An SSTable stores a shared prefix once, but needs about
@@ -70,8 +71,8 @@ type planner struct {
 	// the snapshots since the last flush or delta compaction, also those without changes.
 	compacted int64
 	age       int
-	// calm counts the last snapshots in a row whose changes were at most one part in maxDeltas of
-	// the deltas.
+	// calm counts the last snapshots in a row whose changes were small: at most the size of the
+	// stored deltas divided by maxDeltas.
 	calm int
 }
 
@@ -88,7 +89,9 @@ type growth struct {
 type usage struct {
 	// bytes is the memory of the tables, limit what they may take, dirty the size of the changes.
 	bytes, limit, dirty int64
-	// hasBase, complete and flushing are those of the Backend.
+	// hasBase is false if the next snapshot must be a base. complete is false if the chain lacks
+	// unflushed entries, so that an ordinary delta would not do. flushing is true while a flush
+	// runs in the background.
 	hasBase, complete, flushing bool
 	// live estimates the size of the entries in memory that are neither replaced nor deleted.
 	live int64
@@ -104,7 +107,8 @@ type usage struct {
 	window int64
 }
 
-// next returns the kind of the next snapshot.
+// next returns the kind of the next snapshot, and counts that snapshot. It follows choose, except
+// that a delta also starts a background flush if a reclaim needs one.
 func (p *planner) next(u usage) kind {
 	p.calm++
 	if maxDeltas*u.dirty > p.compacted+p.bytes {
@@ -147,6 +151,8 @@ func (p *planner) choose(u usage) kind {
 	due := p.compactionDue(sinceCompaction, unflushed, u) || p.mostlyDead(sinceCompaction, u)
 	flush := p.pressed(u, sinceFlush) || due && unflushed >= p.deltaBytes || freesTombstones(u, unflushed, due) ||
 		savedShare*u.saving > sinceCompaction
+	// Only one flush can run at a time. While one does, the deltas keep growing, unless the chain
+	// is incomplete and so needs all unflushed entries at once.
 	switch {
 	case !u.hasBase:
 		p.growth = growth{}
@@ -166,8 +172,8 @@ func (p *planner) choose(u usage) kind {
 	return delta
 }
 
-// smallDelta is about the size of a file's entries in maxDeltas manifests. The merge of a smaller
-// delta pays within that many checkpoints.
+// smallDelta is about the bytes that it takes to list one file in maxDeltas manifests. The merge of
+// a smaller delta pays within that many checkpoints.
 const smallDelta = 16 << 10
 
 // mergeIsWasted reports whether a merge of deltas like this snapshot's would not pay, because maxDeltas
@@ -194,14 +200,17 @@ func (p *planner) wantsSaving(u usage) bool {
 	return size/smallState > p.bytes/smallState && size >= u.bytes/4
 }
 
-// takesTooLong reports whether a checkpoint cannot wait for the upload of all unflushed entries, and
-// a flush in the background can spare it that.
+// takesTooLong reports whether a checkpoint cannot wait for the upload of all unflushed entries,
+// and a flush in the background can spare it that. That is so if those entries are over twice the
+// upload window, and over twice the snapshot's own changes, which the checkpoint must upload in any
+// case.
 func (p *planner) takesTooLong(u usage, unflushed int64) bool {
 	return u.complete && p.backgroundFrom > 0 && u.window > 0 && unflushed/2 > max(u.window, u.dirty)
 }
 
-// flushKind puts a flush into the background if it is at least 2.5 times the snapshot's own changes.
-// Those changes are then stored twice, which a store that flushes at every checkpoint must avoid.
+// flushKind puts a flush into the background if it is at least 2.5 times the snapshot's own
+// changes. Those changes are then stored twice, which a store that flushes at every checkpoint must
+// avoid. The checkpoint itself is then only a delta, so the chain must be complete.
 func (p *planner) flushKind(u usage, unflushed int64) kind {
 	if u.complete && p.backgroundFrom > 0 && unflushed >= p.backgroundFrom && 2*unflushed >= 5*u.dirty {
 		return flushedLater
@@ -209,17 +218,26 @@ func (p *planner) flushKind(u usage, unflushed int64) kind {
 	return ingested
 }
 
-// pressed reports whether memory is short, and a flush would let it evict enough.
+// pressed reports whether memory is short, and a flush would let it evict enough. Memory is short
+// once the tables fill half of their limit. A flush frees enough if the changes since the last one
+// are half of Config.DeltaBytes, or if this snapshot's changes alone are large (see ingestShare).
 func (p *planner) pressed(u usage, sinceFlush int64) bool {
 	worth := p.deltaBytes / ingestShare
-	if u.limit < p.cacheBytes { // a blob index exists
+	if u.limit < p.cacheBytes { // the index of separated tables takes a part of the cache
 		worth = p.deltaBytes / pendingShare
 	}
 	return u.bytes > u.limit/2 && (sinceFlush >= p.deltaBytes/2 || u.dirty >= worth)
 }
 
-// compactionDue reports whether deltas of the given size should be replaced with one file. Their
-// number alone is a reason only when merges no longer keep the files few.
+// compactionDue reports whether deltas of the given size should be replaced with one file.
+// unflushed is an upper bound on the size of that file. There are three reasons:
+//
+//   - The deltas have reached Config.DeltaBytes, or are much larger than that file (see
+//     smallState).
+//   - There are maxDeltas of them, and they are as large as all tables in memory.
+//   - There have been so many that even the merged files number maxDeltas.
+//
+// The last term is a bug that only test builds plant.
 func (p *planner) compactionDue(size, unflushed int64, u usage) bool {
 	return size >= min(p.deltaBytes, max(smallState, deltasPerState*unflushed)) ||
 		p.deltas >= maxDeltas && size >= u.bytes || p.deltas >= maxDeltas*maxDeltas && u.files >= maxDeltas ||

@@ -43,14 +43,18 @@ const (
 // worthReclaiming reports whether over half of the stored bytes are dead.
 func worthReclaiming(stored, live int64) bool { return stored-live > max(live, minDead) }
 
-// reclaim belongs to the goroutine that persists snapshots. The owner goroutine reads needsFlush.
+// reclaim is the progress of the survey and of the removal of dead data. It belongs to the
+// goroutine that persists snapshots.
 type reclaim struct {
 	phase      phase
-	needsFlush atomic.Bool
-	compaction job
-	// quiet counts the checkpoints since the last flush or step. A penalty makes it negative.
+	needsFlush atomic.Bool // asks the planner, on the owner goroutine, for a flush
+	compaction job         // Pebble's compaction in the phase compacting
+	// quiet counts the checkpoints since the last flush or step of the survey. penalty is the
+	// number of further checkpoints to wait after a reclaim that has freed little. quiet then
+	// starts at minus penalty.
 	quiet, penalty int
-	// before is the size of the databases' files before the last reclaim, or 0 once that is judged.
+	// before is the size of the databases' files before the last reclaim. It is 0 once stepDue has
+	// compared it with the size afterwards.
 	before int64
 	// space is the free disk space that the reclaim needs. The old files stay until its base is
 	// committed.
@@ -73,11 +77,14 @@ func (b *Backend) review(ctx context.Context, s *snapshot) error {
 
 	r := &b.reclaim
 	r.needsFlush.Store(false)
+	// A flush removes some dead data itself, so the wait for the next step starts again. What is
+	// left of a penalty stays.
 	if s.kind.scope() == memtable.Flush {
 		r.quiet = min(r.quiet, 0)
 		r.flushed = true
 		return nil
 	}
+	// A background flush or base is about to change the files, and the flush has the Flusher.
 	if b.flush != nil || b.next != nil {
 		return nil
 	}
@@ -101,7 +108,7 @@ func (b *Backend) advanceReclaim(ctx context.Context, s *snapshot) error {
 	switch {
 	case r.phase == surveying && (r.stepDue(&b.chain) || b.config.AlwaysReclaim):
 		return b.considerReclaim(ctx, s)
-	case r.phase == cleaning && !b.flusher.Cleaning():
+	case r.phase == cleaning && !b.flusher.Cleaning(): // the flushes have removed all that they can
 		if err := b.flusher.IngestPending(ctx); err != nil {
 			return err
 		}
@@ -132,6 +139,7 @@ func (r *reclaim) stepDue(c *chain) bool {
 	}
 
 	r.quiet++
+	// A survey that has found mostly expired data so far goes on without a wait.
 	promising := r.survey != nil && !r.survey.Done() && r.survey.MostlyExpired()
 	if r.quiet < surveyEvery && !promising {
 		return false
@@ -144,6 +152,7 @@ func (r *reclaim) stepDue(c *chain) bool {
 // complete survey is repeated only after a flush, or after a TTL has advanced.
 func (b *Backend) considerReclaim(ctx context.Context, s *snapshot) error {
 	r := &b.reclaim
+	// thresholds has, for each table, the TTL stamp below which its entries have expired.
 	stored, thresholds := b.chain.databaseBytes(), s.frozen.Thresholds()
 	if r.survey == nil || r.survey.Done() && (r.flushed || !slices.Equal(r.survey.Thresholds, thresholds)) {
 		if err := b.flusher.IngestPending(ctx); err != nil {
@@ -157,6 +166,8 @@ func (b *Backend) considerReclaim(ctx context.Context, s *snapshot) error {
 		return err
 	}
 
+	// The survey sees only the databases, so the deletions that are still in memory are subtracted.
+	// Files may have been added since the survey began, so the smaller size is compared.
 	live := r.survey.LiveBytes(s.frozen.Tombstones())
 	if !worthReclaiming(min(stored, r.surveyed)+s.unflushed, live+s.unflushed) && !b.config.AlwaysReclaim {
 		return nil

@@ -34,13 +34,18 @@ type restorer struct {
 	// diverged is true if the databases differ from the files of the chain: they have lost stale
 	// entries, or have gained flushed ones.
 	diverged bool
-	// deltas is the size and number of the deltas that were read.
+	// deltas is the size and number of the deltas that were read. A tail counts as one delta.
 	deltas growth
 }
 
 // Restore opens the databases and fills the cache from handles, which it may reorder. It adopts the
 // databases of the checkpoint, whichever subtasks wrote them, and reads the deltas. If there is one
 // handle and all its key groups are owned, as after a restart, its chain continues.
+//
+// If entries had to be copied, or the databases were changed, the restored files do not describe
+// the state any more. All entries are then flushed, and the first snapshot is a base. A state that
+// is smaller than a tail is the exception: it stays in memory, and the first snapshot is a delta
+// compaction.
 func (b *Backend) Restore(ctx context.Context, handles []record.StateHandle, reader *handlescan.Reader) error {
 	r := &restorer{Backend: b, reader: reader}
 	// The largest come first: if there are too many databases, the smallest are copied.
@@ -84,7 +89,8 @@ func (b *Backend) Restore(ctx context.Context, handles []record.StateHandle, rea
 func (r *restorer) foreign(g record.KeyGroup) bool { return !r.reader.Owned(g) }
 
 // inherit adopts the databases of a handle that have owned key groups, or else marks the handle to
-// be copied.
+// be copied. A handle is copied, entry by entry, if another backend wrote it, if the store would
+// get too many databases, or if its tables have other IDs than those adopted so far.
 func (r *restorer) inherit(ctx context.Context, h record.StateHandle) error {
 	if err := layout.CheckHandle(h); err != nil {
 		return err
@@ -197,7 +203,9 @@ func (r *restorer) assignGroups(ctx context.Context) (err error) {
 	return r.cache.MarkCold(r.sourced.List())
 }
 
-// readDeltas reads the deltas and tails of the adopted handles. A whole chain keeps them.
+// readDeltas reads the deltas and tails of the adopted handles. whole is true if the store inherits
+// all of one handle. Its deltas and its tail then stay in the chain. Otherwise the files are
+// removed once their entries are in memory.
 func (r *restorer) readDeltas(ctx context.Context, whole bool, apply snapfile.Visitor) error {
 	for i, h := range r.adopted {
 		_, deltas := layout.SplitHandle(h)
@@ -217,6 +225,7 @@ func (r *restorer) readDeltas(ctx context.Context, whole bool, apply snapfile.Vi
 		if err != nil {
 			return handlescan.Failed(err, h)
 		}
+		// The files may be compressed, whereas the planner counts uncompressed bytes.
 		r.deltas.bytes += max(layout.FileBytes(deltas), uncompressed) + int64(len(blocks))
 		r.deltas.deltas += len(deltas.Paths) + min(len(blocks), 1)
 		if whole {
@@ -244,8 +253,9 @@ func (r *restorer) apply(ctx context.Context, e snapfile.Entry) error {
 	return r.cache.Maintain()
 }
 
-// resume continues the chain. Nothing in the databases is written again, and if the chain is whole,
-// nothing of the deltas either.
+// resume continues the restored chain, so nothing in the databases is written again. whole is true
+// if the chain can also continue with the restored deltas and tail. Otherwise, if any were read,
+// the next snapshot must store all unflushed entries in their place.
 func (r *restorer) resume(whole bool) {
 	r.hasBase.Store(true)
 	frozen, _ := r.Freeze(0) // the entries come from a checkpoint, so they count as persisted

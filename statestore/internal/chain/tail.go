@@ -18,7 +18,8 @@ type tail struct {
 	reported int
 }
 
-// report adds the part of the tail to h that no earlier handle has had.
+// report adds the bytes of the tail to h that no earlier handle has carried. h.Omitted tells the
+// journal how many bytes precede them.
 func (t *tail) report(h *record.StateHandle) {
 	if len(t.blocks) == 0 {
 		return
@@ -29,8 +30,9 @@ func (t *tail) report(h *record.StateHandle) {
 	t.reported = len(t.blocks)
 }
 
-// Changes in the tail are stored again later. That pays if Config.TailBytes holds those of
-// deltasPerTail checkpoints, or if they are at most tinyDelta bytes.
+// Changes in the tail are stored again later, in a file. The detour pays if they are so small that
+// Config.TailBytes holds the changes of deltasPerTail checkpoints, or if they are at most tinyDelta
+// bytes.
 const deltasPerTail, tinyDelta = 4, 4 << 10
 
 // tailLimit returns the size up to which the changes of a snapshot go into the tail. The journal

@@ -87,6 +87,7 @@ func (u *uploads) lookup(file string) (stored record.Blob, ok bool) {
 	return stored, ok
 }
 
+// learn records that the checkpoint store has the file with the given Pebble name.
 func (u *uploads) learn(file string, stored record.Blob) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
@@ -100,7 +101,8 @@ func (u *uploads) list() []string {
 	return slices.Collect(maps.Keys(u.mu.known))
 }
 
-// forget drops those of the known files that a newer base does not have. They never come back.
+// forget drops the files in known that are not in have, the files of a newer base. The databases
+// have deleted those files and do not reuse their names.
 func (u *uploads) forget(known, have []string) {
 	keep := map[string]bool{}
 	for _, file := range have {
@@ -139,6 +141,7 @@ func (u *uploads) missingBytes(dbs *lsm.Set) (size int64, err error) {
 	return size, nil
 }
 
+// discard notes uploaded files that no checkpoint will refer to, for Backend.Discarded.
 func (u *uploads) discard(files []record.Blob) {
 	u.mu.Lock()
 	defer u.mu.Unlock()

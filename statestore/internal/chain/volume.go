@@ -10,7 +10,8 @@ import (
 const quietBytes = 256 << 10
 
 // Volume adds up the changes that all stores of a process have in each checkpoint. The zero value
-// is ready for use, and any goroutine may use it.
+// is ready for use, and any goroutine may use it. A quiet process, one with few changes in all,
+// puts more of them into the tails to save fsyncs (Config.tailLimit).
 type Volume struct {
 	mu struct {
 		sync.Mutex

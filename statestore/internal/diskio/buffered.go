@@ -58,6 +58,7 @@ const eagerBytes = 4 << 20
 // start at the fsync, for which a checkpoint waits.
 type eager struct {
 	vfs.File
+	// written is the bytes written so far. Writeback has been started for the first begun of them.
 	written, begun int64
 }
 

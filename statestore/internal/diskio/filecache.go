@@ -12,10 +12,11 @@ import (
 type FileCache struct {
 	mu struct {
 		sync.Mutex
-		// slots has one element for each file that may be open, and is longer than the number of
-		// readers. Each open file holds a slot. The slot of a closed file is free.
+		// slots has one element for each file that may be open. Each open file holds a slot, and
+		// the slot of a closed file is free. There must be more slots than concurrent readers,
+		// because replace searches until it finds a file that nobody is reading.
 		slots []*LazyFile
-		hand  int
+		hand  int // the slot that replace has examined last
 	}
 }
 
@@ -75,7 +76,8 @@ func (f *LazyFile) tryEvict() (open vfs.File, free bool) {
 	return open, true
 }
 
-// ReadAt implements io.ReaderAt.
+// ReadAt implements io.ReaderAt. It opens the file if that is closed, which may close another file
+// of the cache.
 func (f *LazyFile) ReadAt(b []byte, at int64) (int, error) {
 	if !f.recent.Load() { // a store on every read would invalidate the cache line on other CPUs
 		f.recent.Store(true)
@@ -88,7 +90,7 @@ func (f *LazyFile) ReadAt(b []byte, at int64) (int, error) {
 	f.mu.RUnlock()
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if f.file == nil {
+	if f.file == nil { // another reader may have opened it between the two locks
 		f.open.admit(f)
 		file, err := f.fs.Open(f.path, vfs.RandomReadsOption)
 		if err != nil {

@@ -26,7 +26,7 @@ type GuardedFS struct {
 	// Opening, while true, turns fsync off: files written while a store opens are discarded after
 	// a crash. It may be nil.
 	Opening *atomic.Bool
-	// Closing, once true, makes writes to SSTables fail. It may be nil.
+	// Closing, once true, makes writes to SSTables and to Weir's blob files fail. It may be nil.
 	Closing *atomic.Bool
 }
 
@@ -45,6 +45,7 @@ func (g *GuardedFS) Create(name string, c vfs.DiskWriteCategory) (vfs.File, erro
 	f, err := g.FS.Create(name, c)
 	ext := filepath.Ext(name)
 	table := ext == ".sst" || ext == layout.IngestedSuffix || ext == layout.BlobSuffix
+	// Early writeback only shortens the fsync, and there is none while the store opens.
 	if err == nil && !isSet(g.Opening) {
 		f = &eager{File: f}
 	}
@@ -77,6 +78,8 @@ func (g *GuardedFS) OpenDir(name string) (vfs.File, error) {
 	return guardedFile{File: f, fail: g.Fail, opening: g.Opening, dir: true}, nil
 }
 
+// guardedFile reports a failed fsync to fail, and skips fsyncs while opening is true. dir is true
+// for a directory.
 type guardedFile struct {
 	vfs.File
 	fail    func(error)
@@ -94,7 +97,8 @@ func (f guardedFile) sync(call func() error) error {
 
 // check marks the store as failed when an fsync fails: the kernel may have dropped the pages, and
 // the next fsync would succeed. A file on a full disk is an exception: it is discarded, and a retry
-// writes a new one.
+// writes a new one. A directory gets no such exception. Pebble panics if it cannot sync one, and
+// package lsm recovers from that panic only if the failure was reported.
 func (f guardedFile) check(err error) error {
 	if full := vfs.IsNoSpaceError(err) || errors.Is(err, syscall.EDQUOT); err != nil && (f.dir || !full) {
 		err = fmt.Errorf("%w: %w", ErrSync, err)

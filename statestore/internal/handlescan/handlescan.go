@@ -4,6 +4,9 @@
 // This is the general way to restore, and the only one for the memory and fs backends. The Pebble
 // backend (package chain) reuses the databases of a checkpoint where it can, and comes here for the
 // deltas and for everything else.
+//
+// Package layout defines the parts of a handle. A Pebble handle has a base (copies of databases),
+// deltas (snapshot files with later changes) and a tail (tail.go).
 package handlescan
 
 import (
@@ -49,6 +52,8 @@ func (r *Reader) Read(ctx context.Context, h record.StateHandle, visit snapfile.
 	return nil
 }
 
+// read checks h and reads it in the way of its backend. It reads the parts of a Pebble handle from
+// the oldest to the newest: the databases, the deltas and the tail.
 func (r *Reader) read(ctx context.Context, h record.StateHandle, visit snapfile.Visitor) error {
 	if err := layout.CheckHandle(h); err != nil {
 		return err
@@ -115,7 +120,8 @@ func (r *Reader) ReadFiles(ctx context.Context, h record.StateHandle, dir string
 	return r.readLeftovers(h.Paths, visit)
 }
 
-// readLeftovers does nothing unless a bug is planted: it then reads files that a crash has left.
+// readLeftovers does nothing in a normal build. A test build can plant a bug here, to show that the
+// checks find it (package planted): the restore then also reads deltas that a crash has left.
 func (r *Reader) readLeftovers(known []string, visit snapfile.Visitor) error {
 	if !planted.Is(planted.ReuseLocalStore) {
 		return nil
@@ -129,7 +135,9 @@ func (r *Reader) readLeftovers(known []string, visit snapfile.Visitor) error {
 	return err
 }
 
-// readDatabase visits the owned key groups of a stored database.
+// readDatabase visits the owned key groups of a stored database. h is a result of
+// layout.DatabasesOf. The database is downloaded into a temporary directory, unless it has no owned
+// key group.
 func (r *Reader) readDatabase(ctx context.Context, h record.StateHandle, visit snapfile.Visitor) (err error) {
 	if !slices.ContainsFunc(h.KeyGroups, r.Owned) {
 		return nil
@@ -142,6 +150,8 @@ func (r *Reader) readDatabase(ctx context.Context, h record.StateHandle, visit s
 	if err := r.Files.Download(ctx, h, dir); err != nil {
 		return err
 	}
+	// A failure of this temporary database is returned as an error, and does not mark the store as
+	// unusable.
 	var broken error
 	config := r.Config
 	config.Fail = func(err error) { broken = err }

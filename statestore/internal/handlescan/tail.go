@@ -63,10 +63,14 @@ func (r *Reader) downloadJournal(ctx context.Context, extents []layout.Extent) (
 	return r.Files.Download(ctx, missing, r.journalDir)
 }
 
+// localName returns the name of a downloaded journal file in journalDir, which is made from its
+// index in r.journal.
 func (r *Reader) localName(file record.Blob) string {
 	return fmt.Sprint(slices.Index(r.journal, file), layout.JournalSuffix)
 }
 
+// readExtent reads an extent from its downloaded journal file, and verifies the checksums. A
+// snapfile.Page is a run of blocks of entries.
 func (r *Reader) readExtent(e layout.Extent) (snapfile.Page, error) {
 	f, err := os.Open(filepath.Join(r.journalDir, r.localName(e.File)))
 	if err != nil {

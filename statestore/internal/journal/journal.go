@@ -3,7 +3,8 @@
 //
 // A tail is the changes of a store since its last file. Each handle that a store reports has only the
 // new part, and the Journal has the rest in memory. The newest few bytes stay inline, in the manifest.
-// When they are more, they go into a journal file, which has one extent for each store and no header.
+// When they are more, they go into a journal file. That file has no header, and one range of bytes,
+// called an extent, for each store.
 //
 // A new file also takes the content of the newest files, unless they are much larger. So the number
 // of files grows with the logarithm of the size, and so does the number of times that a byte is
@@ -25,9 +26,10 @@ import (
 const (
 	// maxInline limits the bytes of all tails in one manifest.
 	maxInline = 4 << 10
-	// A new file takes the content of an older one, and of all between them, if it is then growth
-	// times as large as that one. With freeGrowth, the journal writes about half as many bytes, and
-	// has about twice as many files.
+	// A new file absorbs an older one, and all files between them, if the result is at least growth
+	// times as large as the extents of that older file. freeGrowth replaces growth with
+	// Journal.FreeRequests. The journal then writes about half as many bytes, and has about twice
+	// as many files.
 	growth, freeGrowth = 1.5, 4.0
 )
 
@@ -52,18 +54,21 @@ type Journal struct {
 		passed chan struct{}
 		// failure is the first error of Append.
 		failure error
-		// used are the files of the last checkpoint. lost is true if the store lacks one of them.
+		// used are the files of the last checkpoint. lost is true if the checkpoint store lacks one
+		// of them.
 		used []record.Blob
 		lost bool
 	}
 }
 
+// store identifies a state store within the job.
 type store struct {
 	operator string
 	subtask  int
 }
 
-// tail is that of one store. The extents hold its first bytes, in the order of the files.
+// tail is the whole tail of one store. The extents hold the first bytes of content, in the order of
+// the files. The remaining bytes are inline.
 type tail struct {
 	content []byte
 	extents []layout.Extent
@@ -101,6 +106,7 @@ func (j *Journal) Append(
 		return nil, err
 	}
 	j.dropUnusedFiles()
+	// If the checkpoint store has lost a journal file, all tails are stored again from memory.
 	if j.takeLoss() {
 		j.truncate(0)
 	}
@@ -113,6 +119,8 @@ func (j *Journal) Append(
 	return j.complete(reported), nil
 }
 
+// awaitTurn waits until the calls of Append for all checkpoints before n have ended. It returns the
+// error of such a call, if one has failed.
 func (j *Journal) awaitTurn(ctx context.Context, n record.CheckpointID) error {
 	for {
 		j.mu.Lock()
@@ -132,6 +140,8 @@ func (j *Journal) awaitTurn(ctx context.Context, n record.CheckpointID) error {
 	}
 }
 
+// passTurn ends a call of Append. It publishes the files and the error of that call, and wakes the
+// call for the next checkpoint.
 func (j *Journal) passTurn(failure error) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
@@ -142,7 +152,10 @@ func (j *Journal) passTurn(failure error) {
 	j.mu.passed = make(chan struct{})
 }
 
-// extend adds the reported changes to the tails, and returns those in the order of the handles.
+// extend adds the reported changes to the tails, and returns the tails in the order of the handles.
+// In a reported handle, Inline is the new bytes, and Omitted counts the bytes of the tail that
+// earlier reports have carried. So a handle with Omitted 0 begins a new tail. A store that reports
+// no tail loses its old one.
 func (j *Journal) extend(reported []record.StateHandle) (tails []*tail, _ error) {
 	previous := j.tails
 	j.tails = make(map[store]*tail, len(previous))
@@ -191,7 +204,8 @@ func (j *Journal) dropUnusedFiles() {
 	j.files = slices.DeleteFunc(j.files, func(file record.Blob) bool { return live[file.Name] == 0 })
 }
 
-// filesToKeep returns how many of the oldest files stay beside a file with size new bytes.
+// filesToKeep returns how many of the oldest files stay when a file with size new bytes is written.
+// The new file absorbs the others; see growth.
 func (j *Journal) filesToKeep(size int64) int {
 	factor := growth
 	if j.FreeRequests {
@@ -274,6 +288,7 @@ func (j *Journal) NoteLost(file record.Blob) bool {
 	return used
 }
 
+// takeLoss reports whether NoteLost has found a lost file since the last call.
 func (j *Journal) takeLoss() bool {
 	j.mu.Lock()
 	defer j.mu.Unlock()

@@ -29,8 +29,9 @@ func AsTruncated(err error) error {
 	return err
 }
 
-// AsCorrupt wraps an error from reading stored files in ErrCorrupt. It returns transient errors of
-// the operating system, such as EMFILE and ENOMEM, unchanged.
+// AsCorrupt wraps an error from reading stored files in ErrCorrupt. It returns errors of the
+// operating system, such as EMFILE and ENOMEM, unchanged, because they may be transient. ENOENT is
+// the exception: a missing file means that the state is incomplete.
 func AsCorrupt(err error) error {
 	var errno syscall.Errno
 	if errors.As(err, &errno) && errno != syscall.ENOENT {

@@ -12,9 +12,10 @@ import (
 // store's changes that are kept in that way are its tail. This file encodes how a handle names its
 // part of a journal file.
 
-// Extent is the range of a journal file that belongs to one store. A handle has the file among its
-// blobs, and the range as the path of that blob. So all that keeps, copies or verifies the files of
-// a checkpoint includes the journal, also in a release that cannot restore it.
+// Extent is the range of a journal file that belongs to one store. A handle lists the file in
+// Blobs, and encodes the range in the matching element of Paths. So any code that keeps, copies or
+// verifies the files of a checkpoint includes the journal, even in a release that cannot restore a
+// journal.
 type Extent struct {
 	File         record.Blob
 	Offset, Size int64
@@ -48,7 +49,9 @@ func ExtentsOf(h record.StateHandle) (extents []Extent) {
 	return extents
 }
 
-// checkTail rejects a handle whose tail is incomplete or lies outside its files.
+// checkTail rejects a handle whose tail is incomplete or lies outside its files. A handle with
+// Omitted bytes is the report of a subtask, which the journal has not completed yet. Only a handle
+// of FormatJournaled may have extents.
 func checkTail(h record.StateHandle) error {
 	if h.Omitted != 0 {
 		return fmt.Errorf("state handle lacks %d bytes of the journal: %w", h.Omitted, ErrCorrupt)

@@ -32,7 +32,8 @@ func DeltaFile(n record.CheckpointID) string { return fmt.Sprintf("%08d%s", n, D
 // MergedFile returns the name of the file that replaces the deltas up to checkpoint n.
 func MergedFile(n record.CheckpointID) string { return fmt.Sprintf("%08d%s", n, MergedSuffix) }
 
-// AsMerged returns a name under which the delta of one checkpoint counts as merged.
+// AsMerged returns the name of a single checkpoint's delta with MergedSuffix. Under that name,
+// later merges of deltas leave the file out.
 func AsMerged(delta string) string { return strings.TrimSuffix(delta, DeltaSuffix) + MergedSuffix }
 
 // IsDelta reports whether file is a delta, merged or not.
@@ -63,8 +64,9 @@ func CheckpointOf(file string) (n record.CheckpointID) {
 	return n
 }
 
-// Backdated returns a name under which file counts as written by checkpoint 1. Files of checkpoints with up to
-// eight digits keep their order.
+// Backdated returns a name under which file counts as written by checkpoint 1, for example
+// "1-00000042.delta" for "00000042.delta". Files of checkpoints with up to eight digits keep their
+// order. A file without a checkpoint number keeps its name. statestore.Backdated gives the purpose.
 func Backdated(file string) string {
 	if CheckpointOf(file) == 0 {
 		return file

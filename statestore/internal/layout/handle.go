@@ -26,7 +26,7 @@ const (
 	// FormatSnapshotFile is the format of the memory and fs backends: one snapshot file, whose
 	// header repeats this version.
 	FormatSnapshotFile = 2
-	// FormatChain is a Pebble database and deltas.
+	// FormatChain is a Pebble database and deltas. Each backend numbers its formats separately.
 	FormatChain = 2
 	// FormatIngested is a Pebble database, followed by ingested SSTables and then by deltas.
 	FormatIngested = 3
@@ -86,13 +86,14 @@ func SplitHandle(h record.StateHandle) (base, deltas record.StateHandle) {
 	return base, deltas
 }
 
-// DatabasesOf returns one handle for each database of a base, with the database's key groups and
-// with its files under Pebble's names.
+// DatabasesOf returns one handle for each database of a base, as SplitHandle returns it. Each has
+// the key groups of base that the database serves, and the database's files without their
+// subdirectory. A base without files has no database.
 func DatabasesOf(base record.StateHandle) []record.StateHandle {
 	if len(base.Blobs) == 0 {
 		return nil
 	}
-	if len(base.Databases) == 0 {
+	if len(base.Databases) == 0 { // a handle lists its databases only if there are several
 		base.KeyGroups = slices.Clone(base.KeyGroups)
 		return []record.StateHandle{base}
 	}
@@ -113,7 +114,8 @@ func DatabasesOf(base record.StateHandle) []record.StateHandle {
 	return list
 }
 
-// FileBytes returns the size of the files of a handle. A journal file counts with the extent only.
+// FileBytes returns the size of the files of a handle. Of a journal file, only the handle's own
+// extent counts. h need not have passed CheckHandle.
 func FileBytes(h record.StateHandle) (size int64) {
 	for _, file := range h.Blobs {
 		size += file.Size

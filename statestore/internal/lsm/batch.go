@@ -52,12 +52,14 @@ type Batch struct {
 // batchFile is one SSTable of a Batch.
 type batchFile struct {
 	SSTable
+	// database is the index of the database that ingests the SSTable.
 	database int
 	kind     sstableKind
 	// done is true once it is ingested or pending. A retry must not ingest it again, which would
 	// undo later changes.
 	done bool
-	// moves are its index updates, into the blob file values. values is nil if all are deletions.
+	// moves are the updates of the blob index for the keys of the SSTable. They point into the blob
+	// file in the field values, which is nil if all moves are deletions.
 	moves  []blob.Move
 	values *blob.File
 }
@@ -71,6 +73,7 @@ func (b *Batch) SSTables() []SSTable {
 	return list
 }
 
+// name returns the path in a handle of the batch's SSTable of one kind for a database.
 func (b *Batch) name(database int, kind sstableKind) string {
 	infix := [...]string{deletions: "-deleted", separated: layout.SeparatedInfix, mixed: ""}[kind]
 	return path.Join(layout.DatabaseDir(database), fmt.Sprintf("%08d%s%s", b.checkpoint, infix, layout.IngestedSuffix))
@@ -92,9 +95,12 @@ func (b *Batch) add(database int, kind sstableKind, moves []blob.Move, values *b
 func (f *Flusher) Write(
 	ctx context.Context, frozen *memtable.Frozen, n record.CheckpointID, dir string,
 ) (*Batch, error) {
+	// A checkpoint may be waiting for these files, so compactions that can wait slow down
+	// meanwhile.
 	urgent := &f.set.config.Shared.turns.urgent
 	urgent.Add(1)
 	defer urgent.Add(-1)
+	// last has the highest blob file number of each database, to which an error rolls back.
 	var last []uint64
 	for _, d := range f.set.dbs {
 		last = append(last, d.blobs.Last())
@@ -144,7 +150,9 @@ func (f *Flusher) write(ctx context.Context, b *Batch) error {
 	return nil
 }
 
-// writeChanges writes the SSTables with the changes to one database.
+// writeChanges writes the SSTables with the changes to one database. They also get new references
+// for the live values that garbage collection moves. It then links the database's blob files into
+// the directory of b.
 func (f *Flusher) writeChanges(ctx context.Context, b *Batch, database int) error {
 	d := f.set.dbs[database]
 	live, err := f.pickForGC(d)

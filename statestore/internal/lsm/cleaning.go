@@ -15,6 +15,7 @@ import (
 // cleaning is a series of flushes that removes dead data. The first flushes take TTL cleanup once
 // through all tables. The others collect blob files, which until then would copy expired values.
 type cleaning struct {
+	// expiring is true until TTL cleanup has been through all tables.
 	expiring bool
 	// collections is the number of flushes that are left for blob files.
 	collections int
@@ -29,7 +30,8 @@ func (f *Flusher) BeginCleaning() {
 // Cleaning reports whether the work of BeginCleaning needs more calls of Write.
 func (f *Flusher) Cleaning() bool { return f.cleaning != cleaning{} }
 
-// advanceCleaning counts a successful Write.
+// advanceCleaning counts a successful Write. TTL cleanup has been through all tables when its
+// cursor is back at the start. The flushes that collect blob files begin then.
 func (f *Flusher) advanceCleaning() {
 	switch {
 	case f.cleaning.collections > 0:
@@ -42,7 +44,9 @@ func (f *Flusher) advanceCleaning() {
 
 // pickForGC selects the blob files whose live values the next SSTable of d will rewrite.
 func (f *Flusher) pickForGC(d *DB) (blob.LiveValues, error) {
-	// While d is settling, each value would cost a slow lookup, and the checkpoint a minute.
+	// Finding the live values takes a lookup for each. While lookups are slow, as after a restart,
+	// that would cost the checkpoint a minute. While a cleaning is still deleting expired entries,
+	// their values would be copied in vain.
 	if d.settling() || f.cleaning.expiring {
 		d.blobs.SkipGC()
 		return blob.LiveValues{}, nil
@@ -63,6 +67,7 @@ func (f *Flusher) IngestPending(ctx context.Context) error {
 // Compact makes Pebble merge all levels of each database, which drops deleted and replaced entries.
 // Any goroutine may call it. It must have returned before Close.
 func (s *Set) Compact(ctx context.Context) error {
+	// The range from the first metadata key to end covers all keys.
 	end := layout.AppendPrefix(nil, math.MaxInt32, 0)
 	for _, d := range s.dbs {
 		if err := d.db.Compact(ctx, aboutKey(aboutFormat), end, false); err != nil {

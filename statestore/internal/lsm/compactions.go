@@ -15,6 +15,8 @@ import (
 //
 // It implements pebble.CompactionScheduler and pebble.CompactionGrantHandle.
 type compactions struct {
+	// opening and paused are flags of the store (see Config), and may be nil. turns has the
+	// compaction slots of the process.
 	opening, paused *atomic.Bool
 	turns           *turns
 	db              pebble.DBForCompaction
@@ -22,13 +24,14 @@ type compactions struct {
 	patient atomic.Bool
 	// since is when the running compaction began, or last checked whether it should sleep.
 	since time.Time
-	// wake makes the goroutine ask the database for work. stop ends the goroutine.
+	// wake makes the goroutine ask the database for work. stop ends the goroutine, which then closes
+	// stopped.
 	wake, stop, stopped chan struct{}
 	mu                  struct {
 		sync.Mutex
-		running bool
+		running bool // the database holds a slot
 		refused bool // take has failed since it last succeeded
-		closed  bool
+		closed  bool // Unregister was called
 	}
 }
 
@@ -45,6 +48,8 @@ func (c *compactions) Register(_ int, db pebble.DBForCompaction) {
 	go c.run()
 }
 
+// run is the scheduler's goroutine. Each time it is woken, it takes a slot and offers it to Pebble.
+// It gives the slot back if Pebble starts no compaction. Otherwise Pebble calls Done at the end.
 func (c *compactions) run() {
 	defer close(c.stopped)
 	for {
@@ -134,9 +139,10 @@ func (c *compactions) Started() { c.since = time.Now() }
 // MeasureCPU implements pebble.CompactionGrantHandle.
 func (*compactions) MeasureCPU(pebble.CompactionGoroutineKind) {}
 
-// A checkpoint waits for its SSTables. While they are written, a patient compaction sleeps for rest
-// after each stretch of work. It still runs a fifth of the time, so it finishes even if SSTables
-// are written continuously.
+// A checkpoint waits for its SSTables. While any store writes some, a compaction that may be
+// throttled (compactions.patient) alternates between working for the duration stretch and sleeping
+// for the duration rest. It still runs a fifth of the time, so it finishes even if SSTables are
+// written continuously.
 const stretch, rest = 5 * time.Millisecond, 20 * time.Millisecond
 
 // CumulativeStats implements pebble.CompactionGrantHandle. A compaction calls it every few keys,
@@ -158,7 +164,7 @@ type turns struct {
 	urgent atomic.Int32
 	mu     struct {
 		sync.Mutex
-		free    int
+		free    int            // the number of unused slots
 		waiting []*compactions // refused since a slot was last released
 	}
 }

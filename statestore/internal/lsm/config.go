@@ -21,8 +21,9 @@ const (
 	MaxSSTables = 256
 	// MaxDatabases limits the databases of one store. A restore copies the entries of the rest.
 	MaxDatabases = 8
-	// Reserve is the free disk space below which no snapshot is written. Weir's own files fail
-	// cleanly on a full disk, but Pebble cannot continue once a write to its MANIFEST has failed.
+	// Reserve is the free disk space, in bytes, below which no snapshot is written. Weir's own
+	// files fail cleanly on a full disk, but Pebble cannot continue once a write to its MANIFEST
+	// has failed.
 	Reserve = 16 << 20
 )
 

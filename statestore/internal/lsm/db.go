@@ -40,12 +40,12 @@ type ingesting interface {
 // DB is a Pebble database without a WAL, together with its blob files.
 type DB struct {
 	db      ingesting
-	many    *multiget.Reader
-	listing listing
-	point   pointReader
+	many    *multiget.Reader      // reads keys directly from the SSTables
+	listing listing               // the cached list of SSTables, for those reads
+	point   pointReader           // scratch of Get
 	write   sstable.WriterOptions // for SSTables to ingest
 	key     []byte                // scratch of Get
-	value   []byte
+	value   []byte                // scratch of Get
 	blobs   *blob.Files
 	// separated are the tables that keep all their values in blob files, decided by the tallies of
 	// the last flush. pending are the SSTables of those tables that Pebble has not ingested yet.
@@ -65,9 +65,9 @@ type DB struct {
 	// closing aborts compactions and index rebuilds.
 	closing *atomic.Bool
 	tables  int // the number of table names that it has
-	// begun is true once it has ingested a format record since it was opened. A restored database
-	// needs one too: Pebble writes no MANIFEST before the first change, so the next checkpoint
-	// would have an empty one.
+	// begun is true once the database has ingested an SSTable with the format record (metadata.go)
+	// since it was opened. A restored database needs such an ingestion too: Pebble writes no
+	// MANIFEST before the first change, so the next checkpoint would have an empty one.
 	begun bool
 }
 
@@ -76,7 +76,8 @@ type DB struct {
 const compactAfter = 32
 
 // open opens the database in dir, new or from a checkpoint, and ingests the SSTables that Weir left
-// there.
+// there. With readOnly, Pebble runs no compactions. The database is still opened for writing if
+// there are such SSTables, because ingesting them changes it.
 func open(dir string, o Config, readOnly bool) (*DB, error) {
 	shared := o.Shared
 	if shared == nil {
@@ -90,6 +91,7 @@ func open(dir string, o Config, readOnly bool) (*DB, error) {
 	messages := logger{o.Log, o.Fail}
 	caches := cachesOf(shared)
 	options := d.settings(caches, messages)
+	// failed is the first failed fsync, which explains a panic of Pebble; see recovering.
 	var failed atomic.Pointer[error]
 	options.FS = &diskio.GuardedFS{
 		FS: o.FS, Opening: o.opening, Closing: d.closing,
@@ -151,7 +153,7 @@ func (d *DB) settings(caches *pebbleCaches, messages logger) *pebble.Options {
 	// full while Pebble finishes one of its own blob files.
 	options.Experimental.CompactionScheduler = d.compactions
 	for i := range options.Levels {
-		options.Levels[i].FilterPolicy = bloom.FilterPolicy(10)
+		options.Levels[i].FilterPolicy = bloom.FilterPolicy(10) // bits per key
 	}
 	options.EnsureDefaults()
 	return options
@@ -174,9 +176,10 @@ func (d *DB) listener(messages logger, dir string) *pebble.EventListener {
 	}
 }
 
-// recovering makes a call into Pebble. Pebble panics if it cannot sync a directory
-// (vfs/atomicfs.Marker). The file system has reported the error by then, so failed returns it. That
-// error becomes the result, and the process can shut down gracefully.
+// recovering runs call, which calls into Pebble. Pebble panics if it cannot sync a directory
+// (vfs/atomicfs.Marker). The file system has reported the error by then, so the function failed
+// returns it. That error becomes the result in place of the panic, and the process can shut down
+// gracefully. If failed returns nil, a panic continues.
 func recovering(failed, call func() error) (err error) {
 	defer func() {
 		if cause := failed(); cause != nil {
@@ -195,8 +198,9 @@ func (d *DB) Get(table uint32, group record.KeyGroup, key []byte) ([]byte, bool,
 	return value, found, err
 }
 
-// get appends the value of a database key to buffer, and returns both. Any goroutine may call it
-// with a nil point.
+// get appends the value of a database key to buffer, and returns the grown buffer and the value. It
+// asks the blob index first, then point if that is not nil, and then Pebble. point is scratch
+// memory of the owner goroutine, so other goroutines must pass nil.
 func (d *DB) get(buffer, key []byte, point *pointReader) (grown, value []byte, found bool, err error) {
 	d.blobs.Readers.RLock()
 	defer d.blobs.Readers.RUnlock()
@@ -247,7 +251,8 @@ func (d *DB) Scan(table uint32, group record.KeyGroup, from []byte, f func(key, 
 }
 
 // scanValues calls f for each key in [lower, upper), with the operator's key and value in place of
-// the database's.
+// the database's. The blob index takes precedence, so a key that a pending SSTable has deleted is
+// skipped.
 func (d *DB) scanValues(lower, upper []byte, f func(key, value []byte) error) error {
 	d.blobs.Readers.RLock()
 	defer d.blobs.Readers.RUnlock()

@@ -5,6 +5,22 @@
 // memory into a Set. Shared holds the caches and the compaction slots of one process. The package
 // knows nothing of the checkpoint store.
 //
+// # Terms
+//
+//   - Frozen memory (memtable.Frozen) is a read-only view of the store's tables at a barrier. A
+//     flush writes its entries into the databases.
+//   - A table is one of the operator's named key-value tables. As in Pebble's API, some names also
+//     use "table" for an SSTable, such as tableList and maxTables.
+//   - A database key is the table ID, the key group and the operator's key (package layout). A
+//     database entry is what Pebble stores under it: a small value, or a reference into a blob
+//     file.
+//   - A blob file holds large values outside of Pebble. The blob index, in memory, maps keys to the
+//     locations of such values, and a move is one update of that index (package blob).
+//   - A base is a checkpoint that copies the whole databases. Other checkpoints add SSTables or
+//     files of changes to the last base (package chain). A handle lists the files of one store in a
+//     checkpoint.
+//   - A database serves the key groups whose lookups and flushes go to it.
+//
 // # No write-ahead log and no Pebble memtable
 //
 // Durability comes from checkpoints, so Pebble runs without a WAL. Changes reach Pebble only as

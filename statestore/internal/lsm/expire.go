@@ -25,7 +25,7 @@ import (
 // minCleanup is the least that a round examines, in bytes.
 const minCleanup = 1 << 20
 
-// expiryCursor is the key group at which TTL cleanup continues.
+// expiryCursor is the table ID and the key group at which TTL cleanup or a Survey continues.
 type expiryCursor struct{ table, group int }
 
 // cleanup is one round. It writes one SSTable of deletions for each database that needs one.
@@ -39,7 +39,9 @@ type cleanup struct {
 	moves  map[int][]blob.Move
 }
 
-// DeleteExpired does a round of TTL cleanup as of frozen, after Flush, and ingests the deletions.
+// DeleteExpired does a round of TTL cleanup with the thresholds of frozen, and ingests the
+// deletions. Call it after Flush, which clears the blob index: DeleteExpired does not update that
+// index.
 func (f *Flusher) DeleteExpired(ctx context.Context, frozen *memtable.Frozen) error {
 	path := f.ingestPath()
 	of := func(database int) string { return fmt.Sprint(path, database) }
@@ -83,8 +85,8 @@ func (c *cleanup) run(ctx context.Context, at *expiryCursor) (err error) {
 			*at = expiryCursor{} // for the next round: an SSTable needs its keys in order
 			break
 		}
-		table := uint32(at.table) //nolint:gosec // tables are few
-		if c.frozen.ExpiredBefore(table) == 0 {
+		table := uint32(at.table)               //nolint:gosec // tables are few
+		if c.frozen.ExpiredBefore(table) == 0 { // the table has no TTL
 			at.group = config.Groups - 1 // on to the next table
 			continue
 		}
@@ -95,7 +97,8 @@ func (c *cleanup) run(ctx context.Context, at *expiryCursor) (err error) {
 	return err
 }
 
-// group examines one key group of a table, and returns its size in bytes.
+// group writes a deletion for each expired entry in one key group of a table. It returns the bytes
+// that it has examined, including the values in blob files.
 func (c *cleanup) group(ctx context.Context, table uint32, group record.KeyGroup) (seen int64, err error) {
 	i := c.flusher.set.indexOf(group)
 	d := c.flusher.set.dbs[i]
@@ -110,6 +113,8 @@ func (c *cleanup) group(ctx context.Context, table uint32, group record.KeyGroup
 			if w, err = c.flusher.createSSTable(c.path(i), d); err != nil {
 				return err
 			}
+			// The key in moves tells the caller that this database has an SSTable, even without
+			// moves.
 			c.tables[i], c.moves[i] = w, nil
 		}
 		if d.separated[table] {

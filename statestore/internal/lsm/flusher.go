@@ -23,9 +23,9 @@ type Flusher struct {
 	set *Set
 	// ingested is called when Pebble has ingested a pending SSTable.
 	ingested func(SSTable)
-	tries    int // numbers the temporary files
-	expiry   expiryCursor
-	cleaning cleaning
+	tries    int          // numbers the temporary files
+	expiry   expiryCursor // where the next round of TTL cleanup begins
+	cleaning cleaning     // the progress since BeginCleaning
 }
 
 // NewFlusher returns a Flusher for set. It calls ingested when Pebble ingests an SSTable that
@@ -34,8 +34,9 @@ func NewFlusher(set *Set, ingested func(SSTable)) *Flusher {
 	return &Flusher{set: set, ingested: ingested}
 }
 
-// Flush makes each database ingest its pending SSTables, and the entries of frozen as one more.
-// That is cheaper than Pebble's memtable, and the entries are on disk when Flush returns.
+// Flush makes each database ingest its pending SSTables, and then one more SSTable with the entries
+// of frozen. That is cheaper than Pebble's memtable, and the entries are on disk when Flush
+// returns.
 func (f *Flusher) Flush(ctx context.Context, frozen *memtable.Frozen) error {
 	for _, d := range f.set.dbs {
 		if err := f.flushInto(ctx, d, frozen); err != nil {
@@ -47,6 +48,8 @@ func (f *Flusher) Flush(ctx context.Context, frozen *memtable.Frozen) error {
 }
 
 // PrepareCheckpoint makes the databases ready for Set.Checkpoint after frozen was given to Ingest.
+// A Pebble checkpoint would miss the pending SSTables, so they are ingested. Each database must
+// also have ingested something since it was opened; see DB.begun.
 func (f *Flusher) PrepareCheckpoint(ctx context.Context, frozen *memtable.Frozen) error {
 	for _, d := range f.set.dbs {
 		err := f.ingestPending(ctx, d)

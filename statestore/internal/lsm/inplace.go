@@ -33,11 +33,12 @@ type File = interface {
 // are copied into memory. SSTables are read in place, so a lookup fetches only the blocks that it
 // needs.
 type inPlace struct {
-	vfs.FS
-	ctx   context.Context //nolint:containedctx // vfs.FS has no other way to get it
-	files Files
-	mu    struct {
+	vfs.FS                 // in memory, for the small files
+	ctx    context.Context //nolint:containedctx // vfs.FS has no other way to get it
+	files  Files
+	mu     struct {
 		sync.Mutex
+		// tables are the files that are read in place, by name: the SSTables and the blob files.
 		tables map[string]record.Blob
 	}
 }
@@ -50,6 +51,7 @@ func (f *inPlace) table(name string) (record.Blob, bool) {
 	return blob, ok
 }
 
+// inPlaceDir is the directory of the database within an inPlace file system.
 const inPlaceDir = "/db"
 
 // openInPlace opens the database of a handle for reading, without downloading its SSTables.
@@ -179,6 +181,7 @@ func (t *tableInPlace) Stat() (vfs.FileInfo, error) { return tableInfo{t.blob}, 
 func (t *tableInPlace) Prefetch(int64, int64) error { return nil }
 func (t *tableInPlace) Fd() uintptr                 { return vfs.InvalidFd }
 
+// tableInfo is the vfs.FileInfo of a file that is read in place.
 type tableInfo struct{ blob record.Blob }
 
 func (i tableInfo) Name() string           { return filepath.Base(i.blob.Name) }

@@ -54,8 +54,9 @@ func (l *listedOnce) SSTables(options ...pebble.SSTablesOption) ([][]pebble.SSTa
 	return l.db.listing.of(l.db.db)
 }
 
-// versioned raises a version before a change of the database returns. Memory evicts a flushed entry
-// only after that, so no lookup of the entry uses an older list of SSTables.
+// versioned wraps a database, and raises listing.version before an ingestion or an excise returns.
+// Memory evicts a flushed entry only after that, so no lookup of the entry uses an older list of
+// SSTables.
 type versioned struct {
 	ingesting
 	version *atomic.Uint64

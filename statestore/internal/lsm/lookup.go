@@ -38,9 +38,10 @@ func (l *batchLookup) begin(table uint32, keys []memtable.Lookup) {
 	}
 }
 
-// getAll looks up keys, which must be sorted in database order. It appends their values to values,
-// until that has FetchBytes, and returns the result. After an error no key's result is valid.
-// Several goroutines may call it.
+// getAll looks up keys, which must be sorted in database order, and stores each result in its
+// element of keys. It appends the values to the buffer values, and returns that buffer. Once the
+// buffer has memtable.FetchBytes it reads no more values, and leaves Asked false for those keys.
+// After an error no key's result is valid. Several goroutines may call it.
 func (d *DB) getAll(table uint32, keys []memtable.Lookup, values []byte) ([]byte, error) {
 	l := batchLookups.Get().(*batchLookup)
 	defer batchLookups.Put(l)

@@ -26,9 +26,12 @@ const (
 	// aboutTables is followed by a table ID, and has that table's name.
 	aboutTables = 1
 
+	// databaseFormat is the version of the layout of keys and entries in a database.
 	databaseFormat = 2
 )
 
+// aboutKey returns the metadata key for aboutFormat or aboutTables. That number takes the place of
+// the key group in an ordinary database key.
 func aboutKey(group uint16) []byte {
 	return binary.BigEndian.AppendUint16(binary.BigEndian.AppendUint32(nil, 0), group)
 }
@@ -41,6 +44,7 @@ func (d *DB) TableNames(groups int) ([]string, error) {
 		return nil, fmt.Errorf("reading the format record of the state database: %w", layout.AsCorrupt(err))
 	}
 	defer closer.Close()
+	// The version is checked before the length, because another version may have another length.
 	if len(value) < 4 || binary.BigEndian.Uint32(value) != databaseFormat {
 		return nil, fmt.Errorf("state database: %w", layout.ErrFormat)
 	}

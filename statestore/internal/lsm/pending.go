@@ -27,7 +27,9 @@ type pendingSSTable struct {
 }
 
 // postpone puts the changes of an SSTable into the blob index and leaves the SSTable pending. It
-// reports whether that is possible.
+// reports whether that is possible. It is possible only for an SSTable of separated tables, and
+// only if the index can refer to its blob file. If the index would outgrow its memory, postpone
+// first makes Pebble ingest the earlier SSTables, and clears the index.
 func (f *Flusher) postpone(ctx context.Context, b *Batch, file *batchFile) (bool, error) {
 	d := f.set.dbs[file.database]
 	if file.kind != separated || file.values != nil && !file.values.Indexable() {
@@ -53,8 +55,10 @@ func (f *Flusher) postpone(ctx context.Context, b *Batch, file *batchFile) (bool
 	return true, nil
 }
 
-// compactionsCanWait reports whether the index answers the lookups of a database, and the database
-// has no more to compact than the SSTables that it ingested last.
+// compactionsCanWait reports whether the compactions of a database may be throttled without slowing
+// its lookups. That is so if the blob index answers the lookups: SSTables are pending, and no
+// rebuild is running. Level 0 must also hold little more than the last group of pending SSTables
+// that was ingested.
 func (f *Flusher) compactionsCanWait(d *DB) bool {
 	return len(d.pending) > 0 && !d.rebuilds.running() && d.uncompacted() <= f.set.config.SSTableLimit/2
 }

@@ -15,13 +15,15 @@ const manyTables = 4
 
 // pointReader is the scratch memory for looking up single keys. It belongs to the owner goroutine.
 type pointReader struct {
+	// candidates are the SSTables that may have the key; see selectTables.
 	candidates tableList
 	keys       [1]multiget.Key
 	entry      []byte
 }
 
-// get returns the database entry of key, or nil for an absent key. The entry is valid until the next
-// call. If ok is false, the caller asks Pebble, which also reports any lasting error.
+// get returns the database entry of key, or nil for an absent key. The entry is valid until the
+// next call. ok is false after an error, and if the key has fewer than manyTables candidates. The
+// caller then asks Pebble, which also reports any lasting error.
 func (p *pointReader) get(d *DB, key []byte) (entry []byte, ok bool) {
 	levels, err := d.listing.of(d.db)
 	if err != nil || p.selectTables(levels, key) < manyTables {

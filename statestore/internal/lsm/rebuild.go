@@ -23,11 +23,11 @@ var errRebuildEnds = errors.New("index rebuild stopped")
 
 // rebuilds tracks the index rebuilds of one database.
 type rebuilds struct {
-	// begun has their tables. If the index is cleared because it is full, no new rebuild begins: it
-	// would fill the index again.
+	// begun has the IDs of the tables whose rebuild was started. If the index is cleared because it
+	// is full, no new rebuild begins: it would fill the index again.
 	begun  map[uint32]bool
-	all    sync.WaitGroup
-	active atomic.Int32
+	all    sync.WaitGroup // lets Close wait for the goroutines
+	active atomic.Int32   // the number of running rebuilds
 }
 
 // running reports whether a rebuild is under way. Any goroutine may call it.
@@ -44,8 +44,9 @@ type rebuild struct {
 	epoch int
 }
 
-// rebuildIndex starts a rebuild. Every later change goes into the index at once, so whatever the
-// index has for a key is newer than what the rebuild finds.
+// rebuildIndex starts a goroutine that reads the value locations of a table into the index, until
+// the index has limit bytes. Every later change goes into the index at once, so whatever the index
+// has for a key is newer than what the rebuild finds.
 func (s *Set) rebuildIndex(d *DB, table uint32, limit int64) {
 	r := rebuild{d, table, limit, d.blobs.IndexEpoch()}
 	d.rebuilds.active.Add(1)
@@ -100,7 +101,8 @@ func (d *DB) uncompacted() int {
 }
 
 // settling reports whether lookups are temporarily slow: level 0 has many SSTables, and an index
-// rebuild is running or may begin with the next flush.
+// rebuild is running or may begin with the next flush. The latter holds while d.tallies is nil,
+// before the first Flusher.Write to the database since it was opened.
 func (d *DB) settling() bool {
 	return (d.tallies == nil || d.rebuilds.running()) && d.uncompacted() > compactAfter
 }

@@ -26,10 +26,10 @@ const databaseDir = "db"
 //
 // A store has no database before its first flush, and then one.
 //
-// After a rescale, each new subtask continues with the databases
-// that had its key groups, as they are: copying a few GB would take a minute. So a store may have
-// several databases, each serving some key groups, and two stores may start from the same files.
-// Entries of other key groups are never read, and are trimmed before the next ingestion.
+// After a rescale, each new subtask continues with the databases that had its key groups, as they
+// are: copying a few GB would take a minute. So a store may have several databases, each serving
+// some key groups, and two stores may start from the same files. Entries of other key groups are
+// never read, and are removed before the next ingestion (trim.go).
 type Set struct {
 	config Config
 	dbs    []*DB
@@ -167,6 +167,8 @@ func (s *Set) poke() {
 // at returns the database that serves a key group.
 func (s *Set) at(g record.KeyGroup) *DB { return s.dbs[s.indexOf(g)] }
 
+// indexOf returns the index of the database that serves a key group. The first database takes every
+// key group that no other one serves.
 func (s *Set) indexOf(g record.KeyGroup) int {
 	for i, d := range s.dbs[1:] {
 		if d.groups.Has(g) {
@@ -195,7 +197,8 @@ func (s *Set) Get(table uint32, group record.KeyGroup, key []byte) ([]byte, bool
 	return s.at(group).Get(table, group, key)
 }
 
-// GetAll implements memtable.ColdTier.
+// GetAll implements memtable.ColdTier. With several databases, it splits keys into runs that one
+// database serves. It stops once the values have reached memtable.FetchBytes.
 func (s *Set) GetAll(table uint32, keys []memtable.Lookup, values []byte) ([]byte, error) {
 	if s.HasDatabase() && len(s.dbs) == 1 {
 		return s.dbs[0].getAll(table, keys, values)

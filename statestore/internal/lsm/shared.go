@@ -29,12 +29,13 @@ const (
 // Shared is what the databases of one process share: the block cache, the open files and the
 // compaction slots. The busiest database gets the largest part. Any goroutine may use it.
 type Shared struct {
-	// caches is a *pebbleCaches. The options of every store reach a Shared, and Go compiles Pebble's
-	// generic types again in each package that can reach them, even through a private field.
+	// caches is a *pebbleCaches, hidden behind an interface to save build time. The options of
+	// every store refer to a Shared, and Go compiles Pebble's generic types again in each package
+	// that can reach them, even through a private field.
 	caches interface{ release() }
 	// files are the blob files, and the SSTables that multiget reads.
 	files *diskio.FileCache
-	turns *turns
+	turns *turns // the compaction slots
 }
 
 // pebbleCaches are the parts of a Shared whose types come from Pebble.

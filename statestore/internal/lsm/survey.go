@@ -25,10 +25,11 @@ type Survey struct {
 	// without a TTL.
 	Thresholds []int64
 
-	// The next step begins at the key from in the key group at.
+	// at is the table and key group in which the next step begins. from is the key at which it
+	// begins, or nil for the first one.
 	at   expiryCursor
 	from []byte
-	// left is the budget of the current step.
+	// left is the bytes that the current step may still examine.
 	left int64
 	// entries and bytes count the live entries, and expired is the size of the others.
 	entries, bytes, expired int64
@@ -40,8 +41,9 @@ func (v *Survey) Done() bool { return v.at.table == len(v.Thresholds) }
 // MostlyExpired reports whether most of the data so far has expired.
 func (v *Survey) MostlyExpired() bool { return v.expired > v.bytes }
 
-// LiveBytes returns the size of the live entries without the compression of SSTables. It leaves out
-// the given number of entries of the mean size.
+// LiveBytes returns the size of the live entries without the compression of SSTables. deleted is
+// the number of keys that are deleted in memory but still in the databases. That many entries of
+// the mean size are subtracted.
 func (v *Survey) LiveBytes(deleted int64) int64 {
 	if deleted >= v.entries {
 		return 0
@@ -74,7 +76,7 @@ func (v *Survey) Step(ctx context.Context, s *Set) error {
 func (v *Survey) countGroup(s *Set) error {
 	table, group := uint32(v.at.table), record.KeyGroup(v.at.group)
 	d := s.at(group)
-	if !d.groups.Has(group) {
+	if !d.groups.Has(group) { // another subtask owns the key group
 		return nil
 	}
 

@@ -17,6 +17,8 @@ import (
 func (d *DB) trim(ctx context.Context, groups int, wanted func(record.KeyGroup) bool) (some bool, err error) {
 	for table := range uint32(d.tables) { //nolint:gosec // tables are few
 		for from := 0; from < groups; {
+			// Find the run of unwanted key groups that begins here, so that one excise removes them
+			// all.
 			to := from
 			for to < groups && !wanted(record.KeyGroup(to)) {
 				to++

@@ -19,8 +19,8 @@ type entryWriter struct {
 	// begin creates the SSTable for a kind of entries. tables are those created so far.
 	begin  func(sstableKind) (*sstable.Writer, error)
 	tables [sstableKinds]*sstable.Writer
-	files  *blob.Files
-	values *blob.Writer
+	files  *blob.Files  // the blob files of the database
+	values *blob.Writer // writes the new blob file
 	// live are the values that garbage collection rewrites between the entries.
 	live blob.LiveValues
 	// separated are the tables whose values all go into the blob file, and whose keys go into an
@@ -60,6 +60,7 @@ func (w *entryWriter) table(key []byte) (*sstable.Writer, error) {
 	return w.tableFor(kind)
 }
 
+// tableFor returns the SSTable of a kind, and creates it on first use.
 func (w *entryWriter) tableFor(kind sstableKind) (_ *sstable.Writer, err error) {
 	if w.tables[kind] == nil {
 		w.tables[kind], err = w.begin(kind)
@@ -118,7 +119,8 @@ func (w *entryWriter) Relocated(key []byte, at blob.Reference) error {
 	return w.add(key, w.stored)
 }
 
-// Delete adds the deletion of a key.
+// Delete adds the deletion of a key. Like Set, it first writes the values with smaller keys that
+// garbage collection moves.
 func (w *entryWriter) Delete(key []byte) error {
 	if err := w.live.Rewrite(key, w.values, w); err != nil {
 		return err
@@ -133,7 +135,10 @@ func (w *entryWriter) Delete(key []byte) error {
 	return table.Delete(key)
 }
 
-// close completes the files, and registers the blob file. There is always at least one SSTable.
+// close writes the remaining values that garbage collection moves, completes the files, and
+// registers the blob file. There is always at least one SSTable, even if it has only metadata. err
+// is the caller's error so far. If it is not nil, close only closes the files, removes the blob
+// file and returns the error.
 func (w *entryWriter) close(err error) error {
 	if err == nil {
 		err = w.live.Rewrite(nil, w.values, w)

@@ -59,6 +59,8 @@ func (a *arena) grow(n int) error {
 		size = next + n
 	}
 	headroom.Await(size)
+	// A very large entry gets a chunk of its own. attach counts that chunk as full, but alloc has
+	// yet to take the entry from it, so a.next is reset.
 	if size > maxChunk {
 		_, err := a.attach(make([]byte, n))
 		a.next = 0
@@ -92,7 +94,7 @@ func (a *arena) end() int {
 	return (len(a.chunks)-1)<<chunkShift + min(a.next/unit, 1<<chunkShift) // a chunk may be larger than that
 }
 
-// used is the bytes of all chunks but for what is free in the last.
+// used returns the bytes of all chunks, without the free end of the last one.
 func (a *arena) used() int {
 	if len(a.chunks) == 0 {
 		return 0
@@ -106,7 +108,7 @@ func entryAt(chunks [][]byte, ref uint32) entry {
 	return entry(chunks[ref>>chunkShift][int(ref&chunkMask)*unit:])
 }
 
-// refTo is the ref of an entry that begins at a byte of a chunk.
+// refTo returns the ref of the entry at the byte offset at in the chunk with the given index.
 func refTo(chunk, at int) uint32 { return uint32(chunk<<chunkShift | at/unit) }
 
 func roundUp(n int) int { return (n + unit - 1) &^ (unit - 1) }

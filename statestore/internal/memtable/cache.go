@@ -58,16 +58,17 @@ type Cache struct {
 	names  []string // of the tables, by ID
 	cold   ColdTier // nil if memory holds everything
 
-	generation uint32
-	bytes      int // of all shards
-	dirtyBytes int // of the current generation
+	generation uint32 // the current one; the first is 1
+	bytes      int    // of all shards
+	dirtyBytes int    // of the current generation
 	// deletions counts the calls of Table.Delete that have left a tombstone since the last flush.
 	deletions int
 	// walked is the generation of the newest snapshot that also reads entries of older generations.
 	walked       uint32
 	hits, misses int64
-	// loads are the misses that were not prefetched, and so are not followed by a hit. reloads are
-	// the misses that found their key, once the cache has evicted any.
+	// loads counts the accesses to keys that were neither in memory nor prefetched, and so count as
+	// no hit. reloads counts the misses that found their key in the cold tier, once the cache has
+	// evicted any key.
 	loads, reloads int64
 	// round counts the calls of Table.Warm. Each call begins a round, in which the operator
 	// processes the records whose keys that call has prefetched.
@@ -225,7 +226,8 @@ func (c *Cache) MostlyGarbage() bool {
 	return garbage > used/2
 }
 
-// miss counts a lookup in the cold tier.
+// miss counts a lookup in the cold tier. Before the first eviction, a key that is found there comes
+// from a restore, so it does not count as a reload.
 func (c *Cache) miss(found bool) {
 	c.misses++
 	if found && c.evicted {
@@ -245,7 +247,8 @@ func (c *Cache) mayChange(sh *shard, ref, g uint32) bool {
 
 // touch counts a hit and, if entries can be evicted, sets the clock bit of the key. The first use
 // of an entry that Warm loaded for the current records does not set the bit: most keys of a large
-// state must be evicted before they are used again.
+// state must be evicted before they are used again. Such an entry is recognized by the shard's
+// round and by a ref of at least shard.brought.
 func (c *Cache) touch(sh *shard, place int) {
 	c.hits++
 	if slot := sh.index[place]; c.cold != nil && (sh.round != c.round || int(uint32(slot)) < sh.brought) {

@@ -14,7 +14,9 @@ type coldKeys struct {
 	unscanned bool
 	// untracked is true once known was given up. Every miss then asks the cold tier.
 	untracked bool
-	// wasted rises with each test of known that is followed by a lookup, and falls with the others.
+	// wasted measures how little the fingerprints help. It rises by one with each test of known
+	// that finds the key, so that a lookup follows. It falls by testsPerSaving with each test that
+	// saves a lookup.
 	wasted int
 }
 
@@ -29,7 +31,9 @@ const (
 // exist reports whether the cold tier may have a key that is not in memory.
 func (k *coldKeys) exist() bool { return k.known != nil || k.unscanned || k.untracked }
 
-// mayHave reports whether the cold tier may have a value for a key that is not in memory.
+// mayHave reports whether the cold tier may have a value for a key that is not in memory. The
+// fingerprints decide only if they are complete, which they are not until the warm-up has scanned
+// the shard.
 func (k *coldKeys) mayHave(hash uint32) bool {
 	if k.known == nil || k.unscanned {
 		return k.exist()
@@ -44,8 +48,8 @@ func (k *coldKeys) mayHave(hash uint32) bool {
 	return found
 }
 
-// noteCold adds the fingerprints in c.marks to the cold keys of s. It gives up those keys if they
-// take too much memory or save too few lookups.
+// noteCold adds the fingerprints in c.marks to the cold keys of s. It gives up the fingerprints of
+// s if those of all shards take too much memory, or if those of s save too few lookups.
 func (c *Cache) noteCold(s *shard) {
 	k := &s.coldKeys
 	if len(c.marks) == 0 || k.untracked {

@@ -5,6 +5,22 @@
 // out while the owner goroutine keeps changing the tables. With a ColdTier below it the Cache
 // evicts entries and loads them again. Without one it holds the whole state.
 //
+// # Terms
+//
+//   - The owner is the goroutine of the subtask. The background is the goroutine that stores
+//     snapshots.
+//   - The cold tier is the database on disk. A flush writes entries from memory into it.
+//   - An arena is the memory of a shard's entries, in chunks of bytes. A ref is the address of an
+//     entry in the arena, and ref 0 means none (arena.go).
+//   - A slot is one word of a shard's index, with a hash and a ref. A place is the position of a
+//     slot in the index. The slot's clock bit marks a key as recently used.
+//   - The dirty list of a shard has the refs of the entries that changed since the last freeze. A
+//     clean entry was loaded from the cold tier and not changed. Its generation is 0.
+//   - A tombstone is the entry of a deleted key. A dead entry was replaced by another one. Both
+//     count as garbage.
+//   - A delta is a snapshot with the changes of one generation. A full snapshot has the whole
+//     state. Scope lists all kinds.
+//
 // # Why the background needs no lock
 //
 // Every change belongs to a generation, and Freeze ends the current one. An entry records the

@@ -18,11 +18,14 @@ const (
 	flagDead      = 1 << 30
 	flagWide      = 1 << 29
 
+	// The sizes of the two headers, and the offsets of the fields after the generation, in bytes.
 	smallHeader, wideHeader = 8, 16
 	wordAt                  = 4
 	keyLengthAt             = 8
 	valueLengthAt           = 12
 
+	// The widths of the fields in the word of a small header, and their masks, which are also their
+	// largest values. A unit is eight bytes.
 	valueBits, keyBits, unitBits = 11, 10, 8
 	smallValue                   = 1<<valueBits - 1
 	smallKey                     = 1<<keyBits - 1
@@ -32,6 +35,7 @@ const (
 // isSmall reports whether an entry with the given key and value lengths fits the small header.
 func isSmall(key, value int) bool { return key <= smallKey && smallHeader+key+value <= smallUnits*unit }
 
+// entrySize returns the bytes that an entry takes with a key and a value of the given lengths.
 func entrySize(key, value int) int {
 	if isSmall(key, value) {
 		return roundUp(smallHeader + key + value)
@@ -39,7 +43,8 @@ func entrySize(key, value int) int {
 	return roundUp(wideHeader + key + value)
 }
 
-// init writes header and key into entrySize bytes.
+// init writes the header and the key. value is the length of the value, and e must have entrySize
+// bytes.
 func (e entry) init(generation uint32, key []byte, value int) {
 	e.setGeneration(generation)
 	units := entrySize(len(key), value) / unit
@@ -62,6 +67,7 @@ func (e entry) tombstone() bool        { return e.word()&flagTombstone != 0 }
 func (e entry) dead() bool             { return e.word()&flagDead != 0 }
 func (e entry) kill()                  { e.setWord(e.word() | flagDead) }
 
+// size returns the bytes that the entry takes in the arena, including its header and unused room.
 func (e entry) size() int {
 	w := e.word()
 	if w&flagWide != 0 {
@@ -87,7 +93,8 @@ func (e entry) valueAt() (from, length uint32) {
 	return smallHeader + w>>valueBits&smallKey, w & smallValue
 }
 
-// value is capped, so that an append by the caller cannot reach the next entry.
+// value returns the value. Its capacity is capped, so that an append by the caller cannot reach the
+// next entry.
 func (e entry) value() []byte {
 	from, length := e.valueAt()
 	return e[from : from+length : from+length]

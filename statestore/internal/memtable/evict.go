@@ -10,8 +10,9 @@ type eviction struct {
 	grown []tableShard
 	hand  clockHand
 	// stuck records the last eviction pass that ended above the cache limit: the bytes left, and
-	// the flushed generation at that time. spared is true if the pass skipped recently used
-	// entries, in which case another pass may succeed.
+	// the flushed generation at that time. Freeze also sets both, to put eviction off after large
+	// changes. spared is true if the pass skipped recently used entries, in which case another pass
+	// may succeed.
 	stuck struct {
 		bytes   int
 		flushed uint32
@@ -45,7 +46,7 @@ func (c *Cache) Maintain() error {
 	if err := c.shrink(); err != nil {
 		return err
 	}
-	if expired, err := c.expireShard(); expired || err != nil {
+	if expired, err := c.expireShard(); expired || err != nil { // one such rebuild is enough for a call
 		return err
 	}
 	c.shrunk = c.shrunk && int64(c.bytes) > c.Limit()
@@ -65,6 +66,7 @@ func (c *Cache) Maintain() error {
 	}
 	clear(c.grown)
 	c.grown = c.grown[:0]
+	// Without a cold tier, memory has the only copy of each entry, so nothing can be evicted.
 	if c.cold != nil && int64(c.bytes) > c.evictAbove() && !c.futile(c.flushed.Load()) {
 		return c.evict()
 	}
@@ -112,6 +114,8 @@ func (c *Cache) evict() error {
 	return nil
 }
 
+// advance moves the clock hand to the next key group, and returns its table and its shard, which
+// may be nil.
 func (c *Cache) advance() (*Table, *shard) {
 	h := &c.hand
 	h.group++
@@ -122,6 +126,9 @@ func (c *Cache) advance() (*Table, *shard) {
 	return t, t.shards[h.group]
 }
 
+// rebuild rebuilds a shard with the entries that keep selects, and updates the cache's counts of
+// bytes. It then adds the fingerprints of the evicted keys, which keep has left in c.marks, to the
+// shard's cold keys.
 func (c *Cache) rebuild(t *Table, sh *shard, keep keeper) error {
 	before := sh.bytes()
 	c.marks = c.marks[:0]
@@ -143,8 +150,9 @@ func keepAll(sh *shard, flushed uint32) keeper {
 	}
 }
 
-// keepHot also drops entries that the cold tier has and that were not used lately. It lists them
-// for noteCold.
+// keepHot returns the keeper for an eviction. It keeps every entry that is not flushed, because the
+// cold tier lacks it. It keeps a flushed entry only if that exists and was used lately, and with
+// force not even then. It adds the fingerprints of the evicted keys to c.marks, for noteCold.
 func (c *Cache) keepHot(sh *shard, flushed uint32, force bool) keeper {
 	return func(slot uint64, e entry, exists bool) bool {
 		if e.generation() > flushed {

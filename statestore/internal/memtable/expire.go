@@ -29,7 +29,8 @@ func (t *Table) Expire(before int64) {
 	}
 }
 
-// expiredBefore reports whether an entry is as good as deleted.
+// expiredBefore reports whether the entry has a value whose TTL stamp is below the threshold
+// before. Such an entry is as good as deleted. A threshold of 0 means that the table has no TTL.
 func (e entry) expiredBefore(before int64) bool {
 	if before == 0 || e.tombstone() {
 		return false
@@ -55,7 +56,7 @@ func (c *Cache) expireShard() (bool, error) {
 	return false, nil
 }
 
-// sampled is the number of entries that tell whether a shard is worth rebuilding.
+// sampled is about how many slots of the index hasExpired checks.
 const sampled = 64
 
 // hasExpired reports whether a sample of the entries has one that has expired.

@@ -52,7 +52,8 @@ type fetcher struct {
 	values [fetchReaders][]byte
 }
 
-// fetch brings the keys of records into memory that are not there.
+// fetch loads those keys of records from the cold tier that are not in memory. A key that the
+// readers did not get to (see FetchBytes) is left to a single lookup when the operator asks for it.
 func (t *Table) fetch(records []record.Record, group func(*record.Record) record.KeyGroup) error {
 	f := &t.fetcher
 	f.missing, f.keys = f.missing[:0], f.keys[:0]
@@ -87,13 +88,15 @@ func (t *Table) fetch(records []record.Record, group func(*record.Record) record
 	return nil
 }
 
-// want notes a key that is not in memory and may be in the database. It reads no entry, so a key
-// that has the hash of another one is left to a single lookup.
+// want adds a key to fetcher.missing if it is not in memory and the cold tier may have it. It
+// compares only hashes and reads no entry, so a key that has the hash of another one is left to a
+// single lookup.
 func (t *Table) want(group record.KeyGroup, key []byte) {
 	s := t.shard(group)
 	if s == nil || !s.coldKeys.exist() {
 		return
 	}
+	// Note where the entries of this fetch will begin in the arena; see Cache.touch.
 	if s.round != t.cache.round {
 		s.round, s.brought = t.cache.round, s.arena.end()
 	}
@@ -136,7 +139,8 @@ func (f *fetcher) sort() {
 	}
 }
 
-// read looks the keys up, a part of them in each reader.
+// read looks f.keys up in the cold tier. It divides them among several concurrent readers, of which
+// the calling goroutine is the first.
 func (f *fetcher) read(t *Table) error {
 	readers := min(fetchReaders, max(1, len(f.keys)/fetchShare))
 	var errs [fetchReaders]error
@@ -165,7 +169,8 @@ func (c *Cache) yield() {
 	}
 }
 
-// admitLookup adds what the database has for a key, or that it has nothing, as a clean entry.
+// admitLookup adds the result of a lookup to memory as a clean entry. For an absent key it adds an
+// entry with an empty value, and then turns that into a tombstone.
 func (t *Table) admitLookup(w *Lookup) error {
 	place, _ := w.shard.find(w.hash, w.Key)
 	if _, err := t.admit(w.shard, place, w.hash, w.Key, w.Value); err != nil || w.Found {

@@ -11,7 +11,8 @@ import (
 // bucket lists the other 16 in ascending order. Unlike a Bloom filter, the set can therefore grow
 // without its keys. With 100,000 keys in the set, it also seems to have 0.6% of all others.
 type fingerprints struct {
-	// rests has all buckets, and starts has the index at which each begins.
+	// rests has the lower 16 bits of all fingerprints, bucket after bucket. starts has the index in
+	// rests at which each bucket begins, and finally the length of rests.
 	rests  []uint16
 	starts [buckets + 1]uint32
 }
@@ -47,7 +48,7 @@ func (k *fingerprints) has(mark uint32) bool {
 	return at < len(bucket) && bucket[at] == rest
 }
 
-// add adds fingerprints, and overwrites the slice.
+// add adds the fingerprints in marks that the set does not have yet. It overwrites marks.
 func (k *fingerprints) add(marks []uint32) {
 	marks = slices.DeleteFunc(marks, k.has)
 	slices.Sort(marks)
@@ -71,6 +72,7 @@ func (k *fingerprints) add(marks []uint32) {
 		from = at
 	}
 
+	// Each bucket begins later by the number of new fingerprints in the buckets before it.
 	below := 0
 	for bucket := range k.starts {
 		for below < len(marks) && int(marks[below]>>restBits) < bucket {

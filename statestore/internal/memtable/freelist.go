@@ -21,8 +21,8 @@ type freeEntry struct{ ref, size uint32 }
 // appended at the end, so a snapshot keeps the list as it was.
 type freeList struct {
 	list []freeEntry
-	// reusable is how many were there at the last freeze. The snapshot of that freeze does not read
-	// them, but those before may.
+	// reusable is how many entries at the front of list were already free at the last freeze. The
+	// snapshot of that freeze does not read them, but earlier snapshots may.
 	reusable int
 }
 
@@ -33,8 +33,9 @@ func (c *Cache) mayReuse() bool {
 	return c.persisted.Load()+1 >= last
 }
 
-// reuse makes an entry without a generation out of the oldest reusable free entry, or returns ref
-// 0. The caller checks mayReuse first.
+// reuse takes the oldest reusable free entry, and makes it a new entry for key with generation 0
+// and a zeroed value of the given length. It returns ref 0 if there is no such entry, or if that
+// entry has another size. The caller checks mayReuse first.
 func (s *shard) reuse(key []byte, value int) (ref uint32, e entry) {
 	if s.freed.reusable == 0 {
 		return 0, nil
@@ -62,7 +63,7 @@ func (p frozenShard) walk(f func(ref uint32, e entry)) {
 	for i, chunk := range p.chunks {
 		at := 0
 		if i == 0 {
-			at = unit
+			at = unit // ref 0 is never handed out
 		}
 		if i == len(p.chunks)-1 {
 			chunk = chunk[:p.next]

@@ -33,11 +33,11 @@ type Frozen struct {
 	cache      *Cache
 	generation uint32
 	scope      Scope
-	bytes      int
-	tables     []string
-	expired    []int64
-	shards     []frozenShard
-	groups     layout.GroupSet
+	bytes      int             // the size of the generation's changes
+	tables     []string        // the names, by table ID
+	expired    []int64         // the thresholds of Table.Expire, by table ID
+	shards     []frozenShard   // only those that the scope needs
+	groups     layout.GroupSet // the key groups in which any table has a shard
 	// dirtyLimit is a copy of the configured limit on unpersisted changes. Only the owner goroutine
 	// may read the original.
 	dirtyLimit int64
@@ -56,7 +56,7 @@ type frozenShard struct {
 	refs    []uint32    // entries that the generation changed
 	freed   []freeEntry // entries that were replaced
 	index   []uint64    // all entries; set for Everything only
-	hasCold bool        // as in shard
+	hasCold bool        // the cold tier may hold keys of the shard
 }
 
 // Freeze ends the current generation and returns a view of it. Its cost depends on the number of
@@ -67,7 +67,7 @@ func (c *Cache) Freeze(scope Scope) *Frozen {
 	c.spare.Lock()
 	f.shards, c.spare.shards = c.spare.shards, nil
 	c.spare.Unlock()
-	if scope != Changes {
+	if scope != Changes { // the view also reads entries of older generations
 		c.walked = c.generation
 	}
 	flushed, slack := c.flushed.Load(), 0
@@ -86,7 +86,8 @@ func (c *Cache) Freeze(scope Scope) *Frozen {
 			}
 		}
 	}
-	f.tombstones = min(f.tombstones, c.deletions) // the others are flushed
+	// Only deletions since the last flush can have left a tombstone that the cold tier lacks.
+	f.tombstones = min(f.tombstones, c.deletions)
 	if scope == Flush {
 		c.deletions = 0
 	}
@@ -102,6 +103,8 @@ func (c *Cache) Freeze(scope Scope) *Frozen {
 	return f
 }
 
+// count adds a shard to the estimates of live bytes and of tombstones. A tombstone matters only if
+// the cold tier may have its key.
 func (f *Frozen) count(sh *shard) {
 	f.liveBytes += max(sh.arena.used()-sh.garbage, 0)
 	if sh.hasCold {
@@ -123,7 +126,8 @@ func (f *Frozen) Thresholds() []int64 { return f.expired }
 func (f *Frozen) Scope() Scope { return f.scope }
 
 // freeze captures the shard and starts a new dirty list. It reports whether the snapshot needs the
-// shard.
+// shard. Changes needs a shard that this generation has changed. Unflushed and Flush need one that
+// has changed since the generation flushed. Everything also needs any shard with a live key.
 func (s *shard) freeze(generation uint32, scope Scope, flushed uint32) (p frozenShard, needed bool) {
 	p = frozenShard{chunks: s.arena.chunks, next: s.arena.next, refs: s.dirty, freed: s.freed.list, hasCold: s.hasCold}
 	needed = len(s.dirty) > 0
@@ -133,6 +137,8 @@ func (s *shard) freeze(generation uint32, scope Scope, flushed uint32) (p frozen
 	switch scope {
 	case Unflushed, Flush:
 		needed = s.changed > flushed
+		// A flush puts keys of the shard into the cold tier, so later deletions must keep their
+		// tombstones.
 		s.hasCold = s.hasCold || needed && scope == Flush
 	case Everything:
 		p.index, s.walker = s.index, generation
@@ -183,7 +189,8 @@ func (f *Frozen) MarkRead() {
 // MarkFlushed declares that the cold tier has all entries of the view, so that they may be evicted.
 func (f *Frozen) MarkFlushed() { f.cache.flushed.Store(f.generation) }
 
-// Release ends the use of the view and implies MarkRead. Call it once.
+// Release ends the use of the view and implies MarkRead. Call it once. During a hold (hold.go), the
+// changes of the view keep counting toward the dirty limit.
 func (f *Frozen) Release() {
 	c := f.cache
 	if c.hold.active {

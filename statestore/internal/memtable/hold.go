@@ -40,8 +40,9 @@ func (f *Frozen) EndHold() {
 	c.persisted.Store(c.hold.read)
 }
 
-// FitsHold reports whether the view may be released during a hold. If not, the hold must end first,
-// because too little of the dirty limit would remain for new changes.
+// FitsHold reports whether the view may be released during a hold: the changes released during the
+// hold must stay below three quarters of the dirty limit. If not, the hold must end first, because
+// too little of that limit would remain for new changes.
 func (f *Frozen) FitsHold() bool {
 	return f.cache.hold.bytes.Load()+int64(f.bytes) < f.dirtyLimit/4*3
 }

@@ -21,8 +21,8 @@ func (s *shard) noteOutgrown(ref uint32, size int) {
 
 func (s *shard) forgetOutgrown(i int) { s.outgrown = append(s.outgrown[:i], s.outgrown[i+1:]...) }
 
-// takeOutgrown gives key the largest outgrown entry with room for least to most bytes of value. It
-// returns ref 0 if there is none. The value is not cleared.
+// takeOutgrown gives key the largest outgrown entry whose room for a value is between least and
+// most bytes. It returns ref 0 if there is none. The value is not cleared.
 func (s *shard) takeOutgrown(key []byte, least, most int) (ref uint32, e entry) {
 	best, size, limit := -1, entrySize(len(key), least)-1, entrySize(len(key), most)
 	for i, free := range s.outgrown {
@@ -50,10 +50,11 @@ func (s *shard) takeOutgrown(key []byte, least, most int) (ref uint32, e entry) 
 	return ref, e
 }
 
-// outgrow gives a key a new entry in place of one of the current generation, whose value grows by
-// growth bytes, to size. The old value stays readable until the next call. It reuses an outgrown
-// entry if one fits. Otherwise it allocates one with spare capacity (splice.go), unless the value
-// grows by so much that the same growth would not fit into its share again.
+// outgrow gives the key at place a larger entry. Its old entry is of the current generation, and
+// its value grows by growth bytes to a length of size. The old value stays readable until the next
+// call. outgrow reuses an outgrown entry if one fits. Otherwise it allocates one with spare
+// capacity (splice.go). It adds none if growth exceeds size divided by spareShare, because the
+// spare capacity could not hold the same growth again.
 func (t *Table) outgrow(s *shard, place int, hash uint32, size, growth int) (fresh entry, err error) {
 	ref := uint32(s.index[place])
 	old := s.arena.entry(ref)

@@ -52,6 +52,8 @@ func (t *Table) Warm(records []record.Record, group func(*record.Record) record.
 	missed := t.cache.misses - w.misses
 	w.misses = t.cache.misses
 	t.cache.round++
+	// Each miss earns fetchWorth records of credit, and each record of the last call spends one. So
+	// batched fetches go on while more than one in fetchWorth records misses.
 	w.credit = min(max(w.credit+missed*fetchWorth-int64(w.ahead), 0), maxFetchCredit)
 	switch {
 	case t.Fetching():
@@ -72,7 +74,8 @@ func (t *Table) Warm(records []record.Record, group func(*record.Record) record.
 // of the store had many misses before it.
 func (t *Table) Fetching() bool { return t.prefetcher.credit > 0 }
 
-// touchAll asks for the slots of at most prefetchAhead keys, and then for the entries.
+// touchAll prefetches the index slots of at most prefetchAhead keys into the CPU caches, and then
+// their entries. It remembers the places for locate.
 func (t *Table) touchAll(records []record.Record, group func(*record.Record) record.KeyGroup) {
 	w, n := &t.prefetcher, t.touchSlots(records, group)
 	for i, s := range w.shards[:n] {
@@ -82,7 +85,7 @@ func (t *Table) touchAll(records []record.Record, group func(*record.Record) rec
 	w.next, w.placed = 0, n
 }
 
-// prefetchFor asks for n bytes of the entry at a place. If the place is free, it asks for the
+// prefetchFor prefetches n bytes of the entry at a place. If the place is free, it prefetches the
 // memory that a new entry will take.
 func (s *shard) prefetchFor(place, n int) {
 	var b []byte
@@ -93,7 +96,7 @@ func (s *shard) prefetchFor(place, n int) {
 	}
 	switch {
 	case len(b) == 0:
-	case n <= 32:
+	case n <= 32: // half a cache line
 		prefetch.At(&b[0])
 	default:
 		prefetch.All(b[:min(len(b), n+32)]) // on average, an entry starts in the middle of a cache line
@@ -121,7 +124,9 @@ func (t *Table) locate(s *shard, key []byte) (place int, hash, ref uint32) {
 	return place, hash, ref
 }
 
-// touchSlots asks for the slots of at most prefetchAhead keys, and returns their number.
+// touchSlots prefetches the index slots for at most prefetchAhead records, and notes their shards
+// and hashes in the prefetcher. It skips records without a key or a shard, and returns the number
+// of the others.
 func (t *Table) touchSlots(records []record.Record, group func(*record.Record) record.KeyGroup) (n int) {
 	w := &t.prefetcher
 	for i := range records {
@@ -138,7 +143,7 @@ func (t *Table) touchSlots(records []record.Record, group func(*record.Record) r
 	return n
 }
 
-// shard returns that of a key group, nil where there is none.
+// shard returns the shard of a key group, or nil if there is none.
 func (t *Table) shard(group record.KeyGroup) *shard {
 	if uint(group) >= uint(len(t.shards)) {
 		return nil

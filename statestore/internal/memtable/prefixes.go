@@ -12,7 +12,8 @@ import (
 const sampledSlots = 2048
 
 // SharedKeyBytes estimates how many bytes the unflushed keys would share with their predecessors in
-// sorted order. It leaves out the first overhead bytes that each key shares.
+// sorted order. It leaves out the first overhead bytes that each key shares. The shard with the
+// most keys stands for all shards of its table.
 func (c *Cache) SharedKeyBytes(overhead int) (total int64) {
 	for _, t := range c.tables {
 		shards := slices.DeleteFunc(slices.Clone(t.shards), func(s *shard) bool { return s == nil })
@@ -29,8 +30,9 @@ func (c *Cache) SharedKeyBytes(overhead int) (total int64) {
 	return total
 }
 
-// sharedPerKey returns the mean of SharedKeyBytes over a sample of the live keys. The index is in
-// the order of hashes, so its first slots are a random sample.
+// sharedPerKey estimates the bytes that a live key of the shard shares with its predecessor in
+// sorted order, beyond the first overhead bytes. A flushed key counts as sharing nothing. The index
+// is in the order of hashes, so its first slots are a random sample.
 func (s *shard) sharedPerKey(flushed uint32, overhead int) float64 {
 	var unflushed [][]byte
 	live := 0

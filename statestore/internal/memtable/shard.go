@@ -24,13 +24,14 @@ type shard struct {
 	rebuildAt int
 	// dirty lists the entries of the current generation in the order in which they were first changed.
 	dirty []uint32
-	// spare is the dirty list of the generation in the field changed. Its memory is reused once
-	// that generation is persisted.
+	// spare is the dirty list from the last freeze, or nil. Its memory is reused once the
+	// generation in the field changed is persisted.
 	spare []uint32
 	freed freeList
 	// outgrown lists dead entries of the current generation that Splice may reuse, oldest first.
 	outgrown []freeEntry
-	// frozen is the first ref that no snapshot has.
+	// frozen is the end of the arena at the last freeze. No snapshot has an entry at or after that
+	// ref.
 	frozen int
 	// Table.Warm loads the keys of the next records from the cold tier. round is the Cache.round of
 	// the last such call that concerned this shard, and the entries that it loaded have a ref of at
@@ -107,7 +108,8 @@ func (s *shard) set(place int, hash, ref, persisted uint32) {
 	s.index[place] = s.index[place]&clockBit | uint64(hash)<<32 | uint64(ref)
 }
 
-// reserve makes sure that one more key fits, and tells whether the index was replaced.
+// reserve grows the index if one more key would make it over three quarters full. It reports
+// whether the index was replaced, which invalidates all places.
 func (s *shard) reserve() bool {
 	if (s.used+1)*4 <= len(s.index)*3 {
 		return false
@@ -135,6 +137,7 @@ func newIndex(slots int) []uint64 {
 	return index[:cap(index)]
 }
 
+// free returns the first free place at or after the home of hash.
 func (s *shard) free(hash uint32) int {
 	i := s.home(hash)
 	for s.index[i] != 0 {
@@ -196,6 +199,7 @@ func (s *shard) rebuild(t *Table, keep keeper) (trimmed int, err error) {
 		}
 		e := s.arena.entry(uint32(slot))
 		exists := !e.tombstone() && !e.expiredBefore(t.expired)
+		// The first loop has copied the entries of the current generation.
 		if e.generation() == generation || !keep(slot, e, exists) {
 			continue
 		}
@@ -225,8 +229,10 @@ func (s *shard) mayMove(c *Cache, ref uint32, e entry) bool {
 	return len(e) > maxChunk && c.mayChange(s, ref, e.generation())
 }
 
-// adopt adds a copy of an entry with room for a value of room bytes, or a tombstone in its place.
-// A movable entry keeps its chunk, because copies of large entries outrun the garbage collector.
+// adopt adds an entry of the old shard to s, the new shard of a rebuild, and returns its ref. If
+// exists is true, it copies e, with capacity for a value of room bytes. Otherwise it adds a
+// tombstone for the key. movable is the result of mayMove. Such an entry keeps its chunk if its
+// size stays the same, because copies of large entries outrun the garbage collector.
 func (s *shard) adopt(hash uint32, e entry, room int, exists, movable bool) (ref uint32, err error) {
 	if !exists {
 		room = 0
@@ -245,7 +251,7 @@ func (s *shard) adopt(hash uint32, e entry, room int, exists, movable bool) (ref
 	s.used++
 	if exists {
 		switch {
-		case moves:
+		case moves: // the attached chunk already holds the entry
 		case size == e.size():
 			copy(b, e[:size])
 		default:

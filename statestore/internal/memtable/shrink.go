@@ -14,12 +14,13 @@ const (
 	shrinkStep = 8 << 20
 )
 
-// shrinking is the state of that work.
+// shrinking is the state that the removal of slack keeps between calls.
 type shrinking struct {
 	// oversized are the shards that wait for a rebuild.
 	oversized []tableShard
-	// pinned is the slack that the last rebuilds have left, such as unflushed tombstones. It does not
-	// count while the flushed generation is still pinnedAt.
+	// pinned is the slack that the last rebuilds could not free, such as unflushed tombstones.
+	// pinnedAt is the flushed generation at that time. Until the next flush, that slack is no
+	// reason for another rebuild.
 	pinned   int
 	pinnedAt uint32
 }
@@ -27,7 +28,10 @@ type shrinking struct {
 // slack returns the garbage of the shard, and the part of its index that the live keys do not need.
 func (s *shard) slack() int { return s.garbage + 8*max(len(s.index)-2*s.live-minIndex, 0) }
 
-// planShrink lists the oversized shards if that is due. slack is the sum over all shards.
+// planShrink lists the shards that are over a quarter slack, if shrinking is due. The parameter
+// slack is the sum over all shards. Shrinking is due if the last list is done, and the slack that
+// is not pinned exceeds half of the tables' memory, minSlack, and what the next slackGenerations
+// generations would use.
 func (c *Cache) planShrink(slack int) {
 	if flushed := c.flushed.Load(); flushed != c.pinnedAt {
 		c.pinned, c.pinnedAt = 0, flushed

@@ -37,9 +37,11 @@ func (f *Frozen) WriteSorted(w Sink, wanted func(record.KeyGroup) bool) error {
 
 // sorter sorts the unflushed entries of one shard at a time.
 type sorter struct {
-	flushed uint32
+	flushed uint32 // the newest generation that the cold tier has
 	// generation is that of the snapshot.
-	generation   uint32
+	generation uint32
+	// order lists the entries being sorted. spare is scratch memory of the radix sort, and key of
+	// the key that the Sink gets.
 	order, spare []sortable
 	key          []byte
 }
@@ -55,6 +57,7 @@ type sortable struct {
 
 func (s sortable) key(chunks [][]byte) []byte { return entryAt(chunks, s.ref).key() }
 
+// write gives w the unflushed entries of one shard in key order, and a deletion for each tombstone.
 func (o *sorter) write(w Sink, p frozenShard) error {
 	o.gather(p)
 	o.sort(p.chunks)
@@ -108,6 +111,8 @@ func (o *sorter) sortPart(part []sortable, chunks [][]byte, rounds int) {
 	}
 
 	differ := setWords(part, chunks)
+	// Use a comparison sort if the part is small, if the words cannot tell its keys apart, or if
+	// the recursion is too deep.
 	if len(part) < radixFrom || differ == 0 || rounds == 0 {
 		slices.SortFunc(part, func(a, b sortable) int {
 			if a.word != b.word {

@@ -19,9 +19,9 @@ func spareFor(key, value int) int {
 // Splice replaces the bytes [from, to) of an existing value with a copy of insert, which must not be
 // memory of the table. It works in place unless a snapshot reads the value or its entry is too small.
 //
-// A value that grows after another change in the same generation gets spare capacity, unless one
-// more such change would exceed its share. That capacity counts as memory of the cache, and a rebuild
-// removes it unless the value has moved recently.
+// A value that outgrows its entry after another change in the same generation gets spare capacity,
+// unless this one change is over a third of its new length (spareShare). That capacity counts as
+// memory of the cache, and a rebuild removes it unless the value has moved recently.
 func (t *Table) Splice(group record.KeyGroup, key []byte, from, to int, insert []byte) error {
 	s, err := t.writable(group)
 	if err != nil {
@@ -44,13 +44,15 @@ func (t *Table) Splice(group record.KeyGroup, key []byte, from, to int, insert [
 		return fmt.Errorf("%s: cannot replace the bytes %d to %d of a value of %d bytes", t, from, to, len(old))
 	}
 	size := len(old) - (to - from) + len(insert)
+	// free is true if no snapshot reads the entry.
 	if free := t.cache.mayChange(s, ref, e.generation()); free && size <= e.room() {
 		t.markDirty(s, ref, e)
 	} else {
 		if e.generation() == t.cache.generation {
 			e, err = t.outgrow(s, place, hash, size, size-len(old))
 		} else {
-			// update would ask mayChange again, and clear old if the snapshot has ended in between.
+			// Table.update is not used here. It would ask mayChange again, and could clear the old
+			// value if the snapshot has ended in between.
 			e, err = t.relocate(s, place, hash, size, free)
 		}
 		if err != nil {

@@ -19,8 +19,8 @@ type Table struct {
 	shards     []*shard // by key group; nil where nothing was stored
 	prefetcher prefetcher
 	fetcher    fetcher
-	// expired is what Expire was given; toExpire is the number of shards still to be checked
-	// against it.
+	// expired is the threshold of Expire: entries with a TTL stamp below it count as deleted.
+	// toExpire is the number of shards still to be checked against it.
 	expired  int64
 	toExpire int
 }
@@ -63,6 +63,8 @@ func (t *Table) Put(group record.KeyGroup, key, value []byte) error {
 		to, _, err = t.insert(s, place, hash, group, key, len(value), false)
 	} else {
 		t.cache.touch(s, place)
+		// An entry of the current generation is already on the dirty list, and no snapshot reads
+		// it.
 		if e := s.arena.entry(ref); e.generation() == t.cache.generation && !e.tombstone() && len(value) <= e.room() {
 			e.resize(len(value)) // update would also clear what is overwritten here
 			copy(e.value(), value)
@@ -105,6 +107,7 @@ func (t *Table) Delete(group record.KeyGroup, key []byte) error {
 		if !s.coldKeys.mayHave(hash) {
 			return nil
 		}
+		// The cold tier may have the key, so memory needs an entry that can become a tombstone.
 		if _, _, err := t.insert(s, place, hash, group, key, 0, false); err != nil {
 			return err
 		}
@@ -145,7 +148,8 @@ func (t *Table) Changed(group record.KeyGroup, f func(key, value []byte) error) 
 	return nil
 }
 
-// writable returns the shard of group.
+// writable returns the shard of group, and creates it on first use. It fails for a key group that
+// the store does not own.
 func (t *Table) writable(group record.KeyGroup) (*shard, error) {
 	if uint(group) < uint(len(t.shards)) {
 		if s := t.shards[group]; s != nil {
@@ -205,6 +209,7 @@ func (t *Table) insert(s *shard, place int, hash uint32, group record.KeyGroup, 
 func (t *Table) update(s *shard, place int, hash, ref uint32, size int) (value []byte, found bool, err error) {
 	e := s.arena.entry(ref)
 	found = !e.tombstone()
+	// A key that was deleted in this generation is written again, so its tombstone goes.
 	if !found && e.generation() == t.cache.generation {
 		s.buried -= entrySize(len(e.key()), 0)
 	}
@@ -254,6 +259,7 @@ func (t *Table) relocate(s *shard, place int, hash uint32, size int, free bool) 
 // entry, which is then marked dead. Otherwise it goes on the free list.
 func (t *Table) replace(s *shard, ref uint32, size int, free bool) (to uint32, fresh entry, err error) {
 	e := s.arena.entry(ref)
+	// A copy that adds an entry to the free list tries to take one from there (freelist.go).
 	if !free && t.cache.mayReuse() {
 		to, fresh = s.reuse(e.key(), size)
 	}
@@ -293,6 +299,8 @@ func (t *Table) newEntry(s *shard, key []byte, size int) (ref uint32, e entry, e
 	return ref, entry(b), nil
 }
 
+// markDirty moves an entry into the current generation and onto the dirty list, unless it is there
+// already. No snapshot may be reading the entry.
 func (t *Table) markDirty(s *shard, ref uint32, e entry) {
 	if e.generation() == t.cache.generation {
 		return
@@ -307,7 +315,8 @@ func (t *Table) markDirty(s *shard, ref uint32, e entry) {
 	t.cache.dirtyBytes += e.size()
 }
 
-// load brings a key from the cold tier into memory as a clean entry.
+// load brings a key from the cold tier into memory as a clean entry. It returns the value, and
+// reports whether the key exists. place is the free place that find has returned for the key.
 func (t *Table) load(s *shard, place int, hash uint32, group record.KeyGroup, key []byte) ([]byte, bool, error) {
 	t.cache.loads++
 	if !s.coldKeys.mayHave(hash) {

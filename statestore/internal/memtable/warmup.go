@@ -20,8 +20,8 @@ const warmUpKeys = 1024
 
 // warmUp is what is left to load.
 type warmUp struct {
-	groups []tableGroup
-	// next is the key to go on with in the first of groups, nil at its begin.
+	groups []tableGroup // the shards that are not scanned to their end
+	// next is the key at which the scan of groups[0] continues, or nil to begin with its first key.
 	next []byte
 	// keysOnly is true once memory has been three quarters full.
 	keysOnly bool
@@ -68,6 +68,7 @@ func (c *Cache) WarmUp() (more bool, err error) {
 	}
 
 	keys := &at.table.shards[at.group].coldKeys
+	// The shard has given up its fingerprints (coldkeys.go), and there is no room for values.
 	if r.keysOnly && keys.untracked {
 		c.abandonWarmUp()
 		return false, nil

@@ -18,7 +18,8 @@ func (f *Frozen) WriteAll(w *snapfile.Writer) error { return f.write(w, f.writeA
 func (f *Frozen) WriteChanges(w *snapfile.Writer) error { return f.write(w, writeChanges) }
 
 // WriteUnflushed adds the entries that the cold tier does not have to w, in memory order. The scope
-// must be Unflushed. A tombstone is left out if the cold tier has no key of its shard.
+// must be Unflushed. A tombstone is left out if the cold tier has no key of its shard, because
+// there is then no older value for it to hide.
 func (f *Frozen) WriteUnflushed(w *snapfile.Writer) error {
 	flushed := f.cache.flushed.Load()
 	return f.write(w, func(w *snapfile.Writer, p frozenShard) (err error) {
@@ -58,8 +59,11 @@ func (f *Frozen) writeAll(w *snapfile.Writer, p frozenShard) error {
 	return nil
 }
 
+// writeChanges adds the entries on the dirty list of a shard to w. It skips a dead entry, because
+// the entry that replaced it is on the list too.
 func writeChanges(w *snapfile.Writer, p frozenShard) error {
 	refs := p.refs
+	// This is a bug that only test builds plant, to show that the checks find a lost change.
 	if planted.Is(planted.LoseDelta) && len(refs) > 0 {
 		refs = refs[:len(refs)-1]
 	}
