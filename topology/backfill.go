@@ -44,9 +44,13 @@ func ConvertAll(
 // is built.
 func (p *Plan) SetBackfill(work *Backfill) error { return p.inner().SetBackfill(work) }
 
-// BackfillInFlight returns files without the destinations whose records a new backfill replaces. A
-// destination whose records it can neither replace nor use gets a name that no plan has. The
-// destinations also follow the steps that gain or lose a sorted copy.
+// BackfillInFlight returns a copy of files, the in-flight records of a checkpoint, with their
+// destinations adapted to an edit. A destination names the step or the output that gets the records
+// after the restore.
+//
+// A destination is removed if a new backfill replaces its records. If the records can be neither
+// replaced nor used, it gets a name that no plan has, so that the restore does not deliver them.
+// inflight.Redirect has the other rules, as for steps that gain or lose a sorted copy.
 func BackfillInFlight(transitions []Transition, files []record.InFlight) []record.InFlight {
 	list := migrate.Decisions(transitions)
 	files = slices.Clone(files)

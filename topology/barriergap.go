@@ -35,6 +35,7 @@ func (g *Graph) HasAsync() bool {
 	return slices.ContainsFunc(g.inner().Operators, func(o dag.OperatorNode) bool { return o.Compiled.Async })
 }
 
+// retriesKeys reports whether the events of a key can wait in the state of o for a retry.
 func retriesKeys(o dag.OperatorNode) bool {
 	state, ok := o.Compiled.State.(interface{ RetriesKeys() bool })
 	return ok && state.RetriesKeys()

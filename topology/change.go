@@ -54,15 +54,16 @@ func StoredWatermarks(positions []record.Position) map[string]int64 {
 	return setup.StoredWatermarks(positions)
 }
 
-// AfterKafkaTime stands in StartingWatermarks for a source that gains event time while operators have
-// stored its Kafka timestamps. Its clock continues from those.
+// AfterKafkaTime is a marker that StartingWatermarks returns instead of a time. It is for a source
+// that gains event time while operators have stored its Kafka timestamps. The clock of that source
+// continues from those timestamps.
 const AfterKafkaTime = setup.AfterKafkaTime
 
 // StartingWatermarks returns the watermark at which each source of b must start that has none in the
 // stored positions. Such a source may feed an operator that continues with its state, and that
 // operator may have closed windows up to the watermark of any source that fed it before. A source
-// that feeds only new operators is left out: it starts as in a new job. One that loses its event time
-// before a TTL starts at record.NoTime. The result is never nil.
+// that feeds only new operators is left out: it starts as in a new job. A source that loses its
+// event time and feeds an operator with a TTL starts at record.NoTime. The result is never nil.
 func StartingWatermarks(b *Blueprint, transitions []Transition, positions []record.Position) map[string]int64 {
 	return setup.StartingWatermarks(b, migrate.Decisions(transitions), positions)
 }
@@ -132,7 +133,8 @@ func RemovedArrivalSteps(before, now *Blueprint) []string {
 	return waiting.RemovedArrivalSteps(before, now)
 }
 
-// LosesQueue reports whether t gives up a removed step that stores only waiting records.
+// LosesQueue reports whether t gives up a sorting step (NAME.order) that is removed or has lost its
+// topic. Such a step stores only waiting records, so the loss needs no consent if it is empty.
 func LosesQueue(t *Transition) bool { return waiting.LosesQueue(migrate.Decision(t)) }
 
 // Forwards reports whether records that wait in the stored state of t must be sent on to another

@@ -27,5 +27,17 @@
 //
 // Each phase of the compiler is an internal package; see docs/internals/compiler.md. Many files
 // here only pass on the names of those packages to the runtime and the commands, which cannot
-// import them. internal/compile/doc.go defines their terms.
+// import them. internal/compile/doc.go defines their terms. These recur here:
+//
+//   - An edit is a restart with a changed pipeline. The blueprint, or stored plan, describes the
+//     pipeline in a checkpoint. A transition tells what an edit does to the state of one step. The
+//     step continues if it keeps that state.
+//   - An entry is one key and value in the stored state of a step.
+//   - A reader is an operator or a sink that takes the results of a source or an operator.
+//   - A repair is a rebuild or a rollback: the job replays its input and corrects its outputs.
+//   - A sorted copy is a second run of some steps, for the readers that need the order of time. The
+//     other readers get the results at once.
+//   - A star is several foreign-key joins of one table that store the rows of that table only once.
+//   - A "program" that changes a graph is a Go program that embeds Weir, and sets the exported
+//     fields of a [Graph] after compiling.
 package topology

@@ -105,7 +105,7 @@ func (e *exceptions) source(g *dag.Graph, s *dag.SourceNode) {
 }
 
 // reachesImmediateStep reports whether a step that could sort takes the records of s, or their
-// results, as they arrive.
+// results, as they arrive. One pass suffices, because the operators are in topological order.
 func reachesImmediateStep(g *dag.Graph, s *dag.SourceNode) bool {
 	reached, found := map[string]bool{s.Name: true}, s.Pace.ImmediateRows
 	for i := range g.Operators {

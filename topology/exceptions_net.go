@@ -61,10 +61,14 @@ func (e *exceptions) delays(g *dag.Graph, feeds map[string]bool) {
 		retries := o.Spec != nil && verb.Arg{Items: o.Spec.Args}.Get("retry").Given()
 		e.addIf(retries, "call", path,
 			"An event that waits for the retry of its key may reach a later transaction than the record's other effects.")
+		// Records wait in two places. An operator with state sorts its timed input, unless it has
+		// order: arrival or no reader needs the order (Immediate). The table that stores its results
+		// (Rows) sorts their changes, unless no reader needs that order (ImmediateRows).
 		sorts := o.In.Timed && o.Keyed && !o.Compiled.Arrival && !o.Pace.Immediate
 		e.addIf(sorts || o.Out.Timed && o.Rows != nil && !o.Pace.ImmediateRows, "watermark", path, waits)
 	}
 
+	// Of the sources, only a table with event time holds records back, while it sorts its changes.
 	for i := range g.Sources {
 		s := &g.Sources[i]
 		e.addIf(feeds[s.Name] && s.Rows != nil && s.Shape.Timed && !s.RowsOnArrival(), "watermark", "sources."+s.Name, waits)

@@ -8,10 +8,13 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// A source with the key file reads a table from a file instead of a topic. The names of this file
+// give the runtime access to those tables.
+
 // FileSource tells how the file of a source becomes a table.
 type FileSource = filetable.Source
 
-// FileTable is one content of such a file.
+// FileTable is the table that one version of such a file yields. It is immutable.
 type FileTable = filetable.Table
 
 // FileError is a mistake in the content of such a file.

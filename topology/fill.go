@@ -7,7 +7,10 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// FillProperty describes the key of a source whose value is SourceSpec.Fill.
+// A source with the key fill has the job itself write the source's topic, once, with rows from
+// constants, files or a database table. The job then reads that topic like any other.
+
+// FillProperty describes the key fill of a source. SourceSpec.Fill holds its value.
 func FillProperty() verb.Property { return fillkeys.Property() }
 
 // Fills returns, by topic, the rows that the job writes once before it reads them.

@@ -9,16 +9,21 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// Delivery tells where the records of a sink's topic are posted.
+// Delivery names the HTTP service to which the job posts the records of a sink's topic.
 type Delivery = dag.Delivery
 
-// Graph is a checked pipeline: every name is resolved, every expression compiled. Operators are in topological order.
+// Graph is a checked pipeline: every name is resolved, every expression compiled. Operators are in
+// topological order.
+//
+// The exported fields are the public view of the compiler's own graph, which has more detail. A Go
+// program may change them before it makes a plan.
 type Graph struct {
 	Job       string
 	Sources   []SourceNode
 	Operators []OperatorNode
 	Sinks     []SinkNode
 
+	// compiled is the graph as the compiler made it. It is nil if a program has built the Graph itself.
 	compiled *dag.Graph
 	// wiring has the compiled values of the fields on which the plan depends. They show whether a
 	// program has changed the graph since.
@@ -79,7 +84,7 @@ type OperatorNode = dag.OperatorView
 // SinkNode is a topic to write.
 type SinkNode = dag.SinkView
 
-// SinkInput is what a sink does to one stream.
+// SinkInput describes how a sink prepares the records of one of its input streams.
 type SinkInput = dag.InputView
 
 // KeyChange gives records a new key.
@@ -176,7 +181,8 @@ func (g *Graph) HasPatterns() bool {
 	return slices.ContainsFunc(g.Sources, func(s SourceNode) bool { return s.TopicPattern != "" })
 }
 
-// Delivering returns the sinks that deliver. No two of them have the same topic.
+// Delivering returns the sinks with the key deliver, whose records the job also posts to a service.
+// No two of them have the same topic.
 func (g *Graph) Delivering() (sinks []*SinkNode) {
 	for i := range g.Sinks {
 		if g.Sinks[i].Deliver != nil {

@@ -12,7 +12,8 @@ import (
 // timestamps in milliseconds, or with lookups that keep the order of a key. They give the same kind
 // of results, but store different state. This file picks the form that fits a job's stored state.
 
-// ScriptForm is a form in Spec.Reordering, Spec.InKeyOrder and Spec.InMillis. It is for Weir's commands.
+// ScriptForm is one such form before it is compiled, as Spec.Reordering, Spec.InKeyOrder and
+// Spec.InMillis hold it. It is for Weir's commands.
 type ScriptForm = written.Form
 
 // GraphFor returns the graph that continues from a stored plan, which is empty for a new job. The result
@@ -131,6 +132,7 @@ func disruption(g *Graph, stored []byte) []int {
 
 	var losing, emptied int
 	for _, t := range Compare(before, g.Blueprint(), func(string) bool { return false }) {
+		// From is "" for a new step, which has no state to lose. To is "" for a removed one.
 		if t.From != "" && len(t.Losses()) > 0 {
 			losing++
 		}

@@ -15,6 +15,7 @@ import (
 // from two subtasks to four, it needs four copies under other lanes. The restore then writes each
 // stored row to all of those.
 type LookupCopies struct {
+	// stored is the blueprint of the checkpoint.
 	stored *Blueprint
 	// lanes are the keys under which the new plan stores the copies. groups is its number of key
 	// groups.
@@ -31,6 +32,8 @@ func NewLookupCopies(p *Plan, stored *Blueprint) *LookupCopies {
 // pass through Place, even if the edit does not rewrite them.
 func (c *LookupCopies) Move(t *Transition) bool { return HasEntries(t, c.hadOtherLanes) }
 
+// hadOtherLanes reports whether a stored step kept copies of a table in lanes, and the new plan uses
+// other lanes, as after a change of the parallelism.
 func (c *LookupCopies) hadOtherLanes(step string) bool {
 	was := c.stored.Operator(step)
 	inLanes := func(rows skip.Rows) bool { return rows.InLanes }

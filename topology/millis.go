@@ -22,7 +22,9 @@ func MillisNotes(g *Graph) []Change {
 		"because an earlier release has stored and written them so; for all digits, run weir rebuild"}}
 }
 
-// CheckDigits refuses a result of GraphFor that cannot keep the milliseconds of a stored plan.
+// CheckDigits returns an error if the stored plan keeps only milliseconds, but g, a result of
+// GraphFor, would keep more digits. That happens if a Go program has changed the graph, because
+// GraphFor then cannot switch to the second graph, which lacks the change.
 func CheckDigits(g *Graph, stored []byte) error {
 	if g.compiled == nil || !g.compiled.DigitsMatter || !released.KeepsMillis(stored) {
 		return nil

@@ -54,8 +54,11 @@ func TombstonesOf(g *Graph, topic string) destination.Tombstones {
 	return netting.Decide(g.inner()).TombstonesOf(g.inner(), topic)
 }
 
+// askForNetChanges ends most of the obstacleTexts.
 const askForNetChanges = "set emit ('weir.emit' in SQL) to on_checkpoint."
 
+// obstacleTexts has the message for each reason why a sink does not write net changes by default.
+// TransientRows puts the name of the database in front of the text for netting.Database.
 var obstacleTexts = map[netting.Obstacle]string{
 	netting.EveryUpdate: "The sink asks for every update. Remove emit ('weir.emit' in SQL) to get net changes.",
 	netting.AtLeastOnce: "With at_least_once, each update is written at once. " +
@@ -73,8 +76,9 @@ var obstacleTexts = map[netting.Obstacle]string{
 		"If that query needs only the last row of each key, " + askForNetChanges,
 }
 
-// TransientRows lists the sinks that can write a row that the result
-// has for no prefix of the input partitions. The kinds are every_update, at_least_once, appends,
+// TransientRows lists the sinks that can write a transient row: one that the query would not give
+// for any prefix of the input partitions. If an order moves from one shop to another, for example,
+// a total over all shops may drop for a moment. The kinds are every_update, at_least_once, appends,
 // shared_topic, topic_from, postgres, mysql, read_back and quiet_period.
 func TransientRows(g *Graph) []Exception {
 	var list exceptions

@@ -39,6 +39,8 @@ func NewlyNetted(g *Graph, stored []byte) (sinks []string) {
 	for i := range inner.Sinks {
 		k := &inner.Sinks[i]
 		sameTopic := func(was blueprint.SinkBlueprint) bool { return was.Topic == k.TopicLabel() }
+		// The empty cases need no warning: the sink writes every update, the topic is new, the topic
+		// got net changes already, or one of the two assumptions above applies.
 		switch {
 		case !netted.Nets(k), !slices.ContainsFunc(before.Sinks, sameTopic):
 		case blueprint.IsNetted(before, k.TopicLabel()):

@@ -79,8 +79,8 @@ type Output = physical.Output
 // Refusal says what becomes of the results of one chain that an output's topic does not take.
 type Refusal = physical.Refusal
 
-// SpareKeySide is the record.Record.Side of a result whose key is written only if its topic takes no
-// record without one.
+// SpareKeySide, in record.Record.Side, marks a result that should be written without its key. The
+// writer drops the key, unless the topic is compacted and so refuses records without one.
 const SpareKeySide = physical.SpareKeySide
 
 // TargetKind tells what a Target's index refers to.
@@ -100,8 +100,8 @@ type Target = physical.Target
 type Partitions = lower.Partitions
 
 // DestinationsOf returns the names of the steps and outputs to which the targets lead the given
-// records. If those include partial results, the name is one that only a step which can merge those
-// has.
+// records. The records may include partial aggregates, which were combined before an exchange. The
+// name then differs from that of Destinations, and matches only a step that can merge them.
 func (p *Plan) DestinationsOf(targets []Target, records []record.Record) []string {
 	return p.inner().DestinationsOf(targets, records)
 }

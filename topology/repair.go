@@ -50,13 +50,14 @@ func UseOf(g *Graph, topic string) (use TopicUse) {
 			continue
 		}
 
+		// Upserts lists the sinks that have a PRIMARY KEY in SQL.
 		declared := slices.Contains(inner.Upserts, k.Name)
 		appends = appends || !inner.IsReadAsRows(k)
 		streams = append(streams, k.From...)
 		keys = append(keys, use.addSink(k)+describeNotations(k, declared))
 		_, use.Values = k.Encoding.Writers()
 	}
-	if len(keys) > 1 {
+	if len(keys) > 1 { // keys has one element for each sink of the topic
 		use.Values = nil
 	}
 
@@ -66,7 +67,9 @@ func UseOf(g *Graph, topic string) (use TopicUse) {
 	return use
 }
 
-// addSink notes what k writes, and returns a description of its keys.
+// addSink notes what k writes, and returns a description of its keys. The description covers all
+// that decides their bytes and their partition. It sets DecodesKeys if the keys have a schema or go
+// to a database table, because a reader then compares the decoded values.
 func (u *TopicUse) addSink(k *dag.SinkNode) string {
 	for _, in := range k.Inputs {
 		u.TakesStream = u.TakesStream || !in.Shape.Table
@@ -118,6 +121,8 @@ func (u *TopicUse) addTiming(g *dag.Graph, upstream map[string]bool) {
 	followsTime := false
 	for i := range g.Operators {
 		if o := &g.Operators[i]; upstream[o.Name] {
+			// Results can wait in the verb's state, in the table that stores them (Rows), and in the
+			// stage that sorts the input (Order).
 			u.Waits = u.Waits || o.Keyed || o.Rows != nil || o.Order != nil
 			followsTime = followsTime || o.FollowsTime()
 			parts = append(parts, windowOptions(steps.Of(g, o))...)

@@ -15,6 +15,9 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// This file covers the formats of sources and sinks, above all those with schemas, such as Avro. It
+// loads and registers the schemas, and reports the problems that show only while the job runs.
+
 // DecodingProperties describes the keys of a source whose values are in SourceSpec.Decoding.
 func DecodingProperties() []verb.Property { return decode.Properties() }
 
@@ -63,6 +66,8 @@ func schemaProblems(g *dag.Graph) []string {
 // digits of a timestamp. Any goroutine may call it.
 func (g *Graph) LeftOutFields() (messages []string) { return leftOutFields(g.inner()) }
 
+// leftOutFields collects the messages of LeftOutFields. A script can have several graphs, of which
+// the job runs one; see join_order.go. It asks all of them.
 func leftOutFields(g *dag.Graph) (messages []string) {
 	for _, other := range dag.OtherOrders(g) { // only the graph that runs has written records
 		messages = append(messages, leftOutFields(other)...)

@@ -8,6 +8,9 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/physical"
 )
 
+// A SQL script compiles to operators and fields with generated names. The functions of this file let
+// messages and commands, such as those about an edit, use the names of the script instead.
+
 // ScriptNames returns the views and columns of the SQL script from which g was made. The result may
 // be nil. It is for Weir's commands.
 func ScriptNames(g *Graph) *scriptnames.Names {
@@ -26,11 +29,13 @@ func ComparedNames(g *Graph, list []Transition) *scriptnames.Names {
 	return ScriptNames(g).WithFormer(explain.StoredViews(migrate.Decisions(list)))
 }
 
-// DroppedWith returns the other operators for which --drop-state covers the losses of t.
+// DroppedWith returns the other names that the user can pass to --drop-state to accept the state
+// that t loses.
 func DroppedWith(t *Transition) []string { return migrate.Decision(t).DroppedWith }
 
-// AdviseDrops completes the warnings in a result of Compare that --drop-state avoids. dropName returns
-// the value of that flag for a step. It is for Weir's commands.
+// AdviseDrops extends some warnings in list, a result of Compare. If an edit removes a sink, the
+// results that wait for its topic are still written. The added text tells how --drop-state discards
+// them instead. dropName returns the value of that flag for a step. It is for Weir's commands.
 func AdviseDrops(list []Transition, dropName func(step string) string) {
 	explain.AdviseDrops(migrate.Decisions(list), dropName)
 }

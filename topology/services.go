@@ -20,12 +20,15 @@ type Service struct {
 func (g *Graph) Services() (services []Service) {
 	inner := g.inner()
 	for i := range inner.Operators {
+		// A further output of an operator (Branch) has a node of its own, but is no second service.
 		if o := &inner.Operators[i]; o.Compiled.Probe != nil && !o.Branch {
 			services = append(services, Service{Name: o.Name, Call: true, Probe: o.Compiled.Probe})
 		}
 	}
 	for _, s := range inner.Sinks {
-		if s.Deliver != nil { // which need not accept a request without records
+		// A sink's service need not accept a request without records, so the probe only tests that it
+		// can be reached.
+		if s.Deliver != nil {
 			services = append(services, Service{Name: s.Name + stepname.Deliver, Probe: s.Deliver.Endpoint.Reach})
 		}
 	}

@@ -12,6 +12,10 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// A sink always writes a Kafka topic. If it has a destination, such as a database, files or a
+// service, the job reads that topic back and copies the committed records there. This file describes
+// the keys of the pipeline file that configure destinations, and finds the sinks that have one.
+
 // DeliverProperty describes the key deliver of a sink. SinkSpec.Deliver holds its value.
 func DeliverProperty() verb.Property {
 	return service.Kind().Property

@@ -7,13 +7,18 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// A sink can compute the topic of each record (topic_from), within a pattern. Its topics are then
+// known only once the pattern is matched against those that exist in Kafka. The functions of this
+// file relate sinks to topics; their parameter existing lists the topics in Kafka.
+
 // RoutingProperties describes the keys of a sink whose values are in SinkSpec.Routing.
 func RoutingProperties() []verb.Property { return topicroute.Properties() }
 
 // HasSinkPatterns reports whether a sink of g has a topic pattern.
 func (g *Graph) HasSinkPatterns() bool { return g.inner().HasSinkPatterns() }
 
-// MatchedOutputs returns the topics of existing that the patterns of sinks add to those of Topics.
+// MatchedOutputs returns the topics of existing that match the pattern of a sink, without the outputs
+// that [Graph.Topics] lists already.
 func (g *Graph) MatchedOutputs(existing []string) []string { return g.inner().MatchedOutputs(existing) }
 
 // Outputs returns the output topics that g names, and then MatchedOutputs.
@@ -30,7 +35,8 @@ func (g *Graph) SinkOf(topic string) *SinkNode {
 	return nil
 }
 
-// SinksBySubject returns the sinks. One whose topics have their own subjects is listed for each.
+// SinksBySubject returns the sinks, for work on their schemas. A sink whose topics have their own
+// subjects in the schema registry appears once for each topic.
 func (g *Graph) SinksBySubject() (sinks []*SinkNode) {
 	for _, s := range g.inner().SinksBySubject() {
 		sinks = append(sinks, new(s.View()))

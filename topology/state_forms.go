@@ -7,7 +7,7 @@ import (
 
 // ChooseStateForms decides which sources with a primary_key go on storing their rows under their
 // Kafka keys, as their stored state does ([FeatureKafkaKeys]). [Plan.ChooseFeatures] makes such a
-// choice for all features of state.
+// choice for all features of state, and explains mayStart.
 func (p *Plan) ChooseStateForms(transitions []Transition, mayStart bool) {
 	setup.KafkaKeys().Choose(p.inner(), migrate.Decisions(transitions), mayStart)
 }

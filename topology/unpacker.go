@@ -6,6 +6,14 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// Some steps store no entries of their own, because the state of another step has the same data.
+// This file lets a reader of a checkpoint derive the missing entries. There are two cases:
+//
+//   - A top, the verb that keeps the first N rows of each key, can pack those rows into one entry,
+//     called a list. The table of its results then stores nothing. See Unpacker.
+//   - A star stores the rows of its common table, the facts, in one step only. The stages between
+//     its joins store nothing. See Unfolder.
+
 // Unpacker makes the entries of one table of a step from the packed lists of a top. One goroutine
 // uses it.
 type Unpacker interface {

@@ -6,7 +6,10 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// ViewProperty describes the key of a sink whose value is SinkSpec.View.
+// A view is an upsert topic of the job that it serves over HTTP as a table: the last record of each
+// key is a row. The key view of a sink adds settings such as indexes.
+
+// ViewProperty describes the key view of a sink. SinkSpec.View holds its value.
 func ViewProperty() verb.Property { return views.Property() }
 
 // ViewsOf describes the upsert topics of g, in the order of its sinks. The decoders of formats with
