@@ -14,6 +14,8 @@ import (
 	"time"
 )
 
+// This file makes the TLS certificates of a SecureCluster.
+
 // authority signs the certificates of one test.
 type authority struct {
 	key  *ecdsa.PrivateKey
@@ -66,6 +68,7 @@ func newKey(t testing.TB) *ecdsa.PrivateKey {
 	return k
 }
 
+// certificate returns the template of a certificate that is valid from an hour ago until tomorrow.
 func certificate(name string) *x509.Certificate {
 	return &x509.Certificate{
 		SerialNumber: big.NewInt(time.Now().UnixNano()), Subject: pkix.Name{CommonName: name},

@@ -27,6 +27,8 @@ type Cluster struct {
 // Option changes the cluster that Start gives.
 type Option func(*settings)
 
+// settings are the result of the options. session is in milliseconds, and 0 stands for the default.
+// listeners are further listeners, each NAME:PROTOCOL as kafka.sh takes them.
 type settings struct {
 	nodes      int
 	session    int
@@ -67,6 +69,8 @@ func (s settings) env(dir string) []string {
 	return env
 }
 
+// plain reports whether the settings differ from the defaults at most in the number of nodes and in
+// private.
 func (s settings) plain() bool {
 	return s.session == 0 && s.folder == "" && len(s.properties)+len(s.listeners) == 0
 }
@@ -113,7 +117,7 @@ func (c *Cluster) Pid(node int) int {
 	c.t.Helper()
 	lines := strings.Split(strings.TrimSpace(c.script.must(c.t, "status")), "\n")
 	f := strings.Fields(lines[node-1])
-	pid, err := strconv.Atoi(f[2])
+	pid, err := strconv.Atoi(f[2]) // the column of the process ID
 	if err != nil {
 		c.t.Fatalf("node %d is not running: %s", node, lines[node-1])
 	}
@@ -127,6 +131,7 @@ func (c *Cluster) Nodes() int { return len(c.brokers) }
 func (c *Cluster) addresses(listener string) []string {
 	c.t.Helper()
 	var all []string
+	// Each line has a node, the name of a listener, and its port.
 	for line := range strings.Lines(c.script.must(c.t, "ports")) {
 		if f := strings.Fields(line); f[1] == listener {
 			all = append(all, net.JoinHostPort("127.0.0.1", f[2]))
@@ -157,6 +162,7 @@ func (s script) command(name string, args ...any) *exec.Cmd {
 	return cmd
 }
 
+// must runs a command of kafka.sh, and returns its standard output. A failure ends the test.
 func (s script) must(t testing.TB, name string, args ...any) string {
 	t.Helper()
 	var errors strings.Builder
@@ -175,6 +181,7 @@ var clusters = registry{byKey: make(map[string]script)}
 
 type registry struct {
 	sync.Mutex
+	// byKey has the shared clusters by a hash of their settings.
 	byKey map[string]script
 	// guarded keeps the pipes to the guard processes open. When this process exits, the pipes close
 	// and the guards wipe the clusters.
@@ -184,6 +191,8 @@ type registry struct {
 // get returns the cluster with these settings, which may not be running yet. It starts a guard
 // process for a new cluster.
 func (r *registry) get(s settings) (script, error) {
+	// The developer keeps these clusters running between runs, so they get no guard. They have the
+	// default settings, and cannot serve a test that needs others or a cluster of its own.
 	if dir := os.Getenv("WEIR_TEST_CLUSTERS"); dir != "" && s.plain() && !s.private {
 		return script{s.env(filepath.Join(dir, fmt.Sprintf("nodes-%d", s.nodes)))}, nil
 	}
@@ -219,6 +228,8 @@ func (r *registry) start(t testing.TB, run script) (brokers string) {
 	return run.must(t, "start")
 }
 
+// guard starts a process that wipes the cluster when its standard input ends. This process holds
+// the write end of that pipe, so the input ends when it exits, even by a crash.
 func (r *registry) guard(run script) error {
 	ours, theirs, err := os.Pipe()
 	if err != nil {

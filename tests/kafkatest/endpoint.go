@@ -84,6 +84,7 @@ func (e *Endpoint) CreateExactTopic(topic string, partitions int, settings ...st
 	e.t.Helper()
 	req, want := kmsg.NewPtrCreateTopicsRequest(), kmsg.NewCreateTopicsRequestTopic()
 	req.TimeoutMillis = int32(Patience.Milliseconds())
+	// The replication factor -1 selects the default of the cluster.
 	want.Topic, want.NumPartitions, want.ReplicationFactor = topic, int32(partitions), -1
 	for _, s := range settings {
 		key, value, _ := strings.Cut(s, "=")
@@ -208,12 +209,14 @@ func (e *Endpoint) InSync() {
 	})
 }
 
-// leaders returns the leader of each partition of a topic. It fails if one has no leader, or if the
-// topic has fewer than the given number of partitions.
+// leaders returns the leader of each partition of a topic, as any broker reports it. See the
+// function leaders for the errors.
 func (e *Endpoint) leaders(ctx context.Context, topic string, partitions int) (map[int32]int32, error) {
 	return leaders(ctx, e.client, topic, partitions)
 }
 
+// leaders asks a client or a single broker for the leader of each partition of a topic. It fails if
+// a partition has no leader, or if the topic has fewer than the given number of partitions.
 func leaders(ctx context.Context, asked kmsg.Requestor, topic string, partitions int) (map[int32]int32, error) {
 	req, one := kmsg.NewPtrMetadataRequest(), kmsg.NewMetadataRequestTopic()
 	one.Topic = &topic

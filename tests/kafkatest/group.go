@@ -42,6 +42,7 @@ func (e *Endpoint) GroupOffsets(group string) (all []GroupOffset) {
 		req.Group, req.RequireStable = group, true
 		resp, err := req.RequestWith(ctx, client)
 		all = nil
+		// A group that does not exist has no offsets, which is no error.
 		if err != nil || resp.ErrorCode == kerr.GroupIDNotFound.Code {
 			return err
 		}
@@ -65,7 +66,7 @@ func (e *Endpoint) GroupOffsets(group string) (all []GroupOffset) {
 func (e *Endpoint) CommitGroupOffsets(group string, offsets ...GroupOffset) {
 	e.t.Helper()
 	req := kmsg.NewPtrOffsetCommitRequest()
-	req.Group, req.Generation = group, -1
+	req.Group, req.Generation = group, -1 // -1: the sender is no member
 	for _, o := range offsets {
 		if n := len(req.Topics); n == 0 || req.Topics[n-1].Topic != o.Topic {
 			req.Topics = append(req.Topics, kmsg.OffsetCommitRequestTopic{Topic: o.Topic})

@@ -6,7 +6,8 @@ import (
 	"github.com/weirstream/weir/tests/faultproxy"
 )
 
-// proxyListener is the listener that advertises the address of a fault proxy.
+// proxyListener defines a listener for kafka.sh. The broker listens at the port called FAULTY, but
+// advertises the port called PROXY, so that its clients connect to the fault proxy there.
 const proxyListener = "FAULTY:PLAINTEXT:PROXY"
 
 // ProxiedCluster is a cluster with a fault proxy in front of each node. The Endpoint's own client,

@@ -34,13 +34,17 @@ func (e *Endpoint) Offsets(topic string) map[int32]Offsets {
 	return found
 }
 
+// offsets makes one try for Offsets. It sends a ListOffsets request for each of the three limits.
 func (e *Endpoint) offsets(ctx context.Context, topic string) (map[int32]Offsets, error) {
 	leaders, err := e.leaders(ctx, topic, 1)
 	if err != nil {
 		return nil, err
 	}
+	// These are the special timestamps of ListOffsets.
 	const latest, earliest = -1, -2
 	found := make(map[int32]Offsets)
+	// list asks all partitions for the offset at a timestamp. isolation is 1 for read_committed,
+	// and 0 for read_uncommitted.
 	list := func(at int64, isolation int8, set func(*Offsets, int64)) error {
 		req, one := kmsg.NewPtrListOffsetsRequest(), kmsg.NewListOffsetsRequestTopic()
 		req.IsolationLevel, one.Topic = isolation, topic
@@ -107,8 +111,11 @@ func (e *Endpoint) ReadAll(topic string) []Record {
 	return e.read(topic, e.Offsets(topic), kgo.ReadUncommitted())
 }
 
+// read returns the records of a topic from Start to High of each partition in limits, sorted by
+// partition and offset. It leaves out the transaction markers.
 func (e *Endpoint) read(topic string, limits map[int32]Offsets, level kgo.IsolationLevel) []Record {
 	e.t.Helper()
+	// from has the partitions that are not read to the end yet, each with its first offset.
 	from := make(map[int32]kgo.Offset)
 	for p, o := range limits {
 		if o.High > o.Start {

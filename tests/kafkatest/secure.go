@@ -77,6 +77,9 @@ func Secure(t testing.TB, opts ...Option) *SecureCluster {
 	return s
 }
 
+// secureProperties returns the broker properties for the listeners of Secure. server is the PEM
+// file with the key and the certificates of the brokers, and ca is that of the authority. ANONYMOUS
+// is a super user, because clients of the plaintext listener have that principal.
 func secureProperties(server, ca string) []string {
 	lines := []string{
 		"authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer",

@@ -18,13 +18,19 @@ type TieredStorage struct {
 	Cancelled atomic.Int64
 }
 
-// MoveToTieredStorage lets each read of the present records in partition 0 of a topic take latency.
+// MoveToTieredStorage makes the records that partition 0 of a topic has so far slow to read. A
+// fetch of them takes latency. If its MaxWaitMillis is shorter, the read is cancelled after that
+// time, and the response has no records.
 func (c *FakeCluster) MoveToTieredStorage(topic string, latency time.Duration) *TieredStorage {
 	s := &TieredStorage{topic: topic, end: c.PartitionInfo(topic, 0).HighWatermark}
 	id := c.TopicInfo(topic).TopicID
+	// If the last result of the callback is false, kfake handles the request as usual. KeepControl
+	// keeps the callback for further requests.
 	c.ControlKey(kmsg.Fetch.Int16(), func(req kmsg.Request) (kmsg.Response, error, bool) {
 		c.KeepControl()
 		fetch, ok := req.(*kmsg.FetchRequest)
+		// Only a fetch of moved records is slow. It names the topic by name or by ID, depending on
+		// its version.
 		if !ok || !slices.ContainsFunc(fetch.Topics, func(t kmsg.FetchRequestTopic) bool {
 			return (t.Topic == topic || t.TopicID == id) && slices.ContainsFunc(t.Partitions, s.holds)
 		}) {
@@ -42,11 +48,13 @@ func (c *FakeCluster) MoveToTieredStorage(topic string, latency time.Duration) *
 	return s
 }
 
+// holds reports whether a fetch of p starts at a record that was moved to the storage.
 func (s *TieredStorage) holds(p kmsg.FetchRequestTopicPartition) bool {
 	return p.Partition == 0 && p.FetchOffset < s.end
 }
 
-// emptyResponse has the end of the stored partition. It leaves the other partitions out.
+// emptyResponse returns the response to a cancelled read. It has the end offset of the moved
+// records, but no records, and it leaves the other partitions out.
 func (s *TieredStorage) emptyResponse(fetch *kmsg.FetchRequest, id [16]byte) kmsg.Response {
 	part := kmsg.NewFetchResponseTopicPartition()
 	part.HighWatermark, part.LastStableOffset = s.end, s.end

@@ -32,6 +32,8 @@ func (r Record) outgoing(topic string, partitions int) *kgo.Record {
 	return out
 }
 
+// write produces records with the client c, and waits until all are acknowledged. It first looks up
+// the number of partitions, which ByKey needs.
 func (e *Endpoint) write(c *kgo.Client, topic string, records []Record) {
 	e.t.Helper()
 	ctx, cancel := e.context()

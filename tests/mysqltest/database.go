@@ -41,7 +41,7 @@ func (d Database) open() *sql.DB {
 func (d Database) Connect() *sql.Conn {
 	d.t.Helper()
 	pool := d.open()
-	pool.SetMaxIdleConns(0)
+	pool.SetMaxIdleConns(0) // so that Close ends the session, instead of returning it to the pool
 	d.t.Cleanup(func() { pool.Close() })
 	c, err := pool.Conn(d.t.Context())
 	check(d.t, err)
@@ -58,6 +58,7 @@ func (d Database) Query(statements string) []string {
 	return rows
 }
 
+// try is Query, but returns an error instead of failing the test.
 func (d Database) try(statements string) (lines []string, _ error) {
 	pool := d.open()
 	defer pool.Close()
@@ -79,6 +80,7 @@ func (d Database) try(statements string) (lines []string, _ error) {
 	return lines, rows.Err()
 }
 
+// readLine returns the current row as a line in the format of Query.
 func readLine(rows *sql.Rows) (string, error) {
 	names, err := rows.Columns()
 	if err != nil {

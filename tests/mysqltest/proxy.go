@@ -8,7 +8,8 @@ import (
 	"github.com/weirstream/weir/tests/postgrestest"
 )
 
-// Proxy passes connections without TLS on to a database. The embedded Database is its own address.
+// Proxy passes connections without TLS on to a database, and can disturb a COMMIT. The embedded
+// Database has the port of the proxy, so its URL leads through the proxy.
 type Proxy struct {
 	Database
 	faults *postgrestest.Proxy
@@ -24,9 +25,11 @@ func (d Database) Proxied() *Proxy {
 // Arm makes a fault occur at one COMMIT. The result waits until it has.
 func (p *Proxy) Arm(f postgrestest.Fault) (await func()) { return p.faults.Arm(f) }
 
-// readPacket reads three bytes of length, a sequence number and a command.
+// readPacket is the postgrestest.Protocol of MySQL. A packet has three bytes of length and a
+// sequence number, and its body begins with a command. The execution of a prepared statement counts
+// as sending rows. MySQL has no COPY, so StallCopy withholds the COMMIT instead.
 func readPacket(client io.Reader, _ bool) (postgrestest.Message, error) {
-	const query, execute = "\x03", "\x17"
+	const query, execute = "\x03", "\x17" // COM_QUERY and COM_STMT_EXECUTE
 	var header [4]byte
 	if _, err := io.ReadFull(client, header[:]); err != nil {
 		return postgrestest.Message{}, err

@@ -25,10 +25,10 @@ const (
 	MariaDB Flavor = "mariadb"
 )
 
-// Flavors returns the current servers.
+// Flavors returns the flavors with a current release.
 func Flavors() []Flavor { return []Flavor{MySQL, MariaDB} }
 
-// AllFlavors also returns the oldest supported server.
+// AllFlavors returns Flavors and the oldest supported server.
 func AllFlavors() []Flavor { return append(Flavors(), MySQL57) }
 
 func check(t testing.TB, err error) {
@@ -41,9 +41,11 @@ func check(t testing.TB, err error) {
 // Server is a running server, with its database shop.
 type Server struct {
 	Database
+	// commands and replies are the standard input and output of mysql.sh.
 	commands io.Writer
 	replies  *bufio.Reader
-	created  atomic.Int64
+	// created counts the calls of Create, and so gives each database a name of its own.
+	created atomic.Int64
 }
 
 // Start returns an empty server. options are further arguments of its program.
@@ -74,6 +76,7 @@ func (s *Server) Recover() {
 	s.Await("SELECT 1", "1")
 }
 
+// awaitStep waits for the line that mysql.sh prints once it has started or killed the server.
 func (s *Server) awaitStep() {
 	_, err := s.replies.ReadString('\n')
 	check(s.t, err)

@@ -5,6 +5,8 @@ import (
 	"slices"
 )
 
+// This file computes the expected results of the queries that group bids without windows.
+
 // priceClasses returns all bids, and then the cheap, the middle and the dear ones.
 func priceClasses(bids []Bid) (classes [4][]Bid) {
 	classes[0] = bids
@@ -20,7 +22,8 @@ func priceClasses(bids []Bid) (classes [4][]Bid) {
 	return classes
 }
 
-// distinctCounts returns the values of distinctColumns.
+// distinctCounts returns the twelve values of distinctColumns: the number of bids in each of the
+// four priceClasses, then that of distinct bidders, and then that of distinct auctions.
 func distinctCounts(bids []Bid) []any {
 	values := make([]any, 12)
 	for i, class := range priceClasses(bids) {
@@ -33,21 +36,23 @@ func distinctCounts(bids []Bid) []any {
 	return values
 }
 
-// dayStatistics is q15.
+// dayStatistics is q15: the bids, bidders and auctions of each day and price class.
 func dayStatistics(e *Events, emit emitter) {
 	for day, bids := range groupBy(e.Bids, Bid.day) {
 		emit(append([]any{day}, distinctCounts(bids)...)...)
 	}
 }
 
-// channelStatistics is q16.
+// channelStatistics is q16: the counts of q15 for each channel and day, with the minute of the last
+// bid.
 func channelStatistics(e *Events, emit emitter) {
 	for key, bids := range groupBy(e.Bids, func(b Bid) [2]string { return [2]string{b.Channel, b.day()} }) {
 		emit(append([]any{key[0], key[1], bids[len(bids)-1].minute()}, distinctCounts(bids)...)...)
 	}
 }
 
-// auctionStatistics is q17.
+// auctionStatistics is q17: the bids of each auction and day by price class, with their lowest,
+// highest, mean and total price. byRank puts the highest price first, so MaxFunc finds the lowest.
 func auctionStatistics(e *Events, emit emitter) {
 	for auction, all := range e.bidsByAuction() {
 		for day, bids := range groupBy(all, Bid.day) {
@@ -61,14 +66,14 @@ func auctionStatistics(e *Events, emit emitter) {
 	}
 }
 
-// lastBids is q18.
+// lastBids is q18: the last bid of each bidder for each auction.
 func lastBids(e *Events, emit emitter) {
 	for _, bids := range groupBy(e.Bids, func(b Bid) [2]int64 { return [2]int64{b.Bidder, b.Auction} }) {
 		emit(bids[len(bids)-1].values()...)
 	}
 }
 
-// topBids is q19.
+// topBids is q19: the ten highest bids of each auction, with their ranks.
 func topBids(e *Events, emit emitter) {
 	for _, bids := range e.bidsByAuction() {
 		slices.SortStableFunc(bids, func(a, b Bid) int { return cmp.Compare(b.Price, a.Price) })

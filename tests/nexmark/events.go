@@ -105,6 +105,8 @@ func (e *Events) Records(topic string) iter.Seq[Record] {
 	return records(e, rows, func(l label) (int64, int64) { return l.ID, start })
 }
 
+// records returns events as Kafka records in their order of arrival, which is their time plus the
+// delay of their key. idAndTime returns the key and the event time of an event.
 func records[T any](e *Events, events []T, idAndTime func(T) (int64, int64)) iter.Seq[Record] {
 	return func(yield func(Record) bool) {
 		type arrival struct {
@@ -134,7 +136,9 @@ func (e *Events) delayOf(id int64) int64 {
 	return int64(rand.NewPCG(uint64(id), uint64(id)).Uint64() % uint64(max(e.disorder, 1)))
 }
 
-// partitionOf spreads the hot auctions, whose IDs are multiples of hotEvery, as well as the others.
+// partitionOf returns the partition of a key. The hot auctions, which get half of all bids, have
+// IDs that are multiples of hotEvery. A plain remainder could put them all into one partition, so
+// id/hotEvery is added.
 func (e *Events) partitionOf(id int64) int32 {
 	return int32((id + id/hotEvery) % int64(e.Partitions)) //nolint:gosec // a partition number fits
 }

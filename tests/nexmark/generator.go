@@ -12,9 +12,11 @@ const (
 	round, auctionsPerRound = 50, 3
 	// firstID is the ID of the first person and of the first auction.
 	firstID = 1000
-	// The IDs of hot persons and auctions change after hotEvery new ones.
+	// One person and one auction are hot: a large share of the events refers to them. Their IDs
+	// change after hotEvery new ones.
 	hotEvery = 100
-	// Other events choose among the latest activePersons and activeAuctions, or the next lead.
+	// The other events refer to one of the latest activePersons or activeAuctions. They may also
+	// refer to one that does not exist yet, at most lead IDs ahead.
 	activePersons, activeAuctions, lead = 1000, 100, 10
 	firstCategory, categories           = 10, 5
 	// disorder is the watermark delay of the pipelines, in milliseconds.
@@ -44,8 +46,9 @@ const MaxDisorder = disorder
 
 type generator struct {
 	Options
-	events  *Events
-	random  *rand.Rand
+	events *Events
+	random *rand.Rand
+	// letters is a long random text, from which the method text cuts its results.
 	letters string
 	// urls has the URL of each channel that has had a bid.
 	urls map[string]string
@@ -79,9 +82,12 @@ func Generate(o Options) *Events {
 	return e
 }
 
+// timeOf returns the time of event number n, in epoch milliseconds.
 func (g *generator) timeOf(n int) int64 { return start + int64(n)*1000/int64(g.Rate) }
 
-// close uses IDs below firstID, in another range for each purpose.
+// close adds the final events that advance the watermark of each partition to the given time, less
+// the delay. They must match nothing in a join, so their IDs lie below firstID, in another range
+// for each purpose.
 func (g *generator) close(at int64) {
 	e := g.events
 	for p := range int64(g.Partitions) {
@@ -105,7 +111,7 @@ func (g *generator) person(at int64) Person {
 	}
 }
 
-// auction lasts, on average, until activeAuctions more have begun.
+// auction returns a new auction. On average, it lasts until activeAuctions more have begun.
 func (g *generator) auction(at int64) Auction {
 	initial, horizon := g.price(), g.timeOf(activeAuctions*round/auctionsPerRound)-start
 	return Auction{
@@ -116,8 +122,8 @@ func (g *generator) auction(at int64) Auction {
 	}
 }
 
-// bid ends its price with digits of the event number n. The bids of one millisecond thus differ in
-// price, and a ranking by price and time has one right result.
+// bid returns the bid that is event number n. The last digits of its price come from n. The bids of
+// one millisecond thus differ in price, and a ranking by price and time has one right result.
 func (g *generator) bid(n int, at int64) Bid {
 	perMillisecond := int64(g.Rate/1000 + 1)
 	b := Bid{
@@ -129,7 +135,9 @@ func (g *generator) bid(n int, at int64) Bid {
 	return b
 }
 
-// id chooses one of the existing IDs: the hot one with the given probability, else an active one.
+// id chooses the ID of a person or an auction, of which there are existing so far. With the
+// probability hot, it is the hot one. Otherwise it is one of the latest active ones, or one of the
+// next lead IDs.
 func (g *generator) id(existing, active int, hot float64) int64 {
 	if g.random.Float64() < hot {
 		return firstID + int64((existing-1)/hotEvery*hotEvery)

@@ -5,6 +5,8 @@ import (
 	"slices"
 )
 
+// This file computes the expected results of the queries that join two or more inputs.
+
 // groupBy keeps the order of items within each group.
 func groupBy[K comparable, T any](items []T, key func(T) K) map[K][]T {
 	groups := map[K][]T{}
@@ -18,7 +20,7 @@ func (e *Events) bidsByAuction() map[int64][]Bid {
 	return groupBy(e.Bids, func(b Bid) int64 { return b.Auction })
 }
 
-// localItems is q3.
+// localItems is q3: the auctions of the first category whose seller lives in one of three states.
 func localItems(e *Events, emit emitter) {
 	persons := groupBy(e.Persons, func(p Person) int64 { return p.ID })
 	for _, a := range e.Auctions {
@@ -59,14 +61,14 @@ func meanPrice(sales []sale) (sum int64) {
 	return sum / int64(len(sales))
 }
 
-// categoryPrices is q4.
+// categoryPrices is q4: the mean winning price of each category.
 func categoryPrices(e *Events, emit emitter) {
 	for category, sales := range groupBy(e.sales(), func(s sale) int64 { return s.auction.Category }) {
 		emit(category, meanPrice(sales))
 	}
 }
 
-// sellerPrices is q6.
+// sellerPrices is q6: the mean winning price of each seller's last ten sales.
 func sellerPrices(e *Events, emit emitter) {
 	for seller, sales := range groupBy(e.sales(), func(s sale) int64 { return s.auction.Seller }) {
 		slices.SortFunc(sales, func(a, b sale) int {
@@ -76,21 +78,21 @@ func sellerPrices(e *Events, emit emitter) {
 	}
 }
 
-// winningBids is q9.
+// winningBids is q9: the winning bid of each auction, with the auction.
 func winningBids(e *Events, emit emitter) {
 	for _, s := range e.sales() {
 		emit(s.bid.values(s.auction.values()...)...)
 	}
 }
 
-// sideInput is q13.
+// sideInput is q13: each bid with a label from a static table.
 func sideInput(e *Events, emit emitter) {
 	for _, b := range e.Bids {
 		emit(b.Auction, b.Bidder, b.Price, b.Time, labelOf(b.Auction%labels))
 	}
 }
 
-// bidsWithAuctions is q20.
+// bidsWithAuctions is q20: the bids in the first category, with their auctions.
 func bidsWithAuctions(e *Events, emit emitter) {
 	bids := e.bidsByAuction()
 	for _, a := range e.Auctions {
@@ -103,7 +105,7 @@ func bidsWithAuctions(e *Events, emit emitter) {
 	}
 }
 
-// bidsOfSellers is q23.
+// bidsOfSellers is q23: each bid with its bidder, once for each auction in which that person sells.
 func bidsOfSellers(e *Events, emit emitter) {
 	persons := groupBy(e.Persons, func(p Person) int64 { return p.ID })
 	auctions := groupBy(e.Auctions, func(a Auction) int64 { return a.Seller })

@@ -19,13 +19,15 @@ type Query struct {
 	compute func(e *Events, emit emitter)
 }
 
-// InSQL returns q for the view of its name in queries.sql. There, q3 joins two streams, and q5 joins
-// a stream with a table.
+// InSQL returns q as the view of the same name in queries.sql computes it. Only Updates differs. In
+// SQL, q3 joins two streams, so it appends its rows. q5 joins a stream with a table, so it updates
+// them.
 func (q Query) InSQL() Query {
 	q.Updates = q.Updates && q.Name != "q3" || q.Name == "q5"
 	return q
 }
 
+// emitter takes one result row, with the values in the order of the query's columns.
 type emitter func(values ...any)
 
 const (
@@ -35,10 +37,12 @@ const (
 		"auctions cheap_auctions middle_auctions dear_auctions"
 )
 
+// values returns the values of bidColumns, followed by more.
 func (b Bid) values(more ...any) []any {
 	return append([]any{b.Auction, b.Bidder, b.Price, b.Channel, b.URL, b.Time, b.Extra}, more...)
 }
 
+// values returns the values of auctionColumns.
 func (a Auction) values() []any {
 	return []any{a.Item, a.Description, a.InitialBid, a.Reserve, a.Time, a.Expires, a.Seller, a.Category, a.Extra}
 }

@@ -11,14 +11,17 @@ import (
 	"time"
 )
 
-// Rows counts how often each row occurs. A row is its values, separated by tabs. Beyond shownBytes
-// it is replaced by its hash, so that the rows of ten million events fit in memory.
+// Rows counts how often each row occurs. A row is its values, separated by tabs. A row longer than
+// shownBytes is cut there and ends with a hash of the whole, so that the rows of ten million events
+// fit in memory.
 type Rows map[string]int
 
 const shownBytes = 64
 
 var rowSeed = maphash.MakeSeed()
 
+// rowOf returns the text of a row for Rows. A decimal loses its trailing zeros, so that 1.50 equals
+// 1.5.
 func rowOf(values []any) string {
 	row := make([]byte, 0, 2048)
 	for i, v := range values {
@@ -79,6 +82,7 @@ type Result struct {
 	// err is about the first value that is no JSON object.
 	err error
 
+	// decoder reads from input, which count points to each value in turn.
 	input   bytes.Reader
 	decoder *json.Decoder
 }
@@ -136,6 +140,7 @@ func (r *Result) count(rows Rows, value []byte) {
 	}
 }
 
+// row returns the text of a result for Rows, with the bounds of windows in milliseconds.
 func (r *Result) row(fields map[string]any) string {
 	values := make([]any, len(r.columns))
 	for i, name := range r.columns {
@@ -161,6 +166,9 @@ func inMillis(value any) any {
 	return value
 }
 
+// unnest returns the rows that a result stands for. The pipeline of q19 writes the ten highest bids
+// as one list in the field top. Each element is then a row, and gets its rank. Any other result is
+// one row.
 func unnest(fields map[string]any) (all []map[string]any) {
 	top, ranked := fields["top"].([]any)
 	if !ranked {

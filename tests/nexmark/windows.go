@@ -5,18 +5,22 @@ import (
 	"slices"
 )
 
+// This file computes the expected results of the queries that have windows of event time.
+
 // Windows last ten seconds, and those of q5 begin every two.
 const size, slide = 10_000, 2_000
 
 // keyedWindow is a key and the start of its window.
 type keyedWindow struct{ key, start int64 }
 
+// tumble returns the tumbling window of a key that contains the given time.
 func tumble(key, at int64) keyedWindow { return keyedWindow{key, at - at%size} }
 
-// closed reports whether a window with the given end has a result.
+// closed reports whether the final watermark has closed a window with the given end. Only such a
+// window has a result.
 func (e *Events) closed(end int64) bool { return end <= e.watermark }
 
-// hotItems is q5.
+// hotItems is q5: the auctions with the most bids in each hopping window.
 func hotItems(e *Events, emit emitter) {
 	counts := map[int64]map[int64]int{} // by the end of the window and the auction
 	for _, b := range e.Bids {
@@ -37,7 +41,7 @@ func hotItems(e *Events, emit emitter) {
 	}
 }
 
-// highestBids is q7.
+// highestBids is q7: the bids with the highest price in each tumbling window.
 func highestBids(e *Events, emit emitter) {
 	for w, bids := range groupBy(e.Bids, func(b Bid) keyedWindow { return tumble(0, b.Time) }) {
 		highest := slices.MinFunc(bids, byRank).Price
@@ -49,7 +53,7 @@ func highestBids(e *Events, emit emitter) {
 	}
 }
 
-// newSellers is q8.
+// newSellers is q8: the persons who open an auction in the window in which they register.
 func newSellers(e *Events, emit emitter) {
 	auctions := groupBy(e.Auctions, func(a Auction) keyedWindow { return tumble(a.Seller, a.Time) })
 	for _, p := range e.Persons {
@@ -59,7 +63,8 @@ func newSellers(e *Events, emit emitter) {
 	}
 }
 
-// sessions is q11.
+// sessions is q11: the number of bids in each session of a bidder. A session ends ten seconds after
+// its last bid. That bid is the last one of the bidder, or the next one comes after that end.
 func sessions(e *Events, emit emitter) {
 	for bidder, bids := range groupBy(e.Bids, func(b Bid) int64 { return b.Bidder }) {
 		first := 0
@@ -72,7 +77,7 @@ func sessions(e *Events, emit emitter) {
 	}
 }
 
-// bidsPerWindow is q12.
+// bidsPerWindow is q12: the number of bids of each bidder in each tumbling window.
 func bidsPerWindow(e *Events, emit emitter) {
 	for w, bids := range groupBy(e.Bids, func(b Bid) keyedWindow { return tumble(b.Bidder, b.Time) }) {
 		if e.closed(w.start + size) {

@@ -1,6 +1,10 @@
 // Package oddinput generates expressions and JSON documents for the tests that compare the fast path
 // with the general path. Most values are ordinary. The others have escape sequences, extreme numbers or
 // the wrong type.
+//
+// The paths are those of package topology/expression. The general path has a result or an error for
+// every record, and the fast path must agree with it. A form is an expression with placeholders such
+// as @T; see Expression.
 package oddinput
 
 import (
@@ -13,7 +17,8 @@ import (
 type Field struct {
 	// Type is the type to declare. Form is an argument of Expression that yields such values.
 	Name, Type, Form string
-	usual, odd       []string
+	// usual and odd are the ordinary and the unusual values, as JSON.
+	usual, odd []string
 }
 
 // Fields returns the members that the expressions read.
@@ -48,20 +53,23 @@ func Fields() []Field {
 
 func pick[T any](random *rand.Rand, list []T) T { return list[random.IntN(len(list))] }
 
-// Document returns a value. A few are tombstones, invalid, or not objects.
+// Document returns the value of a record, which is usually a JSON object with all Fields. A few
+// values are tombstones, empty, invalid, or not objects, or begin with a byte order mark or a
+// space.
 func Document(random *rand.Rand) []byte {
 	var members []string
+	// The higher the rarity, the fewer members of this document are odd.
 	fields, rarity := Fields(), pick(random, []int{20, 60, 1000})
 	for _, f := range fields {
 		value := pick(random, f.usual)
 		switch n := random.IntN(rarity); {
-		case n == 0:
+		case n == 0: // the member is missing
 			continue
-		case n == 1:
+		case n == 1: // an odd value of any field, so probably of the wrong type
 			value = pick(random, pick(random, fields).odd)
-		case n == 2:
+		case n == 2: // the member occurs twice, first as null
 			members = append(members, fmt.Sprintf(`%q: null`, f.Name))
-		case n == 3:
+		case n == 3: // the member occurs twice, then with an escape sequence in its name
 			members = append(members,
 				fmt.Sprintf(`%q:%s,"\u%04x%s":%s`, f.Name, value, f.Name[0], f.Name[1:], pick(random, f.odd)))
 			continue
@@ -79,9 +87,11 @@ func Document(random *rand.Rand) []byte {
 	})
 }
 
-// rules has the expressions for each letter of a form.
+// rules has the replacements for each placeholder, by the letter after its @. forms nest the
+// expression further, and leaves are used where it should end.
 type rules map[byte]struct{ leaves, forms []string }
 
+// grammar has the rules for the expressions of pipeline files. Expression explains the letters.
 var grammar = rules{
 	'T': {
 		[]string{"s", "t", "s", "t", "value.t", "key", `""`, `"a/b"`, `"<"`},
@@ -126,6 +136,9 @@ func Expression(random *rand.Rand, form string, depth int) string {
 	return grammar.expand(random, form, depth)
 }
 
+// expand replaces the first placeholder of form, and recurses into the replacement and into the
+// rest. One placeholder in 30 gets an operand of any type. It becomes a leaf if depth is used up,
+// and otherwise in one case of four.
 func (g rules) expand(random *rand.Rand, form string, depth int) string {
 	before, after, found := strings.Cut(form, "@")
 	if !found {

@@ -2,7 +2,9 @@ package oddinput
 
 import "math/rand/v2"
 
-// sqlGrammar also has @W for a timestamp.
+// sqlGrammar has the rules for SQL expressions. Its placeholders are those of Expression, and @W
+// for a timestamp. A field states its type, as in n::BIGINT, like the SQL that Weir generates for a
+// pipeline.
 var sqlGrammar = rules{
 	'T': {
 		[]string{"s::STRING", "t::STRING", "t::STRING", "o::STRING", "m::STRING", "KEY()::STRING", "''", "'a/b'"},
@@ -48,7 +50,7 @@ var sqlGrammar = rules{
 	},
 }
 
-// SQL is Expression for the form sql("...").
+// SQL is like Expression, but returns a SQL expression, wrapped as sql("...").
 func SQL(random *rand.Rand, form string, depth int) string {
 	return `sql("` + sqlGrammar.expand(random, form, depth) + `")`
 }

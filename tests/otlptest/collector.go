@@ -46,6 +46,7 @@ func Start(t testing.TB) *Collector {
 	return c
 }
 
+// receive checks that r is an OTLP export of traces in Protobuf, and stores its spans.
 func (c *Collector) receive(r *http.Request) (err error) {
 	if r.Method != http.MethodPost || r.URL.Path != "/v1/traces" ||
 		r.Header.Get("Content-Type") != "application/x-protobuf" {
@@ -61,6 +62,8 @@ func (c *Collector) receive(r *http.Request) (err error) {
 	if err != nil {
 		return err
 	}
+	// Protobuf ignores a field with a wrong number. Decoding the body with and without such fields
+	// reveals it.
 	var request, known collector.ExportTraceServiceRequest
 	if err := errors.Join(proto.Unmarshal(body, &request),
 		proto.UnmarshalOptions{DiscardUnknown: true}.Unmarshal(body, &known)); err != nil {

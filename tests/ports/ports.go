@@ -19,6 +19,8 @@ const (
 	size   = 200
 )
 
+// block is the range of ports that this process has reserved. first is its first port, at which
+// claim listens. given counts the ports that Free has tried, and so selects the next one.
 var block struct {
 	sync.Mutex
 	claim *net.TCPListener // until the process ends

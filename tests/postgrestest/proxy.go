@@ -24,12 +24,14 @@ const (
 	StallCopy
 )
 
-// Proxy passes connections without TLS on to a database. The embedded Database is its own address.
+// Proxy passes connections without TLS on to a database, and can disturb a transaction. The
+// embedded Database has the port of the proxy, so its URL leads through the proxy.
 type Proxy struct {
 	Database
 	armed atomic.Pointer[armedFault]
 }
 
+// armedFault is a fault that has yet to occur. hit is closed when it does.
 type armedFault struct {
 	fault Fault
 	hit   chan struct{}
@@ -41,11 +43,12 @@ func (d Database) Proxied() *Proxy { return d.proxy(readPostgres) }
 // Message is a request of a client.
 type Message struct {
 	Bytes []byte
-	// MayStall is true for a message that StallCopy withholds.
+	// HasRows is true for a message with which the transaction has sent rows. MayStall is true for
+	// a message that StallCopy withholds.
 	HasRows, IsCommit, MayStall bool
 }
 
-// Protocol reads one message of a connection.
+// Protocol reads one message from a client. isFirst is true for the first message of a connection.
 type Protocol func(client io.Reader, isFirst bool) (Message, error)
 
 // ProxyFor returns a proxy for another kind of server on loopback. Only its Port and Arm apply.
@@ -53,6 +56,7 @@ func ProxyFor(t testing.TB, port string, read Protocol) *Proxy {
 	return Database{t: t, Port: port}.proxy(read)
 }
 
+// proxy starts a proxy for d on a free port. It ends with the test.
 func (d Database) proxy(read Protocol) *Proxy {
 	d.t.Helper()
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
@@ -85,6 +89,7 @@ func (p *Proxy) Arm(f Fault) (await func()) {
 	}
 }
 
+// hits reports whether f is armed, and disarms it. Only one connection gets true for each Arm.
 func (p *Proxy) hits(f Fault) bool {
 	a := p.armed.Load()
 	if a == nil || a.fault != f || !p.armed.CompareAndSwap(a, nil) {
@@ -94,6 +99,8 @@ func (p *Proxy) hits(f Fault) bool {
 	return true
 }
 
+// relay connects one client to the server at address, until either connection or the test ends. The
+// responses pass unchanged, and the requests go through forward.
 func (p *Proxy) relay(client net.Conn, address string, read Protocol) {
 	defer client.Close()
 	server, err := net.Dial("tcp", address)
@@ -117,6 +124,8 @@ func (p *Proxy) relay(client net.Conn, address string, read Protocol) {
 // forward passes the client's messages on. It reports whether the server's connection must stay
 // open until the server responds or closes it.
 func (p *Proxy) forward(client, server net.Conn, read Protocol) (keep bool) {
+	// copied is true if the current transaction has sent rows. A COMMIT without rows meets no
+	// fault.
 	copied := false
 	for isFirst := true; ; isFirst = false {
 		m, err := read(client, isFirst)
@@ -139,6 +148,8 @@ func (p *Proxy) forward(client, server net.Conn, read Protocol) (keep bool) {
 	}
 }
 
+// readPostgres is the Protocol of PostgreSQL. A message begins with a byte for its type and four
+// bytes of length. The type 'c' is CopyDone, and 'Q' is a simple query.
 func readPostgres(client io.Reader, isFirst bool) (Message, error) {
 	header := 5
 	if isFirst { // that message has no type
@@ -153,7 +164,8 @@ func readPostgres(client io.Reader, isFirst bool) (Message, error) {
 	return Message{Bytes: m, HasRows: endsCopy, MayStall: endsCopy, IsCommit: isCommit}, nil
 }
 
-// readMessage reads a message whose header ends with its length.
+// readMessage reads a message whose header has the given number of bytes. The last four of them are
+// the length, which counts those four bytes and the body.
 func readMessage(from io.Reader, header int) ([]byte, error) {
 	m := make([]byte, header)
 	if _, err := io.ReadFull(from, m); err != nil {

@@ -59,6 +59,7 @@ func Serve(t testing.TB, script string, args ...string) (io.Writer, *bufio.Reade
 // Server is a running PostgreSQL, with its database postgres.
 type Server struct {
 	Database
+	// commands and replies are the standard input and output of postgres.sh.
 	commands io.Writer
 	replies  *bufio.Reader
 }
@@ -80,6 +81,7 @@ func (s *Server) Crash() { s.command("crash") }
 // Recover starts the server after Crash, and waits until it accepts connections.
 func (s *Server) Recover() { s.command("start") }
 
+// command sends a line to postgres.sh, and waits for the line that confirms it.
 func (s *Server) command(line string) {
 	fmt.Fprintln(s.commands, line)
 	_, err := s.replies.ReadString('\n')
@@ -127,6 +129,7 @@ func (d Database) Query(statements string) []string {
 	return rows
 }
 
+// try is Query, but returns an error instead of failing the test.
 func (d Database) try(ctx context.Context, statements string) (rows []string, err error) {
 	c, err := pgconn.Connect(ctx, d.URL()+"&timezone=UTC")
 	if err != nil {
@@ -153,7 +156,7 @@ func (d Database) Await(query string, want ...string) {
 	AwaitRows(d.t, func(query string) ([]string, error) { return d.try(d.t.Context(), query) }, query, want)
 }
 
-// AwaitRows is Database.Await for any database, whose queries run performs.
+// AwaitRows is Database.Await for any kind of database. run performs the query there.
 func AwaitRows(t testing.TB, run func(query string) ([]string, error), query string, want []string) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), patience)
@@ -190,6 +193,8 @@ func (d Database) Backup() (restore func()) {
 	return func() { d.Script("BEGIN;\n" + dump + "\nCOMMIT;") }
 }
 
+// client runs one of PostgreSQL's programs against d with the given standard input, and returns its
+// output.
 func (d Database) client(input, program string, args ...string) string {
 	d.t.Helper()
 	cmd := exec.Command(filepath.Join(Bin(d.t), program), append(args, d.URL())...)
@@ -207,7 +212,8 @@ func Bin(t testing.TB) string {
 	return strings.TrimSpace(string(out))
 }
 
-// The pooler wipes the session after each transaction, so a client that relies on one fails.
+// poolerConfig configures PgBouncer, given the port of the database and its own. It resets the
+// session after each transaction, so a client that relies on the state of a session fails.
 const poolerConfig = `[databases]
 * = host=127.0.0.1 port=%s user=postgres
 [pgbouncer]

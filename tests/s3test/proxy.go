@@ -23,6 +23,7 @@ type Proxy struct {
 	mu   struct {
 		sync.Mutex
 		random *rand.Rand
+		// share is the probability of a fault. faults counts the faults so far, by kind.
 		share  float64
 		faults map[string]int
 		// held is the name suffix given to Hold. came is closed when a matching write arrives.
@@ -82,6 +83,8 @@ func (p *Proxy) Hold(name string) (came <-chan struct{}) {
 	return p.mu.came
 }
 
+// holds reports whether r is the write that Hold waits for. If so, it signals that and ends the
+// hold, so that only one write is blocked.
 func (p *Proxy) holds(r *http.Request) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -105,6 +108,7 @@ const (
 // slowness is the maximum delay of a slow response.
 const slowness = 500 * time.Millisecond
 
+// draw chooses the fault of a request, or "" for none. delay matters only for the fault slow.
 func (p *Proxy) draw() (fault string, delay time.Duration) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -117,7 +121,8 @@ func (p *Proxy) draw() (fault string, delay time.Duration) {
 	return fault, time.Duration(p.mu.random.Int64N(int64(slowness)))
 }
 
-// ServeHTTP forwards a request, or injects a fault.
+// ServeHTTP forwards a request, or injects a fault. A panic with http.ErrAbortHandler makes the
+// HTTP server cut the connection.
 func (p *Proxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if p.holds(r) {
 		_, _ = io.Copy(io.Discard, r.Body) // the server notices a disconnect only after the body is read

@@ -92,6 +92,7 @@ func (s *Server) Objects(t testing.TB) (names []string) {
 	return names
 }
 
+// await waits until the server answers its health check, for at most startTime.
 func (s *Server) await(t testing.TB) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), startTime)
@@ -108,6 +109,7 @@ func (s *Server) await(t testing.TB) {
 	}
 }
 
+// healthy returns nil if a GET of url gives the status 200. It leaves no connection open.
 func healthy(ctx context.Context, url string) error {
 	r, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
 	if err != nil {

@@ -15,9 +15,11 @@ import (
 type Call struct {
 	Version  int
 	Operator string
-	Now      int64
-	Raw      bool
-	Keys     []Entry
+	// Now, unless it is 0, is the clock of all events in the call. The clock of an event is the
+	// time from which its timers count.
+	Now  int64
+	Raw  bool
+	Keys []Entry
 }
 
 // Entry is one key of a call.
@@ -27,7 +29,8 @@ type Entry struct {
 	Events []Event
 }
 
-// Event is a record or a timer.
+// Event is a record or a timer. Timer is "" for a record. If the call has no Now, the clock of the
+// event is Due, or Time if there is none. Tries is above 0 in a retry.
 type Event struct {
 	ID, Timer string
 	Time      int64
@@ -37,7 +40,8 @@ type Event struct {
 	Headers   map[string]string
 }
 
-// Outcome is one key of a reply.
+// Outcome is one key of a reply. Handled is the number of events that were processed, and is set
+// only with Service.Partial. Retry names the event that is to be sent again later.
 type Outcome struct {
 	State   json.RawMessage   `json:"state,omitempty"`
 	Emit    []Result          `json:"emit,omitempty"`
@@ -47,7 +51,7 @@ type Outcome struct {
 	Retry   *Rejection        `json:"retry,omitempty"`
 }
 
-// Result is an emitted record.
+// Result is an emitted record. Of is the index of the event that caused it, within its entry.
 type Result struct {
 	Value   any               `json:"value"`
 	Key     string            `json:"key,omitempty"`
@@ -56,7 +60,8 @@ type Result struct {
 	Of      int               `json:"of"`
 }
 
-// Rejection refuses an event.
+// Rejection refuses the event with the index Of. Unexpected is true if the handler has failed, and
+// has not refused the event on purpose.
 type Rejection struct {
 	Of         int    `json:"of"`
 	Error      string `json:"error"`
@@ -85,7 +90,9 @@ type Invocation struct {
 // Service calls a function for each event.
 type Service struct {
 	Func func(*Invocation) error
-	// Partial announces "partial", and stops an entry where a timer is due.
+	// Partial announces "partial" to Weir, which may then put events of different times into one
+	// entry. In return, the service stops an entry before an event that comes after a timer which
+	// the entry has set. Weir fires the timer, and sends the remaining events again.
 	Partial bool
 	// Intercept, if set, sees each call first, and reports whether it has answered it.
 	Intercept func(w http.ResponseWriter, r *http.Request, c *Call) bool
@@ -106,20 +113,27 @@ func (s Service) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		outcomes[i] = s.handle(&call.Keys[i], call.Now)
 	}
 	reply := map[string]any{"keys": outcomes}
+	// A call without keys is a probe, and the reply to it announces what the service supports.
 	if s.Partial && len(outcomes) == 0 {
 		reply["partial"] = true
 	}
 	_ = json.NewEncoder(w).Encode(reply) // Weir may have given up
 }
 
+// handle calls s.Func for the events of one key in order, and collects their effects. now is
+// Call.Now. A rejected event has no effects. ErrRetryKey ends the entry, and so may a timer; see
+// Partial.
 func (s Service) handle(entry *Entry, now int64) Outcome {
 	o := Outcome{State: entry.State, Timers: map[string]*int64{}}
+	// fires has the time of each pending timer that this entry has set. A timer in the past counts
+	// with the clock of the event that set it.
 	fires := map[string]int64{}
 	for i, e := range entry.Events {
 		in := Invocation{Event: e, Key: entry.Key, Now: cmp.Or(now, e.Time), State: o.State, Timers: map[string]*int64{}}
 		if e.Due != nil {
 			in.Now = *e.Due
 		}
+		// If the call has a Now, all events have the same clock, so no timer can come between them.
 		if s.Partial && now == 0 {
 			if earliest(fires) < in.Now {
 				break

@@ -11,7 +11,8 @@ import (
 	"strings"
 )
 
-// Shape tells which cycles the changes of a history can form.
+// Shape is a variant of the two tables and their constraints. It decides whether changes can form a
+// cycle, as when two users swap their mail addresses and each update must wait for the other.
 type Shape string
 
 // The shapes. Only Strict can make a sink delete a row that returns.
@@ -65,6 +66,7 @@ type History struct {
 	teams, users map[string]row
 	// holders has the last user of each mail address.
 	holders map[string]string
+	// version counts the changes. Each row has the number of the change that wrote it.
 	version int
 }
 
@@ -77,7 +79,9 @@ func New(shape Shape, random *rand.Rand) *History {
 
 func (h *History) pick(prefix string, n int) string { return fmt.Sprint(prefix, h.random.IntN(n)) }
 
-// Next returns a further change.
+// Next applies a further change to the tables, and returns it. It tries random changes, and undoes
+// each one that violates a constraint. A third of the tries change a team, and half of those that
+// hit an existing row delete it.
 func (h *History) Next() Change {
 	const teams, users = 4, 8
 	h.version++
@@ -105,7 +109,7 @@ func (h *History) Next() Change {
 		case h.isValid() && deletes:
 			return Change{Table: table, Key: key}
 		case h.isValid():
-			if next.team != "" {
+			if next.team != "" { // the row is a user
 				h.holders[next.name] = key
 			}
 			return Change{table, key, next.json(key)}
@@ -117,6 +121,9 @@ func (h *History) Next() Change {
 	}
 }
 
+// isValid reports whether the tables satisfy their constraints. Each user needs a unique mail
+// address and an existing team, and a boss must exist too. With Ordered, an address must not have
+// passed to a lower key. With Nullable, the names of teams must be unique.
 func (h *History) isValid() bool {
 	taken := map[string]bool{}
 	for key, u := range h.users {
@@ -136,6 +143,7 @@ func (h *History) isValid() bool {
 	return true
 }
 
+// json returns the value of a team, or of a user if r belongs to a team.
 func (r row) json(key string) []byte {
 	if r.team == "" {
 		return fmt.Appendf(nil, `{"id":%q,"version":%d,"name":%q}`, key, r.version, r.name)

@@ -55,6 +55,8 @@ func (r Record) in(topic string) Record {
 	return r
 }
 
+// sentAt returns r as sent and committed in the given minute, which also becomes its Kafka
+// timestamp.
 func (r Record) sentAt(minute int) Record {
 	r.Sent, r.Timestamp, r.Committed = minute, minute, minute
 	return r
@@ -74,8 +76,9 @@ func (r Record) stamped() Record {
 
 // Feed is a kind of input, with the query that it puts to the test.
 type Feed struct {
-	Name    string
-	Query   Query
+	Name  string
+	Query Query
+	// records makes an input from the random measures in a shape.
 	records func(*shape) []Record
 }
 

@@ -2,6 +2,11 @@ package untidy
 
 import "slices"
 
+// This file lists the feeds. Each has a name, a query, and a function that builds its records from
+// the random measures s. shape.go explains those measures, and has the building blocks: cycling,
+// busy and distinct make one event each minute, and changed applies a change to each record. The
+// arguments of event are the minute, the key and the partition.
+
 // Feeds returns all kinds of input.
 func Feeds() []Feed { return slices.Concat(tidyClocks, wrongClocks, delays, loads) }
 

@@ -17,6 +17,7 @@ type Errors struct {
 // Judge compares the rows in the topic Result with those that follow from the true times. If the topic
 // has a primary key, rows must be its compacted content.
 func (q Query) Judge(records []Record, rows []Row) (e Errors) {
+	// surplus has, for each subject, the amount in rows minus that in the right result.
 	surplus := map[subject]int{}
 	for _, row := range rows {
 		about, amount := q.weigh(records, row)
@@ -37,7 +38,12 @@ func (q Query) Judge(records []Record, rows []Row) (e Errors) {
 // subject identifies what a row is about.
 type subject [2]int
 
-// weigh returns an amount for a row that grows with the state that the job has remembered.
+// weigh returns what a row is about, and an amount that is higher the more state the job has
+// remembered. Judge can thus tell lost state from state that was kept too long.
+//
+// For Count, the amount is the total of the key. For First, a row counts -1, because a copy passes
+// if the job has forgotten its original. For Join, each pair counts 1. For Enrich, the amount is
+// the position of the joined version among those of its key.
 func (q Query) weigh(records []Record, row Row) (_ subject, amount int) {
 	switch q {
 	case Count:
@@ -71,7 +77,8 @@ func (q Query) Rows(records []Record) (rows []Row) {
 	return rows
 }
 
-// lastTotal counts the records since the last pause of a TTL.
+// lastTotal returns the result of Count for the records of one key, in the order of their true
+// times. A pause of at least the TTL resets the total.
 func lastTotal(history []Record) []Row {
 	var total Row
 	for i, r := range history {
@@ -84,6 +91,8 @@ func lastTotal(history []Record) []Row {
 	return []Row{total}
 }
 
+// firstRows returns the result of First for one key. A record passes if it is the first, or if it
+// has happened at least a TTL after the last one that passed.
 func firstRows(history []Record) (rows []Row) {
 	var passed int
 	for i, r := range history {
@@ -95,6 +104,7 @@ func firstRows(history []Record) (rows []Row) {
 	return rows
 }
 
+// joined returns the result of Join for one key: the pairs that have happened at most a TTL apart.
 func joined(history []Record) (rows []Row) {
 	for _, left := range ofTopic(history, Left) {
 		for _, right := range ofTopic(history, Right) {

@@ -50,7 +50,8 @@ func table(name, topic, columns, key string) string {
 		"'topic' = '%s', 'key.format' = 'json', 'value.format' = 'json');\n", name, columns, key, topic)
 }
 
-// Due returns the minute from which a job can read all the records of a row.
+// Due returns the minute from which a job can read all the records of a row. For Join and Enrich,
+// row.N is the ID of the second record. For Count, it is the number of records that the row needs.
 func (q Query) Due(records []Record, row Row) int {
 	if q == Join || q == Enrich {
 		return max(records[row.ID].Committed, records[row.N].Committed)

@@ -5,6 +5,8 @@ import (
 	"slices"
 )
 
+// This file has the building blocks of the feeds in feeds.go. All times are in minutes.
+
 const (
 	// Length is the span of most feeds, which have an event each minute.
 	Length = 8 * TTL
@@ -40,6 +42,7 @@ func newShape(random *rand.Rand) *shape {
 	}
 }
 
+// each returns one record for each minute from 0 to minutes-1.
 func each(minutes int, record func(at int) Record) (records []Record) {
 	for at := range minutes {
 		records = append(records, record(at))
@@ -52,10 +55,13 @@ func cycling(keys, partitionCount int) []Record {
 	return each(Length, func(at int) Record { return event(at, at%keys, at%partitionCount) })
 }
 
+// busy has a few keys, each of which returns well within the TTL.
 func (s *shape) busy() []Record { return cycling(s.keys, partitions) }
 
+// distinct has a new key in each event.
 func distinct() []Record { return cycling(Length, partitions) }
 
+// changed returns a copy of records with change applied to each.
 func changed(records []Record, change func(Record) Record) []Record {
 	return each(len(records), func(i int) Record { return change(records[i]) })
 }
@@ -87,6 +93,8 @@ func (s *shape) inRuns(records []Record) []Record {
 	return slices.Concat(runs[:]...)
 }
 
+// loaded sends r as a part of a bulk load, so its Kafka timestamp is the time of the load. replayed
+// does the same, but gives it the time in its column as the Kafka timestamp.
 func loaded(r Record) Record   { return r.sentAt(loadedAt) }
 func replayed(r Record) Record { return loaded(r).stamped() }
 
@@ -106,6 +114,7 @@ func (s *shape) lagging(r Record) Record {
 	return event(r.Happened-s.excess, r.Key, 0).sentAt(r.Sent)
 }
 
+// behindUTC gives the column a local time west of UTC.
 func (s *shape) behindUTC(r Record) Record { return r.offBy(-s.zone) }
 
 // firstBehindUTC gives only partition 0 local times.

@@ -40,12 +40,16 @@ func (p *pipe) wait() {
 	p.changed.Wait()
 }
 
+// conn is one end of a connection in memory. Its in is the out of the other end. owner is the
+// process that has this end.
 type conn struct {
 	owner         *Network
 	in, out       *pipe
 	local, remote net.Addr
 }
 
+// Read waits for data. As with TCP, it returns the unread bytes before it reports that the other
+// end has closed.
 func (c *conn) Read(b []byte) (int, error) {
 	p := c.in
 	p.changed.L.Lock()
@@ -65,6 +69,7 @@ func (c *conn) Read(b []byte) (int, error) {
 	}
 }
 
+// Write never waits, so it needs no deadline; see maxUnread.
 func (c *conn) Write(b []byte) (n int, err error) {
 	p := c.out
 	p.update(func() {

@@ -10,7 +10,8 @@
 //	sim      faults of the network between instances, and limits on the time to recover
 //	waiting  stops and edits while records wait for a function or a table
 //
-// Prefer a life if its operations can express the case, because that is only a text file. Otherwise
+// A life is a text that lists what happens to a job, such as traffic, edits and kills; see package
+// life. Prefer one if its operations can express the case, because that is only a text file. Otherwise
 // wrap the test in Test, start instances with rig.Start, and wait with rig.Poll:
 //
 //	virtual.Test(t, func(t *testing.T) {

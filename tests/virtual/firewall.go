@@ -19,8 +19,9 @@ type Firewall struct {
 
 	// The lock of changed guards the other fields.
 	changed *sync.Cond
+	// dropped has the addresses whose packets are held back.
 	dropped []string
-	// generation counts the calls of Forget.
+	// generation counts the calls of Forget. A connection from an earlier generation stays silent.
 	generation int
 	// lossy has the addresses at which a dial times out with the probability loss.
 	lossy  []string
@@ -69,6 +70,8 @@ func (f *Firewall) Dial(ctx context.Context, network, address string) (net.Conn,
 		return nil, err
 	}
 
+	// The caller gets client, whose other end is inner. Two goroutines copy between inner and the
+	// real connection, and can hold the data back.
 	client := &conn{owner: f.Network, in: newPipe(), out: newPipe(), local: outer.LocalAddr(), remote: outer.RemoteAddr()}
 	inner := &conn{owner: f.Network, in: client.out, out: client.in}
 	go f.forward(inner, outer, address, generation)
@@ -76,7 +79,8 @@ func (f *Firewall) Dial(ctx context.Context, network, address string) (net.Conn,
 	return client, nil
 }
 
-// admit waits until a dial gets through.
+// admit waits until a dial gets through, and returns the generation of the new connection. A dial
+// that LoseDials has hit never gets through, and waits until ctx ends.
 func (f *Firewall) admit(ctx context.Context, address string) (generation int, err error) {
 	f.changed.L.Lock()
 	lost := slices.Contains(f.lossy, address) && f.random.Float64() < f.loss
@@ -99,7 +103,9 @@ func (f *Firewall) admit(ctx context.Context, address string) (generation int, e
 	}
 }
 
-// forward copies one direction of a connection, including its end.
+// forward copies one direction of a connection, including its end. It holds both back while the
+// address is dropped, and permanently after Forget. Close releases them, so that the goroutine
+// ends.
 func (f *Firewall) forward(from, to net.Conn, address string, generation int) {
 	defer to.Close()
 	buffer := make([]byte, 4<<10)

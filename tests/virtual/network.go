@@ -12,7 +12,8 @@ import (
 	"testing"
 )
 
-// backlog is the number of connections that a listener has not accepted yet. It refuses further ones.
+// backlog is the greatest number of connections that may wait for Accept. A listener refuses
+// further ones.
 const backlog = 1024
 
 // Network is one process's access to a network in memory. It implements tcp.Network. Addresses are
@@ -28,7 +29,8 @@ type Network struct {
 type switchboard struct {
 	sync.Mutex
 	listeners map[netip.AddrPort]*listener
-	lastPort  uint16
+	// lastPort is the port that FreeAddress has returned last.
+	lastPort uint16
 }
 
 func newNetwork() *Network {
@@ -104,6 +106,7 @@ func (n *Network) Dial(ctx context.Context, _, address string) (net.Conn, error)
 		return nil, opError("dial", ctx.Err())
 	case n.sockets == nil:
 		return nil, opError("dial", syscall.ENETDOWN)
+	// Nothing listens there, the listening process is being unplugged, or its backlog is full.
 	case l == nil || l.owner.sockets == nil || len(l.waiting) == backlog:
 		return nil, opError("dial", syscall.ECONNREFUSED)
 	}
@@ -124,6 +127,8 @@ func (n *Network) forget(socket io.Closer) {
 
 func opError(op string, cause error) error { return &net.OpError{Op: op, Net: "tcp", Err: cause} }
 
+// listener is a listening socket of the process owner. waiting has the connections that it has not
+// accepted yet.
 type listener struct {
 	owner   *Network
 	at      netip.AddrPort
@@ -140,6 +145,8 @@ func (l *listener) Accept() (net.Conn, error) {
 	return c, nil
 }
 
+// Close frees the address, and closes the connections that were not accepted. It may be called
+// again, even after another listener has taken the address.
 func (l *listener) Close() error {
 	shared := l.owner.shared
 	shared.Lock()

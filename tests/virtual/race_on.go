@@ -2,4 +2,5 @@
 
 package virtual
 
+// raceDetector tells whether the binary was built with -race; see TestUnlessRace.
 const raceDetector = true

@@ -27,6 +27,8 @@ func Test(t *testing.T, test func(*testing.T)) {
 	emptyPools()
 	defer emptyPools()
 
+	// ended gets a value once the test and its cleanups are over. Only a panic after that is
+	// ignored.
 	ended := make(chan struct{}, 1)
 	defer func() {
 		if len(ended) > 0 {
@@ -46,6 +48,8 @@ func Test(t *testing.T, test func(*testing.T)) {
 	})
 }
 
+// emptyPools empties each sync.Pool; see oneAtATime for the reason. An item survives one
+// collection, so two are needed.
 func emptyPools() {
 	runtime.GC()
 	runtime.GC()

@@ -14,6 +14,7 @@ import (
 	"github.com/weirstream/weir/tests/history"
 )
 
+// release is the commit of the released binary with which the working tree is compared.
 const release = "d4beb77"
 
 // The exit statuses of weir plan. A release finds a file with a later feature invalid.
@@ -23,7 +24,8 @@ const (
 	refused  = 3
 )
 
-// The release judges one of controlEvery edits that the working tree accepts.
+// controlEvery is the step of the sample: of the edits that the working tree accepts, the release
+// judges every fourth. See Compare for the purpose.
 const controlEvery = 4
 
 // Edit has the text of a script or pipeline file before and after a change.
@@ -42,6 +44,8 @@ func Compare(t *testing.T, extension string, edits []Edit) {
 	}
 
 	dir := t.TempDir()
+	// kept counts the edits that the working tree accepts. controls counts those of them that the
+	// release has judged too, and keptByBoth those that it has accepted.
 	var kept, controls, keptByBoth int
 	for i, edit := range edits {
 		before := write(t, filepath.Join(dir, "before"+extension), edit.Before)
@@ -83,6 +87,8 @@ func write(t *testing.T, path, text string) string {
 	return path
 }
 
+// accepts reports whether the released binary accepts the edit in args. A file that it finds
+// invalid counts as refused. Any other failure of the binary fails the test.
 func accepts(t *testing.T, binary string, args []string) bool {
 	t.Helper()
 	out, err := exec.CommandContext(t.Context(), binary, args...).CombinedOutput()

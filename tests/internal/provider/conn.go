@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
+// listener puts a conn between kfake and each of its clients.
 type listener struct {
 	net.Listener
 	gate *Gate
@@ -33,14 +34,17 @@ type conn struct {
 	// unread is the rest of the request that kfake is reading.
 	unread bytes.Reader
 
+	// loggedIn is true after the first successful login, and principal is the identity that this
+	// login has got.
 	loggedIn  bool
 	principal int
-	// expiry is zero if the session has no limit.
+	// expiry is when the login session ends. It is zero if the session has no limit.
 	expiry time.Time
 }
 
 var errClosed = errors.New("the provider closes the connection")
 
+// Read gives kfake the bytes of the requests that the gate lets through.
 func (c *conn) Read(p []byte) (int, error) {
 	for c.unread.Len() == 0 {
 		if err := c.nextRequest(); err != nil {
@@ -51,7 +55,10 @@ func (c *conn) Read(p []byte) (int, error) {
 	return c.unread.Read(p)
 }
 
-// nextRequest answers a request, or leaves it in unread.
+// nextRequest reads one request from the client. It answers a SASL request itself, and leaves any
+// other in c.unread for kfake. It returns errClosed where a provider would close the connection.
+//
+// A request begins with its length (4 bytes), API key (2), version (2) and correlation ID (4).
 func (c *conn) nextRequest() error {
 	var size [4]byte
 	if _, err := io.ReadFull(c.Conn, size[:]); err != nil {
@@ -69,6 +76,7 @@ func (c *conn) nextRequest() error {
 		return c.authenticate(frame)
 	case !c.expiry.IsZero() && time.Now().After(c.expiry):
 		return errClosed
+	// The size limit applies only after a login, so that the test's own clients are exempt.
 	case key == kmsg.Produce && c.loggedIn && !c.gate.takesProduce(len(frame)):
 		return errClosed
 	}
@@ -76,6 +84,8 @@ func (c *conn) nextRequest() error {
 	return nil
 }
 
+// authenticate answers a SASLAuthenticate request. After a refusal it returns errClosed, because a
+// broker closes the connection then.
 func (c *conn) authenticate(frame []byte) error {
 	session, refusal := c.gate.logIn(c)
 	if refusal != "" {
@@ -89,11 +99,13 @@ func (c *conn) authenticate(frame []byte) error {
 	return c.respond(frame, &kmsg.SASLAuthenticateResponse{SessionLifetimeMillis: session.Milliseconds()})
 }
 
+// respond writes a response with the version and the correlation ID of request, whose layout
+// nextRequest describes.
 func (c *conn) respond(request []byte, response kmsg.Response) error {
 	response.SetVersion(int16(binary.BigEndian.Uint16(request[6:])))
 	frame := append(make([]byte, 4), request[8:12]...) // the length, and the correlation ID
 	if response.IsFlexible() {
-		frame = append(frame, 0)
+		frame = append(frame, 0) // the header has no tagged fields
 	}
 	frame = response.AppendTo(frame)
 	binary.BigEndian.PutUint32(frame, uint32(len(frame)-4))

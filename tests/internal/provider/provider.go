@@ -42,7 +42,9 @@ type Gate struct {
 	mu    sync.Mutex
 	rules Rules
 	// refusals has the times of the refused logins, by their message.
-	refusals       map[string][]time.Time
+	refusals map[string][]time.Time
+	// largestProduce is in bytes. lastLogin is when a new connection has last logged in, and
+	// loggedIn has the connections that Refuse closes.
 	largestProduce int
 	lastLogin      time.Time
 	loggedIn       []net.Conn
@@ -93,7 +95,8 @@ func (g *Gate) LargestProduce() int {
 	return g.largestProduce
 }
 
-// logIn decides a login, and returns the message of its refusal, or "".
+// logIn decides a login, which is a re-authentication if c has logged in before. It returns the
+// lifetime of the session, and the message of the refusal or "".
 func (g *Gate) logIn(c *conn) (session time.Duration, refusal string) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -115,7 +118,8 @@ func (g *Gate) logIn(c *conn) (session time.Duration, refusal string) {
 	return g.rules.Session, refusal
 }
 
-// takesProduce reports whether a produce request of some size is within the limit.
+// takesProduce reports whether a produce request of size bytes is within the limit. It also notes
+// the size for LargestProduce.
 func (g *Gate) takesProduce(size int) bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()

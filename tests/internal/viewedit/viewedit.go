@@ -1,6 +1,10 @@
 // Package viewedit lists edits of a SQL view that leave all results as they are. The SQL suite
 // deploys them. The suite of plans checks that a comparison accepts them, so that the SQL suite need
 // not link the runtime.
+//
+// The two suites are tests/offline/sql and tests/offline/plans. Each script has a table a, a view v
+// over it, and one query of v. The column k is the key, p is the time by which rows are ordered, and
+// m and n are numbers. An edit changes the columns of v, and how the query reads them.
 package viewedit
 
 import (
@@ -9,7 +13,8 @@ import (
 )
 
 const (
-	// FirstRows is a query of the view v. Its %s stands for the column n of the result.
+	// FirstRows is a query of the view v that keeps the first row of each key. Its %s stands for
+	// the column n of the result.
 	FirstRows = "SELECT k, %s AS n FROM (SELECT *, ROW_NUMBER() OVER (PARTITION BY k ORDER BY p) AS place FROM v) " +
 		"WHERE place = 1"
 	// Sums is such a query with an aggregation.
@@ -17,6 +22,7 @@ const (
 	// WithText are columns of the view, of which m has another type than in the table.
 	WithText = "CAST(m AS STRING) AS m, n"
 
+	// prunes are the settings with which the job stores only the columns that its queries read.
 	prunes = "SET 'weir.optimizer.prune_state' = 'true'; SET 'weir.optimizer.prune_tables' = 'true';\n"
 )
 
@@ -28,8 +34,9 @@ type Version struct {
 	Columns, Value string
 }
 
-// Script returns the script in which a query reads the view, with call around the value. job
-// returns a script that has a table a, and inserts the results of its argument.
+// Script returns the whole script of this version. query is FirstRows or Sums. call is the name of
+// a function to apply to v.Value, such as SUM, or "". job must return a script that has a table a,
+// and that inserts the results of the query it is given.
 func (v Version) Script(job func(query string) string, query, call string) string {
 	return v.Settings + WithView(job(fmt.Sprintf(query, call+"("+v.Value+")")), v.Columns)
 }
@@ -43,7 +50,9 @@ func WithView(script, columns string) string {
 // Edit is a change of the view.
 type Edit struct {
 	Before, Now Version
-	// First and Sums are the reasons for which those queries refuse the edit in a backlog, or "".
+	// First and Sums belong to the queries FirstRows and Sums. In a backlog, rows of the old view
+	// wait in the state, and the new query may be unable to read them. The field then has a part of
+	// the message that refuses the edit. It is "" if the edit is accepted.
 	First, Sums string
 }
 

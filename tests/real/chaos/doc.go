@@ -14,7 +14,8 @@
 //     choices, FAULTS sets their number: FAULTS=150 takes about half an hour. ALIGNMENT=unaligned
 //     selects unaligned barriers. STORE=kafka keeps the checkpoints of pipeline.yaml in a topic.
 //
-// Those run on a bed. A test with a script, an input and a reference of its own uses a scenario.
+// Both kinds use the type bed, which is the job under load with its Kafka and its checker. A test
+// with a script, an input and a reference of its own uses the type scenario.
 //
 // LONG=1, which "make chaos" sets, adds the combinations of faults that "make integration" leaves
 // out.

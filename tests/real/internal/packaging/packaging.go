@@ -18,6 +18,8 @@ import (
 const Commit = "0123456789abcdef0123456789abcdef01234567"
 
 // Build runs make dist for one architecture, and returns the directory of the results.
+//
+// It uses a copy of .goreleaser.yaml that builds only that target, into a temporary directory.
 func Build(t *testing.T, arch string) string {
 	text, err := os.ReadFile(testrun.File(".goreleaser.yaml"))
 	must(t, err)

@@ -25,6 +25,7 @@ func ScratchRoot(t *testing.T) string {
 		must(t, os.WriteFile(filepath.Join(root, name), []byte(content), 0o644))
 	}
 
+	// Each program is copied with its shared libraries, whose paths ldd prints.
 	library := regexp.MustCompile(`/\S+`)
 	for _, name := range []string{"/bin/sh", "getent", "groupadd", "useradd", "chown", "stat"} {
 		program, err := exec.LookPath(name)

@@ -54,6 +54,7 @@ func exportedNames(m *module) (names []exportedName) {
 				continue
 			}
 			names = append(names, exportedName{path: pkg.Path(), name: name})
+			// For an alias, named.Obj() is the type that it stands for, and not obj.
 			if named, ok := obj.Type().(*types.Named); ok && named.Obj() == obj {
 				for _, method := range exportedMethods(named) {
 					names = append(names, exportedName{pkg.Path(), name, method.Name()})

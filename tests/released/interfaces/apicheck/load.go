@@ -30,7 +30,8 @@ func (m *module) contains(path string) bool {
 // isPublic reports whether other modules can import a package.
 func isPublic(path string) bool { return !slices.Contains(strings.Split(path, "/"), "internal") }
 
-// listedPackage is a part of the output of go list.
+// listedPackage is a part of the output of go list. Export is the path of the package's export
+// data, which is the type information that the compiler writes.
 type listedPackage struct {
 	ImportPath, Name, Export string
 	GoFiles                  []string
@@ -74,6 +75,7 @@ type exportFiles struct {
 	byPath map[string]string
 }
 
+// compile builds packages with their dependencies, and notes where their export data is.
 func (e *exportFiles) compile(paths ...string) error {
 	listed, err := list(e.dir, append([]string{"-export", "-deps"}, paths...)...)
 	for _, p := range listed {
@@ -92,6 +94,7 @@ func (e *exportFiles) open(path string) (io.ReadCloser, error) {
 	return os.Open(e.byPath[path])
 }
 
+// list runs go list in dir with further arguments, and returns the packages that it prints.
 func list(dir string, args ...string) ([]listedPackage, error) {
 	flags := []string{"list", "-buildvcs=false", "-json=ImportPath,Name,Export,GoFiles,Module"}
 	cmd := exec.Command("go", append(flags, args...)...)

@@ -73,6 +73,8 @@ func record(dir string) error {
 	return err
 }
 
+// compare prints, as JSON, the incompatible changes of the module in dir since each recorded file.
+// A type of another module that is no longer found counts as such a change.
 func compare(dir string, files []string) error {
 	m, err := load(dir)
 	if err != nil {

@@ -45,9 +45,10 @@ func parse(text string, current *module) (_ *module, unresolved []string, _ erro
 type checker struct {
 	current   *module
 	positions *token.FileSet
-	files     map[string]*ast.File
-	checked   map[string]*types.Package
-	problems  []string
+	// files and checked have the source and the result of each package, by import path.
+	files    map[string]*ast.File
+	checked  map[string]*types.Package
+	problems []string
 }
 
 // Import implements types.Importer.
@@ -61,6 +62,7 @@ func (c *checker) Import(path string) (*types.Package, error) {
 	return c.current.dependencies.Import(path)
 }
 
+// check type-checks a recorded package at the first call, and returns it. Errors go to c.problems.
 func (c *checker) check(path string) *types.Package {
 	if c.checked[path] == nil {
 		config := types.Config{

@@ -57,6 +57,8 @@ func (p *printer) qualifier(pkg *types.Package) string {
 	}
 	for name := pkg.Name(); ; name += "_" {
 		path, taken := p.imports[name]
+		// A name fits if pkg has it already, or if neither another import nor a declaration uses
+		// it.
 		if path == pkg.Path() || !taken && p.pkg.Scope().Lookup(name) == nil {
 			p.imports[name] = pkg.Path()
 			return name
@@ -79,6 +81,8 @@ func (p *printer) declare(obj types.Object) {
 	}
 }
 
+// declareConstant writes a constant so that parsing gives it the same value and kind. An untyped
+// float or rune must not turn into an integer.
 func (p *printer) declareConstant(c *types.Const) {
 	basic := c.Type().Underlying().(*types.Basic)
 	value := c.Val().ExactString()

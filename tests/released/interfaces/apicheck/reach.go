@@ -55,6 +55,8 @@ func underlying(t *types.Named) types.Type {
 
 // reach adds a declaration of the module, and all that it refers to.
 func (a *api) reach(obj types.Object) {
+	// Predeclared names such as error have no package. They and the names of other modules are not
+	// recorded.
 	if obj.Pkg() == nil || !a.module.contains(obj.Pkg().Path()) || a.reached[obj] {
 		return
 	}
@@ -94,7 +96,7 @@ func (a *api) visit(t types.Type) {
 	case *types.Map:
 		a.visit(t.Key())
 		a.visit(t.Elem())
-	case interface{ Elem() types.Type }:
+	case interface{ Elem() types.Type }: // a pointer, slice, array or channel
 		a.visit(t.Elem())
 	case *types.Signature:
 		a.visitConstraints(t.TypeParams())

@@ -10,17 +10,22 @@ import (
 // releases, so it uses only the API of 049076b, and no other file of the package.
 func Count() weir.Option { return weir.WithFunc("count", count) }
 
+// event is an input value. V is added to the sum. RingAt, unless it is 0, sets the timer ring to
+// that time, in Unix milliseconds.
 type event struct {
 	V      int
 	RingAt int64 `json:"ring_at"`
 }
 
+// tally is the state of a key, and also a result. In a result, Timer names the timer that caused
+// it.
 type tally struct {
 	Count, Sum int
 	Timer      string `json:",omitempty"`
 }
 
-// count emits the key's tally for each record and timer. The timer quiet clears the tally.
+// count emits the tally of the key for each record and each timer. Each record with a value sets
+// the timer quiet again, which clears the tally after two hours without such a record.
 func count(c *weir.Context[tally, tally], e weir.Event[event]) error {
 	state, _ := c.State()
 	if e.Value != nil {

@@ -43,6 +43,8 @@ func (s *Service) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	handler.ServeHTTP(w, r)
 }
 
+// intercept answers a call itself if the service is down, or if the call is a delivery of the sink
+// "delivered". For a delivery, it notes the IDs of the records.
 func (s *Service) intercept(w http.ResponseWriter, _ *http.Request, c *servicetest.Call) (answered bool) {
 	if s.Down.Load() {
 		w.WriteHeader(http.StatusServiceUnavailable)
@@ -95,7 +97,8 @@ func (s *Service) charge(in *servicetest.Invocation) error {
 	return nil
 }
 
-// countRemotely is count as a service.
+// countRemotely does the same as the Go function count, but as a service. in.Timer is "" for a
+// record, and the state null clears the state.
 func countRemotely(in *servicetest.Invocation) (err error) {
 	var state tally
 	if in.State != nil {

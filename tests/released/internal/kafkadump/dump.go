@@ -66,7 +66,8 @@ func (d *Dump) Topic(name string) *Topic {
 	return &d.Topics[i]
 }
 
-// Only returns a copy without the offsets of groups, in which all other topics are empty.
+// Only returns a copy that has the records of only the given topics. The other topics are empty,
+// and the offsets of groups are left out.
 func (d *Dump) Only(topics []string) *Dump {
 	kept := &Dump{ClusterID: d.ClusterID, Producers: d.Producers}
 	for _, topic := range d.Topics {
@@ -139,6 +140,7 @@ func must(t testing.TB, err error) {
 	}
 }
 
+// producers returns the transactional ID of each producer ID that the broker knows.
 func (c *connection) producers() map[int64]string {
 	ids := map[int64]string{}
 	for _, s := range ask[*kmsg.ListTransactionsResponse](c, kmsg.NewPtrListTransactionsRequest()).TransactionStates {
@@ -147,6 +149,7 @@ func (c *connection) producers() map[int64]string {
 	return ids
 }
 
+// commits returns the committed offsets of all groups, sorted.
 func (c *connection) commits() (all []Commit) {
 	for _, group := range ask[*kmsg.ListGroupsResponse](c, kmsg.NewPtrListGroupsRequest()).Groups {
 		request := &kmsg.OffsetFetchRequest{Groups: []kmsg.OffsetFetchRequestGroup{{Group: group.Group}}}
@@ -189,6 +192,8 @@ func (c *connection) fetch(topic string, partition int32) []byte {
 // The attributes of a record batch.
 const transactionalBatch, controlBatch = 0x10, 0x20
 
+// splitBatches decodes the record batches of a log. A batch begins with its offset (8 bytes) and
+// the length of the rest (4 bytes).
 func splitBatches(t testing.TB, log []byte) (batches []kmsg.RecordBatch) {
 	const lengthStart, lengthEnd = 8, 12
 	for len(log) > 0 {

@@ -75,12 +75,14 @@ type pendingLog struct {
 	batches   []kmsg.RecordBatch
 }
 
-// transaction is an ended transaction. Its producer must not use the epoch for another one.
+// transaction is an ended transaction. It is identified by its producer and epoch, so the recorded
+// job must not have used one epoch for two transactions.
 type transaction struct {
 	producer int64
 	epoch    int16
 	// ended is the timestamp of the markers.
-	ended   int64
+	ended int64
+	// commits is false for an aborted transaction. logs are the partitions that have its markers.
 	commits bool
 	logs    []*pendingLog
 }
@@ -98,8 +100,10 @@ func (x *transaction) isNext() bool {
 	})
 }
 
+// restorer writes the partitions of a dump to an empty broker, with the requests of a producer.
 type restorer struct {
 	*connection
+	// ids has the transactional ID of each producer ID.
 	ids  map[int64]string
 	logs []*pendingLog
 	// epochs has the current epoch of each producer that the broker knows.
@@ -145,6 +149,8 @@ func (r *restorer) transactions() (all []*transaction) {
 	return all
 }
 
+// isCommit reports whether a marker commits its transaction. The key of its control record has two
+// bytes of version and two of type.
 func (r *restorer) isCommit(marker kmsg.RecordBatch) bool {
 	const typeStart, commitType = 2, 1
 	var control kmsg.Record
@@ -152,6 +158,8 @@ func (r *restorer) isCommit(marker kmsg.RecordBatch) bool {
 	return binary.BigEndian.Uint16(control.Key[typeStart:]) == commitType
 }
 
+// end writes the batches before the markers of x, and then commits or aborts x. The broker writes
+// new markers for that, so those of the dump are skipped.
 func (r *restorer) end(x *transaction) {
 	for _, l := range x.logs {
 		r.writeUpToMarker(l)
@@ -164,6 +172,8 @@ func (r *restorer) end(x *transaction) {
 	}).ErrorCode)
 }
 
+// writeUpToMarker produces the pending batches of l, up to its next marker or its end. It fails the
+// test if a batch does not get its original offset.
 func (r *restorer) writeUpToMarker(l *pendingLog) {
 	for ; len(l.batches) > 0 && !isMarker(l.batches[0]); l.batches = l.batches[1:] {
 		b := l.batches[0]
@@ -200,7 +210,8 @@ func (r *restorer) join(producer int64, epoch int16, logs ...*pendingLog) {
 	}
 }
 
-// raiseEpoch relies on kfake deriving a producer ID from the transactional ID.
+// raiseEpoch calls InitProducerId until the producer has reached the given epoch. The producer gets
+// its recorded ID again, because kfake derives that from the transactional ID.
 func (r *restorer) raiseEpoch(producer int64, epoch int16) {
 	for current, known := r.epochs[producer]; !known || current < epoch; current, known = r.epochs[producer] {
 		request := kmsg.NewPtrInitProducerIDRequest()

@@ -14,6 +14,8 @@ func filled[T any]() (value T) {
 // maxDepth ends the descent into recursive types.
 const maxDepth = 12
 
+// fill sets v and all that it contains to values other than zero, so that omitempty hides no field.
+// A slice or a map gets one element. Private fields, interfaces and functions stay empty.
 func fill(v reflect.Value, depth int) {
 	switch {
 	case !v.CanSet() || depth > maxDepth:

@@ -6,7 +6,9 @@ import (
 	"github.com/weirstream/weir/admin"
 )
 
-// job implements the interfaces that the server of the first release calls.
+// job is a stub of a running job. This file has the methods that the server of the first release
+// calls. They return filled documents, or an error for the name "unknown", so that the probe sees
+// both kinds of response.
 type job struct{ status *admin.Status }
 
 func (j job) Own() admin.Status { return *j.status }

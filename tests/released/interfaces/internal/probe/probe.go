@@ -46,6 +46,8 @@ type setup struct {
 	causes []string
 }
 
+// newSetup returns a server with stubs behind all routes, and the requests for those routes. causes
+// are the causes of the notices in its status.
 func newSetup(causes []string) *setup {
 	s := &setup{status: filled[admin.Status](), causes: causes}
 	// Metrics of savepoints and of the running job come from different entries.
@@ -116,6 +118,7 @@ func (s *setup) serve(ctx context.Context) (_ map[string]Response, err error) {
 	return responses, nil
 }
 
+// send makes the request in line, which is "METHOD PATH" or "METHOD PATH BODY".
 func send(ctx context.Context, address, line string) (Response, error) {
 	method, rest, _ := strings.Cut(line, " ")
 	path, body, _ := strings.Cut(rest, " ")

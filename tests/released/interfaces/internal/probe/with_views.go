@@ -6,8 +6,9 @@ import (
 	"github.com/weirstream/weir/admin"
 )
 
-// withViews adds the metrics and the paths of views, which came in 28af074. The replies need a
-// running job, so the names in them come from the OpenAPI document.
+// withViews adds the metrics and the paths of views, which came in 28af074. Real replies would need
+// a running job, so the stub sends empty ones. The tests take the names of their fields from the
+// OpenAPI document instead.
 func withViews(s *setup) {
 	s.options.Views = views{}
 	s.requests = append(s.requests, "GET /api/v1/views", "GET /api/v1/views/x/key")
