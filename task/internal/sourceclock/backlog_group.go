@@ -20,7 +20,8 @@ type backlogGroup struct {
 	// partitions pause, so the progress of this group does.
 	hasEstimates bool
 	// own covers the partitions of this subtask, and job covers those of all subtasks.
-	own, job  readProgress
+	own, job readProgress
+	// sightings is the history of the field job.
 	sightings sightings
 	// lastBacklog is when a partition of the job last had a backlog.
 	lastBacklog time.Time
@@ -124,6 +125,7 @@ func (c *Clock) updateBacklogGroups(others []*record.Watermark, watch time.Time)
 		}
 	}
 
+	// The leads of the backlog groups come after those of the three other kinds; see leads.go.
 	first := len(c.groups) + len(c.readers) + len(c.relays)
 	for i, g := range c.backlogGroups {
 		g.job = g.own

@@ -47,7 +47,11 @@ type Options struct {
 	Awaits func(record.SourcePartition) bool
 }
 
-// Clock belongs to the goroutine of its subtask, except for Status.
+// Clock computes the watermarks and the fronts of the partitions that one subtask reads. For each
+// batch, the subtask calls Read, then Stamp for each record of a source with event time, and then
+// Done. Between batches it calls Update, and gets the results from Watermark and Job.
+//
+// A Clock belongs to the goroutine of its subtask, except for Status.
 type Clock struct {
 	opts    Options
 	sources []source
@@ -70,7 +74,8 @@ type Clock struct {
 	tick  time.Duration
 	moved time.Time
 	// bounded is true if the input ends; see Bound.
-	bounded   bool
+	bounded bool
+	// published is when publish last stored status, on the wall clock.
 	published time.Time
 	status    atomic.Pointer[[]SourceStatus]
 	// kafkaTimes is the memory for partition.kafkaTimes of the current batch.
@@ -157,6 +162,7 @@ func New(o Options) *Clock {
 		if s.estimated() {
 			s.initial.Due = record.Initial
 		}
+		// Windows and streams wait for these sources, so they are updated more often.
 		if s.timed() || s.loads {
 			c.tick = min(c.tick, 100*time.Millisecond)
 		}
@@ -238,7 +244,12 @@ func (e *AddedPartitionError) Error() string {
 		"event time", e.Source, e.Partition)
 }
 
-// Read must be called with each batch of a source, before its records are processed.
+// Read must be called with each batch of a source, before its records are processed. It examines
+// the Kafka timestamps while the records still have them: it looks for fast clocks, and advances
+// the estimate of a source without event time.
+//
+// A partition that the plan does not know is added, unless its source has event time. Read then
+// returns an *AddedPartitionError.
 func (c *Clock) Read(b *record.Batch) error {
 	p := c.byAt[b.At]
 	if s := &c.sources[b.At.Source]; p == nil && s.timed() {
@@ -277,10 +288,13 @@ func (c *Clock) Stamp(r *record.Record, hasTime bool) {
 	c.current.stamp(r, hasTime)
 }
 
-// Done must be called when the batch of the last Read is processed. bytes is its size.
+// Done must be called when the batch of the last Read is processed. bytes is its size. Done counts
+// the batch against the partition's budget, and notes how far the partition is read.
 func (c *Clock) Done(bytes int) {
 	p := c.current
 	p.kafkaTimes = nil
+	// Only a batch with a believed event time ends a quiet period. The changes of a table with old
+	// times do not, so that such a table can become idle (unread.go).
 	if p.first != record.NoTime && p.source.timed() && !p.isTableWithOldTimes() {
 		_, watch := c.now()
 		p.endSilence(watch)
@@ -296,7 +310,8 @@ func (c *Clock) Done(bytes int) {
 	}
 }
 
-// measure notes the end of a partition.
+// measure asks the consumer for the end offset of a partition. The first answer becomes startEnd.
+// For a table that has no stored InitialEnd, it also marks where the initial rows end.
 func (c *Clock) measure(p *partition) {
 	end, known := c.opts.Input.End(p.at)
 	if !known {
@@ -363,7 +378,8 @@ func (c *Clock) Update(others []*record.Watermark) time.Time {
 	return c.nextTick(instant{wall, watch})
 }
 
-// isAwaited reports whether p must not pause, because it would wait for the streams that wait for it.
+// isAwaited reports whether streams wait for further records of p. Such a partition must not pause
+// for being ahead of those streams, because each would then wait for the other.
 func (c *Clock) isAwaited(p *partition) bool {
 	return c.opts.Awaits != nil && c.opts.Awaits(p.at)
 }
@@ -410,6 +426,8 @@ func (c *Clock) look(p *partition, wall, watch time.Time) {
 	if p.cut != nil {
 		p.cut.reached = true
 	}
+	// The partition is read to its end. If no record can be added, it is finished. Otherwise it
+	// becomes idle after its quiet period, except with idle: never (Idle is 0) or before a cut.
 	if c.bounded || p.source.filled && p.source.timed() {
 		p.finished = true
 	} else if t != nil && t.Idle > 0 && p.cut == nil {
@@ -417,7 +435,8 @@ func (c *Clock) look(p *partition, wall, watch time.Time) {
 	}
 }
 
-// seen returns the time in sight that the silence of p does not include yet.
+// seen returns for how long p has been in sight since that time was last added to p.quiet. Without
+// an Observer, a partition is always in sight.
 func (c *Clock) seen(p *partition) time.Duration {
 	if c.opts.Observer == nil {
 		return forever

@@ -40,6 +40,8 @@ func (e *cutEnd) allows(watermark int64) bool {
 }
 
 // StopAt declares that the input ends at a cut. It must be called before the first Update.
+//
+// active lists the partitions that still get records at an interim cut. It is empty otherwise.
 func (c *Clock) StopAt(cut, active []record.Position) {
 	clocks := newStoredClocks(cut, nil).clocks
 	actives := newStoredClocks(active, nil).clocks
@@ -53,6 +55,10 @@ func (c *Clock) StopAt(cut, active []record.Position) {
 }
 
 // AtCut reports whether the last Update has given all partitions their last watermarks.
+//
+// Each partition must be read up to the cut. If a step uses its front, that front must also have
+// passed all records, which happens once the other subtasks are at the cut too. An active partition
+// is exempt from the second condition, because it holds its front back on purpose.
 func (c *Clock) AtCut() bool {
 	return !slices.ContainsFunc(c.partitions, func(p *partition) bool {
 		awaitsOthers := p.source.backlogGroup != nil && p.front.Released != record.EndOfTime
@@ -100,6 +106,7 @@ func (p *partition) raiseToCut(wall time.Time) {
 	case s.estimated() && s.backlogGroup != nil:
 		followed = s.backlogGroup.job.greatestOfStreams
 	}
+	// A time of noRecords or below means that the other partitions have no record to follow.
 	if followed > noRecords && !p.cut.active {
 		p.raise(min(followed, wall.UnixMilli()) - s.disorder)
 	}

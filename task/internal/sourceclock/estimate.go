@@ -26,6 +26,7 @@ func (p *partition) estimate(records []record.Record, now instant) (stamped bool
 	times := p.newCourse()
 	for i := range records {
 		at := records[i].Timestamp
+		// Skip a record without a timestamp, and one whose timestamp is not believed (future.go).
 		if !isTimestamp(at) || p.believed(&records[i]) < at {
 			continue
 		}
@@ -36,9 +37,11 @@ func (p *partition) estimate(records []record.Record, now instant) (stamped bool
 	}
 
 	last, s := times.last, p.future.survey
+	// More records follow, and they may still show that the last jump came from a fast clock.
 	if p.offset < p.end || s.undelivered > 0 {
 		last = min(times.trusted(), s.trusted)
 	}
+	// A timestamp more than time.ahead after the wall clock does not advance the estimate.
 	if stamped && last <= now.wall.Add(p.source.time.Ahead).UnixMilli() {
 		p.observe(last)
 		p.noteLag(now.wall)
@@ -64,6 +67,8 @@ func (p *partition) newCourse() course {
 	return course{p.future.last, record.EndOfTime}
 }
 
+// add notes the timestamp of the next record. A rise of more than minJump is a jump, and a fall of
+// more than minJump takes the jump back. The first timestamp has nothing to be compared with.
 func (c *course) add(at int64) {
 	if at < c.last-minJump && c.last > 0 {
 		c.beforeJump = record.EndOfTime
@@ -105,6 +110,7 @@ func (p *partition) noteSteadyLag(watch time.Time) {
 // of a topic with a disused partition would keep all its keys for a day.
 func (p *partition) noteLag(now time.Time) {
 	lag, arrived := now.Sub(time.UnixMilli(p.clock.Greatest)), p.startEnd >= 0 && p.offset > p.startEnd
+	// The idle period covers a short lag anyway.
 	if lag <= p.source.time.Idle || lag > maxLag && !arrived {
 		lag = 0
 	}

@@ -12,9 +12,11 @@ const (
 	// Simulation is a simulated Kafka, in which the records of a burst reach all their partitions
 	// at once.
 	Simulation
-	// Files take no time to read, so a record with the time of the wall clock is live.
+	// Files is the finite input of an offline run. Reading it counts as taking no time, so its
+	// partitions never report a backlog in their fronts.
 	Files
-	// Script has records that come one by one, in an order that no operator may change for a TTL.
+	// Script is the input of an offline run whose records come one by one, in a given order. Its
+	// fronts let every record pass at once, so that no step with a TTL changes that order.
 	Script
 )
 

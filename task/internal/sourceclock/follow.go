@@ -41,7 +41,8 @@ type offer struct {
 	arrived time.Time
 }
 
-// endSilence notes that the last batch had an event time.
+// endSilence notes that the last batch had an event time. If the partition had been without one for
+// at least the age of a trail, that trail notes the time at which it has resumed; see lead.
 func (p *partition) endSilence(now time.Time) {
 	gap := now.Sub(p.quiet.since)
 	p.quiet.interrupt(now)
@@ -67,9 +68,12 @@ func (p *partition) lead(t *trail, now time.Time) record.Lead {
 
 	lead := noLead()
 	lead.Furthest = t.greatest
+	// Other partitions pause when they are far beyond lead.Watermark. They must not pause for a
+	// partition that has nothing to read.
 	if !p.idle && !p.cannotCatchUp() {
 		lead.Watermark = p.watermark()
 	}
+	// An unknown end (-1) counts as unread records. Only an active partition sets lead.Slowest.
 	unread := p.caughtUp.IsZero() && (p.end < 0 || p.offset < p.end)
 	if unread && p.quiet.length < t.age || now.Sub(p.quiet.since) < t.age {
 		lead.Slowest = max(t.greatest, t.resumed)
@@ -77,7 +81,11 @@ func (p *partition) lead(t *trail, now time.Time) record.Lead {
 	return lead
 }
 
-// follow raises the watermark of an idle partition.
+// follow raises the watermark of an idle partition, and those that it has for its readers.
+//
+// If the job writes the topic itself, each rise needs a round of the relay, which waits for
+// checkpoints. The estimate of such a topic therefore stops at the greatest time of any record,
+// instead of following the wall clock forever.
 func (p *partition) follow(now time.Time) {
 	followed := p.followed(p.source.group, &p.quiet.offer, now)
 	if p.hold != nil && p.source.estimated() { // each rise costs checkpoints
@@ -105,8 +113,12 @@ func (p *partition) followed(g *group, waiting *offer, now time.Time) int64 {
 	return reached - s.disorder
 }
 
-// confirm returns the event time of the newest offer that the last fetch confirms, or record.NoTime.
-// An offer stays until then: if each update replaced it, no fetch would ever be recent enough.
+// confirm returns the event time of the newest offer that the last fetch confirms, or
+// record.NoTime. The fetch confirms an offer if the partition had by then been in sight for the
+// idle period since the offer arrived.
+//
+// latest is the offer of this update, and waiting is an earlier one. latest replaces waiting only
+// once one of them is confirmed. If each update replaced it, no fetch would ever be recent enough.
 func (p *partition) confirm(waiting *offer, latest offer) (confirmed int64) {
 	horizon := p.quiet.horizon()
 

@@ -69,7 +69,9 @@ func (p *partition) ownTime() int64 {
 	return p.greatest()
 }
 
-// greatest returns the time that the records of the partition have reached.
+// greatest returns the time that the records of the partition have reached. That is normally
+// clock.Greatest. If all Kafka timestamps of a partition without event time run ahead of the wall
+// clock, the estimate may have ignored them, and so latest counts instead.
 func (p *partition) greatest() int64 {
 	if p.latest > p.wall+p.source.tolerated { // an estimate ignores times beyond time.ahead
 		return p.latest
@@ -91,10 +93,14 @@ func (p *partition) hasBacklog(watch time.Time) bool {
 // may still write records with earlier times than those that the partition has delivered.
 func (p *partition) awaitsRelay() bool { return p.hold != nil && p.hold.proposed > p.clock.Watermark }
 
+// isQuietFor reports whether the partition is read to its end, and has been in sight without a
+// record for at least period.
 func (p *partition) isQuietFor(period time.Duration) bool {
 	return !p.caughtUp.IsZero() && p.quiet.length >= period
 }
 
+// quietPeriod returns for how long a partition must be without records before fronts treat it as
+// quiet.
 func (s *source) quietPeriod() time.Duration {
 	if s.timed() && s.time.Idle > 0 {
 		return s.time.Idle
@@ -102,7 +108,9 @@ func (s *source) quietPeriod() time.Duration {
 	return defaultQuiet
 }
 
-// followsData reports whether a quiet partition follows the times of the others.
+// followsData reports whether Front.Settled of a quiet partition follows the times of the other
+// partitions. Without event time it always does. With event time it does not with idle: never, nor
+// with follow: clock, which follows the wall clock.
 func (s *source) followsData() bool { return s.estimated() || s.time.Idle > 0 && !s.time.FollowClock }
 
 // updateFront recomputes the front of a partition. Read, Settled and Released start at the
@@ -171,10 +179,12 @@ func (p *partition) settled() int64 {
 func (p *partition) released() int64 {
 	s, now := p.source, p.reach.watch
 	period := s.quietPeriod()
+	// Some partition of the job has had a backlog within the period.
 	if now.Sub(s.backlogGroup.lastBacklog) < period {
 		p.release = offer{time: record.NoTime}
 		return record.NoTime
 	}
+	// The time that an earlier call has found is still waiting for releaseDelay to pass.
 	if p.release.time > p.front.Released && now.Sub(p.release.arrived) < releaseDelay {
 		return record.NoTime
 	}

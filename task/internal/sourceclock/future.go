@@ -41,8 +41,9 @@ type future struct {
 	// lastAheadOffset and lastAheadKafkaTime belong to the last record whose event time was ahead
 	// of its Kafka timestamp. The record itself has lost that timestamp when its time is judged.
 	lastAheadOffset, lastAheadKafkaTime int64
-	// spikes are those that the survey has found.
+	// survey is what the clock has seen of the records after the current batch (survey.go).
 	survey survey
+	// spikes are those that the survey has found and that are not yet read past (spikes.go).
 	spikes []spike
 	// hindsight is nil outside a replay.
 	hindsight *hindsight
@@ -58,7 +59,10 @@ func (s *source) tolerance() int64 {
 	return s.time.ClockTolerance().Milliseconds()
 }
 
-// writtenAt returns the time against which that of r is judged.
+// writtenAt returns the best guess of when r was written, against which its time is judged. For a
+// record in a spike (spikes.go), that is the Kafka timestamp of the record after the spike. For one
+// that Clock.Early has reported, it is its own Kafka timestamp. Otherwise it is the wall clock,
+// which also bounds the two other answers.
 func (p *partition) writtenAt(r *record.Record) int64 {
 	if s := p.future.spikeAt(r.Offset); s != nil {
 		return min(s.written, p.wall)
@@ -106,7 +110,9 @@ func (p *partition) believed(r *record.Record) int64 {
 	return t
 }
 
-// await notes the time of a record that is not followed. One beyond time.ahead must not delay the others.
+// await notes in future.awaited the time of a record that is not followed. Of several such times it
+// keeps the greatest. If that lies more than time.ahead after the wall clock, it keeps the smaller
+// one: believeLast would otherwise wait for the wall clock to reach a time in, say, the year 2100.
 func (p *partition) await(t int64) {
 	f := &p.future
 	switch limit := p.wall + p.source.time.Ahead.Milliseconds(); {
@@ -127,7 +133,9 @@ func (f *future) reach(t int64) {
 	}
 }
 
-// extendsRun notes a record that is ahead, and reports whether the run shows that all are.
+// extendsRun adds a record that is ahead to the current run of such records. It reports whether the
+// run shows that all times of the partition are ahead. The three terms of the result are the last
+// three cases at the top of this file, in that order. written is the result of writtenAt.
 func (f *future) extendsRun(r *record.Record, written int64) bool {
 	t := r.Timestamp
 	f.run++
@@ -139,7 +147,8 @@ func (f *future) extendsRun(r *record.Record, written int64) bool {
 		f.run >= longRun && written-f.began >= longRunMillis
 }
 
-// reportFuture counts records from an offset on, which a punctual one has shown to come from a fast clock.
+// reportFuture counts records from an offset on, which a punctual one has shown to come from a fast
+// clock. The count goes to the notice future_time.
 func (p *partition) reportFuture(offset int64, records int) {
 	counters := p.source.report.counters
 	example := notice.Example{Source: p.at.Source, Partition: p.at.Partition, Offset: offset}

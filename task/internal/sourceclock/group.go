@@ -14,7 +14,8 @@ type group struct {
 	// met has the indexes of the sources that the group meets, including its own.
 	met  []int
 	idle time.Duration
-	// buffers is false if the records reach no timed step, so that reading ahead costs nothing.
+	// buffers is true if the records reach a step that goes by time, which stores them until the
+	// watermark passes them. Otherwise reading ahead costs nothing, and needs no pause.
 	buffers bool
 	// own is the lead of this subtask and job is that of all subtasks, as of the last updateGroups.
 	own, job record.Lead
@@ -58,13 +59,15 @@ func noLead() record.Lead {
 	return record.Lead{Watermark: record.EndOfTime, Slowest: record.EndOfTime, Furthest: record.NoTime}
 }
 
+// combine returns the lead of two sets of partitions together.
 func combine(a, b record.Lead) record.Lead {
 	return record.Lead{
 		Watermark: min(a.Watermark, b.Watermark), Slowest: min(a.Slowest, b.Slowest), Furthest: max(a.Furthest, b.Furthest),
 	}
 }
 
-// updateGroups recomputes the leads of each group.
+// updateGroups recomputes the leads of each group, from the partitions of this subtask and the
+// watermarks of the other subtasks.
 func (c *Clock) updateGroups(others []*record.Watermark, now time.Time) {
 	for _, g := range c.groups {
 		g.own = noLead()
@@ -82,7 +85,9 @@ func (c *Clock) updateGroups(others []*record.Watermark, now time.Time) {
 	}
 }
 
-// ownLeads returns the leads of this subtask. It returns told if they have not changed.
+// ownLeads returns the leads of this subtask, in the order that leads.go describes. told is the
+// previous result. It is returned again if nothing has changed, so that the caller can compare
+// pointers.
 func (c *Clock) ownLeads(told *record.Leads) *record.Leads {
 	c.leads = c.leads[:0]
 	for _, g := range c.groups {

@@ -7,8 +7,9 @@ import "github.com/weirstream/weir/record"
 // once would expire keys early. So each partition goes on using Kafka timestamps, until it reads a
 // record whose two times agree. That switch is called the handover.
 
-// maxHandoverLag is how many milliseconds an event time may be behind to take over. The watermark
-// pauses for that long.
+// maxHandoverLag is the most milliseconds by which an event time may lie before its Kafka timestamp
+// for the two to agree. After the handover, the watermark stands still until the event times have
+// made up that difference.
 const maxHandoverLag = 60_000
 
 // kafkaTime is the Kafka timestamp of the record at an offset.
@@ -17,7 +18,8 @@ type kafkaTime struct{ offset, time int64 }
 // handingOver is the stored record.Clock.Greatest of a partition that still counts Kafka timestamps.
 const handingOver = record.Beginning
 
-// handedOver returns the first clock of such a partition, given the stored one.
+// handedOver returns the clock with which a partition starts right after the edit. stored is its
+// clock from before the edit, whose greatest Kafka timestamp becomes the watermark.
 func handedOver(stored record.Clock) record.Clock {
 	clock := record.Clock{
 		Timed: true, Watermark: record.NoTime, Greatest: handingOver,
@@ -52,7 +54,8 @@ func (c *Clock) noteKafkaTimes(p *partition, records []record.Record) {
 	p.kafkaTimes = c.kafkaTimes
 }
 
-// compareClocks compares the event time of r with its Kafka timestamp.
+// compareClocks looks up the Kafka timestamp of r and calls handOver. It skips the timestamps of
+// the records that were dropped before they got here.
 func (p *partition) compareClocks(r *record.Record) {
 	for len(p.kafkaTimes) > 1 && p.kafkaTimes[0].offset < r.Offset {
 		p.kafkaTimes = p.kafkaTimes[1:]

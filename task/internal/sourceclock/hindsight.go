@@ -34,7 +34,7 @@ type reviewed struct {
 	offset, kafkaTime int64
 	// written is the Kafka timestamp that a right clock would have given the record.
 	written int64
-	// fast is true if a later record has shown that.
+	// fast is true if a later record has shown that this one came from a fast clock.
 	fast bool
 	// withheld is the event time if it has not advanced the clock, and otherwise 0.
 	withheld int64
@@ -50,6 +50,8 @@ func (c *Clock) ReplayTo(ends []record.Position) {
 
 	for _, p := range c.partitions {
 		end := byName[partitionName{p.source.name, p.at.Partition}]
+		// Hindsight matters only where a raised watermark can make a record late, and only for a
+		// partition that has records left to replay.
 		if p.source.timed() && p.source.mayBeLate && p.offset < end.Offset {
 			p.future.hindsight = &hindsight{end: end.Offset, cut: cmp.Or(p.cut, &cutEnd{clock: end.Clock})}
 		}
@@ -64,6 +66,8 @@ func (c *Clock) ReplayTo(ends []record.Position) {
 // while it was undecided, that time now advances the clock.
 func (c *Clock) review(p *partition, records []record.Record) {
 	h := p.future.hindsight
+	// The last term holds if an earlier call has reviewed this batch, as records that followed its
+	// own.
 	if h == nil || len(records) == 0 || records[len(records)-1].Offset < h.next {
 		return
 	}
@@ -76,6 +80,8 @@ func (c *Clock) review(p *partition, records []record.Record) {
 	list := slices.Clone(h.suspects[h.undecided:])
 	h.suspects = h.suspects[min(unread, h.undecided):h.undecided]
 	for _, r := range c.withFollowing(records) {
+		// Skip a record that is already reviewed or has no timestamp. One that is still ahead of
+		// the wall clock needs no hindsight, because future.go recognizes it.
 		if r.Offset >= h.next && r.Timestamp > 0 && r.Timestamp <= p.wall+p.source.tolerated {
 			list = append(list, reviewed{offset: r.Offset, kafkaTime: r.Timestamp})
 		}
@@ -102,7 +108,8 @@ func (c *Clock) review(p *partition, records []record.Record) {
 	h.suspects = append(h.suspects, list[decided:]...)
 }
 
-// lowestKafkaTime ignores the records behind a watermark. It returns 0 if there is no other.
+// lowestKafkaTime returns the lowest Kafka timestamp in list that is not behind the watermark, or 0
+// if there is none.
 func lowestKafkaTime(list []reviewed, watermark int64) (lowest int64) {
 	for _, r := range list {
 		if r.kafkaTime >= watermark && (lowest == 0 || r.kafkaTime < lowest) {
@@ -140,8 +147,9 @@ func (h *hindsight) decide(list []reviewed, tolerance int64) (decided int) {
 	return decided
 }
 
-// joinFastRuns dates a run by the next record of a right clock. The record that has ended the run may
-// be from another fast one.
+// joinFastRuns corrects the field written where one run of fast records directly follows another.
+// decide has dated each run by the record that ended it, but that record may be from a second fast
+// clock, or be undecided. The earlier date of that record then applies to the run too.
 func joinFastRuns(list []reviewed, decided int) {
 	for next := len(list) - 1; next > 0; next-- {
 		if r := &list[next-1]; r.fast && (list[next].fast || next >= decided) {
@@ -169,9 +177,13 @@ func fastRun(list []reviewed, level, tolerance int64) (length int, open bool) {
 			return 0, false
 		}
 	}
+	// Stop waiting for a fall after surveyRecords records, or once the timestamps have advanced by
+	// more than longRunMillis.
 	return 0, len(list) <= surveyRecords && list[len(list)-1].kafkaTime-top <= longRunMillis
 }
 
+// find returns the index of the first suspect at or after an offset, and whether it has that
+// offset.
 func (h *hindsight) find(offset int64) (index int, found bool) {
 	return slices.BinarySearchFunc(h.suspects, offset, func(r reviewed, offset int64) int {
 		return cmp.Compare(r.offset, offset)
@@ -179,6 +191,11 @@ func (h *hindsight) find(offset int64) (index int, found bool) {
 }
 
 // wasAhead reports whether r must not advance the clock, although the wall clock has reached it.
+// That holds for a suspect whose event time lies beyond the timestamp that a right clock would have
+// given it. The event time is then kept as withheld.
+//
+// At the end of the replay, no further record can decide about an undecided suspect. It then counts
+// if the job's own watermark shows that it did (cutEnd.allows).
 func (p *partition) wasAhead(r *record.Record) bool {
 	h := p.future.hindsight
 	if h == nil {

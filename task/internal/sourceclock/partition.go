@@ -44,7 +44,9 @@ type partition struct {
 	// caughtUp is when a recent fetch was sent that found the partition at its end. It is zero
 	// while the partition has lag or an open transaction.
 	caughtUp time.Time
-	// finished is true once a bounded input is read to its end.
+	// idle is true once the partition has been quiet for its idle period. paused is true while the
+	// consumer holds its batches back; see tooFarAhead. finished is true once a bounded input is
+	// read to its end.
 	idle, paused, finished bool
 	// ahead lists the batches that were read beyond the lowest watermark of the partitions that
 	// this one meets. aheadBytes is their size, by which the partition pauses.
@@ -90,12 +92,15 @@ func (p *partition) preloading() bool {
 	return p.source.loads && (!p.clock.Measured || p.offset < p.clock.InitialEnd)
 }
 
-// loading reports whether streams must wait for the partition.
+// loading reports whether streams must wait for the partition. They wait for the initial content of
+// a table. In each attempt, they also wait until the table of a lookup is read up to startEnd.
 func (p *partition) loading() bool {
 	return p.preloading() || p.source.awaited && (p.startEnd < 0 || p.offset < p.startEnd)
 }
 
-// watermark returns the time that the partition reports.
+// watermark returns the time that the partition reports. A partition without a clock, or a finished
+// one, holds nothing back. A preloaded table reports no time until its initial rows are read. Those
+// are due at record.Beginning, so its watermark then lies at least just after that.
 func (p *partition) watermark() int64 {
 	switch {
 	case p.source.time == nil || p.finished:
@@ -144,14 +149,21 @@ func (p *partition) count(bytes, budget int64) {
 	p.ahead.Push(span{p.ownTime(), bytes})
 }
 
-// tooFarAhead reports whether the partition should pause. A stream also pauses while any table is
-// loading, because a join would buffer it. A partition that is loading never pauses, because it would
+// tooFarAhead reports whether the partition should pause. It first drops from partition.ahead the
+// batches that the slowest partition has caught up with, and then compares the rest with budget.
+//
+// loading is true while any table of the job is loading. A stream then drops no batch, because a
+// join buffers all its records. A partition that is itself loading never pauses, because it would
 // wait for the streams that wait for it.
 func (p *partition) tooFarAhead(loading bool, budget int64) bool {
 	waits, lowest := loading && !p.source.table, record.EndOfTime
-	if g := p.source.group; g != nil && g.buffers && p.hold == nil { // a relay waits for the end of p
+	// A partition with a hold does not pause for slower ones, because its relay must read it to its
+	// end.
+	if g := p.source.group; g != nil && g.buffers && p.hold == nil {
 		lowest = g.job.Watermark
 	}
+	// If a source without event time is involved, the slowest partition with a backlog sets the
+	// pace.
 	if g := p.source.backlogGroup; g != nil && g.hasEstimates && p.hold == nil {
 		lowest = min(lowest, g.job.slowestBacklog)
 	}

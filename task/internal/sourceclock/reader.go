@@ -28,7 +28,8 @@ type Reader struct {
 	Step, Rows int
 
 	group *group
-	// restored is a time after which no restored change is due. It is record.EndOfTime until Emptied.
+	// restored is a time after which no change is due that the step Rows has restored from the
+	// checkpoint. It is record.EndOfTime until Emptied has found that step empty.
 	restored int64
 	// own is the progress in this subtask, and job is that in all subtasks.
 	own, job progress
@@ -88,6 +89,8 @@ func (r *Reader) Emptied(watermark int64) {
 }
 
 // Raise returns the watermark of the table for the reader. w is the one that has arrived at Step.
+// It stays as it is while the table loads, and until it has passed the due times of all changes
+// that were read, because those may still be on their way to the join.
 func (r *Reader) Raise(w record.Watermark) record.Watermark {
 	if !w.Loading && w.Time > r.job.lastDue {
 		w.Time = max(w.Time, r.job.watermark)
@@ -131,7 +134,9 @@ func bufferOf(plan *topology.Plan, table string) (step int) {
 	return step
 }
 
-// followingSources returns a source for each topic of the named one, if it has follow: data.
+// followingSources returns a source for each topic of the named one, if its idle partitions follow
+// the event times of other partitions (follow: data). name may be empty, for a step without a
+// table.
 func (c *Clock) followingSources(name string) (topics []*source) {
 	for i := 0; name != "" && i < len(c.sources); i++ {
 		s := &c.sources[i]
@@ -184,7 +189,7 @@ func (c *Clock) updateReaders(others []*record.Watermark) {
 type sharing struct {
 	// followers has one element for each of source.readers.
 	followers []follower
-	// lastDue is that of progress.
+	// lastDue is the greatest due time of a change that this partition has delivered.
 	lastDue int64
 }
 
@@ -205,6 +210,8 @@ func (c *Clock) stampShared(r *record.Record, hasTime bool) {
 	p.stamp(r, hasTime)
 
 	due := r.Due()
+	// With DatesDeletes, the caller will move the due time of a tombstone forward to its own
+	// timestamp, unless it is among the initial rows. lastDue must cover that later time.
 	dated := !hasTime && due != record.Beginning && c.opts.Plan.Sources[p.at.Source].DatesDeletes
 	if dated {
 		due = max(due, written)

@@ -57,6 +57,7 @@ type Barriers struct {
 func (c *Clock) findRelays() {
 	for i := range c.sources {
 		s := &c.sources[i]
+		// The times matter if a step with a TTL uses the front, or a step waits for the watermark.
 		matters := s.backlogGroup != nil || s.timed() && s.group.buffers
 		if s.writers == nil || s.table || !matters {
 			continue
@@ -71,6 +72,7 @@ func (c *Clock) findRelays() {
 	}
 }
 
+// writersOf returns the sources from whose records the job writes the topics of the given sources.
 func (c *Clock) writersOf(readers []*source) (writers []*source) {
 	for i := range c.sources {
 		name := subscription.SourceOf(c.sources[i].name)
@@ -101,6 +103,7 @@ func (c *Clock) HasRelays() bool { return len(c.relays) > 0 }
 func (c *Clock) Relay(others []*record.Watermark, b Barriers) (moved bool) {
 	for i, r := range c.relays {
 		slowest, furthest, triggered := r.survey(others, len(c.groups)+len(c.readers)+i)
+		// Another subtask has yet to finish the previous step.
 		if slowest < r.done {
 			continue
 		}
@@ -146,8 +149,11 @@ func (r *relay) survey(others []*record.Watermark, index int) (slowest, furthest
 // stage to its end, and each other step waits for a barrier to push the results into Kafka.
 func (r *relay) step() int { return int(r.done % int64(2*len(r.stages))) }
 
+// flushes reports whether the current step has begun, and waits for a barrier.
 func (r *relay) flushes() bool { return !r.began.IsZero() && r.step() > 0 && r.step()%2 == 0 }
 
+// begin starts the current step. triggered is the newest barrier that any subtask had seen when it
+// finished the previous step. A step that reads a stage also lists the partitions to wait for.
 func (r *relay) begin(c *Clock, triggered record.CheckpointID) {
 	r.began, r.after = c.opts.Now(), triggered
 	if r.step()%2 == 0 {
@@ -185,7 +191,8 @@ func (r *relay) work(in Input, b Barriers, joins bool) bool {
 	return len(unread) == 0
 }
 
-// note reports whether a round would raise a watermark.
+// note notes the watermarks that the held partitions would have, as the first step of a round. It
+// reports whether the round would raise any of them.
 func (r *relay) note() (rises bool) {
 	for _, p := range r.held {
 		p.hold.noted = p.hold.proposed
@@ -203,7 +210,10 @@ type awaitedEnd struct {
 	fresh  bool
 }
 
-// isReached reports whether all records that the partition had at a time have been read.
+// isReached reports whether all records that the partition had at the time since have been read.
+// That is so if a fetch from then or later has found the partition at its end. A busy partition may
+// never be found there, so it is also enough to reach an end offset that the consumer has learned
+// after the step began. That shortcut does not apply to a topic that the job writes.
 func (e *awaitedEnd) isReached(in Input, since time.Time) bool {
 	p := e.partition
 	if !in.CaughtUp(p.at).Before(since) {

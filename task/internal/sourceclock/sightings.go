@@ -26,6 +26,7 @@ type sightings struct {
 	began time.Time
 }
 
+// sighting says that the records which its progress covers were in Kafka at the moment sighting.at.
 type sighting struct {
 	readProgress
 	at time.Time
@@ -38,6 +39,8 @@ func (s *sightings) note(r readProgress, now time.Time) {
 	switch {
 	case last >= 0 && s.list[last].arrivals == r.arrivals:
 		s.list[last].readProgress = r
+	// The last sighting is very recent, so this one replaces it. Its records then count a little
+	// later.
 	case last >= 0 && now.Sub(s.began) < sightingStep:
 		s.list[last] = sighting{r, now}
 	default:
@@ -73,13 +76,14 @@ func (s *sightings) before(moment time.Time) readProgress {
 // instant is a moment on the wall clock and on the stopwatch.
 type instant struct{ wall, watch time.Time }
 
-// reach is the last moment whose records a partition has all delivered. It is zero at first.
+// reach is the last moment at which Kafka had no record that the partition has yet to deliver. It
+// is zero at first.
 //
 // A fetch rarely finds a busy partition at its end, and never one with an open transaction. The
 // moment at which an end offset became known therefore counts too, once that offset is reached.
 type reach struct {
 	instant
-	// goal is such an offset, and goalSeen its moment. It is zero if no offset is awaited.
+	// goal is an end offset that has yet to be reached, or 0. goalSeen is when it became known.
 	goal     int64
 	goalSeen instant
 	// arrivals counts how often a record was read that was not known to be in Kafka before. The
@@ -93,14 +97,15 @@ func (r *reach) raise(to instant) {
 	}
 }
 
-// noteEnd notes a greater end offset.
+// noteEnd makes a greater end offset the goal, unless an earlier goal is still awaited. If each new
+// end replaced the goal, a busy partition would never reach it.
 func (r *reach) noteEnd(end int64, now instant) {
 	if r.goal == 0 {
 		r.goal, r.goalSeen = end, now
 	}
 }
 
-// noteRead notes that the records before offset are read, of those before end.
+// noteRead notes that the records before offset are read. end is the greatest known end offset.
 func (r *reach) noteRead(offset, end int64) {
 	if offset > r.counted {
 		r.arrivals++

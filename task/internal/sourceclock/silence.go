@@ -61,6 +61,7 @@ func (s *silence) extend(fetched time.Time, seen time.Duration) {
 	v := view{from: s.checked, length: min(seen, fetched.Sub(s.checked))}
 	s.checked = fetched
 
+	// The part of the view before the last record is not silence.
 	beforeRecord := max(s.since.Sub(v.from), 0)
 	s.length = min(s.length+max(v.length-beforeRecord, 0), forever)
 
@@ -68,7 +69,8 @@ func (s *silence) extend(fetched time.Time, seen time.Duration) {
 	s.forget()
 }
 
-// remember adds a view. It joins two short ones by moving the second back in time.
+// remember adds a view. It extends the last view instead if the two are adjacent, or if both are
+// short. The second case moves the new view back in time, which bounds the length of the queue.
 func (s *silence) remember(v view) {
 	s.viewed += v.length
 

@@ -14,6 +14,7 @@ import (
 
 // report is what a source counts about the times of its records.
 type report struct {
+	// behind counts how far the records were behind the greatest event time of their partition.
 	behind Histogram
 	// The other fields are set by Clock.ReportTo. histories is indexed by the number of the partition.
 	counters  *notice.Counters
@@ -45,6 +46,8 @@ func (c *Clock) ReportTo(registry *notice.Registry) {
 	}
 }
 
+// history returns the history of the partition. It returns a throwaway value if ReportTo was not
+// called, or if the plan does not know the partition.
 func (p *partition) history() *history {
 	if all := p.source.report.histories; int(p.at.Partition) < len(all) {
 		return &all[p.at.Partition]
@@ -52,7 +55,9 @@ func (p *partition) history() *history {
 	return new(history)
 }
 
-// Early implements topology.OperatorContext.Early for the batch of the last Read.
+// Early implements topology.OperatorContext.Early for the batch of the last Read. It is called
+// before Stamp for a record whose event time is ahead of its Kafka timestamp, while r still has
+// that timestamp.
 func (c *Clock) Early(r *record.Record, eventTime int64) {
 	c.current.future.lastAheadOffset, c.current.future.lastAheadKafkaTime = r.Offset, r.Timestamp
 	h := c.current.history()
@@ -62,7 +67,8 @@ func (c *Clock) Early(r *record.Record, eventTime int64) {
 	}
 }
 
-// stamp gives r its due time and advances the clock.
+// stamp gives r its due time and advances the clock. hasTime is false for a record without a valid
+// event time, such as a tombstone. Otherwise r.Timestamp is the event time.
 func (p *partition) stamp(r *record.Record, hasTime bool) {
 	if !hasTime {
 		p.stampUntimed(r)
@@ -82,6 +88,7 @@ func (p *partition) stamp(r *record.Record, hasTime bool) {
 		r.Stamp = s.initial
 	case r.Timestamp < p.clock.Watermark:
 		r.Stamp = &record.Stamp{Due: p.clock.Watermark}
+		// The partition's own records cannot have raised the watermark this far.
 		if p.clock.Greatest == record.NoTime || p.clock.Watermark > p.clock.Greatest-s.disorder {
 			s.raised++
 		}
@@ -109,6 +116,7 @@ func (p *partition) stampUntimed(r *record.Record) {
 		r.Timestamp = p.clock.Greatest
 	}
 
+	// Such a record is no tombstone, and reaches a step with a TTL.
 	countsForTTL := r.Value != nil && s.backlogGroup != nil
 	switch {
 	case p.isInitial(r):
@@ -169,6 +177,8 @@ func (p *partition) explainDelay(r *record.Record) (_ notice.Cause, millis, offs
 		}
 		return notice.Disorder, greatest - r.Timestamp, r.Offset
 	}
+	// r is in order in its partition. So idleness has raised the watermark since the start of the
+	// attempt, or the partition has started with it, as an added or as a restored one.
 	cause := notice.Restored
 	if p.clock.Watermark != h.start && p.source.time.Idle > 0 {
 		cause = notice.Idleness

@@ -18,6 +18,7 @@ type Histogram struct {
 	Most int64
 }
 
+// add counts a record that is the given number of milliseconds behind.
 func (h *Histogram) add(behind int64) {
 	i := 0
 	if behind > 0 {
@@ -55,7 +56,7 @@ func (c *Clock) publish(now time.Time) {
 	}
 }
 
-// Publish stores a new status.
+// Publish takes a snapshot of the sources and their partitions, which Status returns from then on.
 func (c *Clock) Publish() {
 	var all []SourceStatus
 	for i := range c.sources {

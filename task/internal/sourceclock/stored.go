@@ -43,6 +43,7 @@ func newStoredClocks(positions []record.Position, starting map[string]int64) sto
 // their windows.
 func (s storedClocks) of(source *source, number int32) record.Clock {
 	clock := s.clocks[partitionName{source.name, number}]
+	// A test can plant this bug, to check that it would be found.
 	if planted.Is(planted.ForgetWatermark) {
 		clock.Watermark, clock.Greatest = record.NoTime, record.NoTime
 	}
@@ -53,6 +54,7 @@ func (s storedClocks) of(source *source, number int32) record.Clock {
 	if source.estimated() && s.continuesEstimate(name, clock) {
 		return clock
 	}
+	// An edit has given the source event time; see handover.go.
 	if source.timed() && s.starting[name] == topology.AfterKafkaTime {
 		return handedOver(clock)
 	}
@@ -61,6 +63,7 @@ func (s storedClocks) of(source *source, number int32) record.Clock {
 		return clock
 	}
 	if low, known := s.lowest[name]; known {
+		// The source is not new, so no row of an added partition is initial content.
 		clock.Watermark, clock.Measured = low, true
 	} else if start, known := s.starting[name]; known {
 		clock.Watermark = start
@@ -72,8 +75,10 @@ func (s storedClocks) of(source *source, number int32) record.Clock {
 	return clock
 }
 
-// continuesEstimate reports whether a stored clock counts Kafka timestamps; see Clock.Stored. A former
-// event time may be ahead of the records that are still unread.
+// continuesEstimate reports whether a source without event time can continue from a stored clock,
+// which must have a Kafka timestamp or the mark wasIdle; see Clock.Stored. It cannot if an edit has
+// taken the event time away, because the stored time may be ahead of the Kafka timestamps of the
+// records that are still unread.
 func (s storedClocks) continuesEstimate(source string, clock record.Clock) bool {
 	lostEventTime := clock.Timed && s.starting[source] == record.NoTime
 	return !lostEventTime && (clock.Greatest > 0 || clock.Watermark == wasIdle)
@@ -83,7 +88,8 @@ func (s storedClocks) continuesEstimate(source string, clock record.Clock) bool 
 // read it as a lag that has ended.
 const wasIdle = 1
 
-// storedEstimate returns the times of record.Clock for a partition without event time.
+// storedEstimate returns the times of record.Clock for a partition without event time whose lag
+// need not be stored. watermark is wasIdle or 0, and greatest is 0 if there was no record.
 func (p *partition) storedEstimate() (watermark, greatest int64) {
 	if p.quiet.length >= max(p.quiet.idle, p.quiet.lag) {
 		watermark = wasIdle
@@ -103,7 +109,8 @@ func (p *partition) resumeIdle(now time.Time) {
 	p.quiet.remember(view{from: now.Add(-p.quiet.idle), length: p.quiet.idle})
 }
 
-// lowestOf returns the watermark of a source with event time.
+// lowestOf returns the stored watermark of a source with event time, or record.EndOfTime if the
+// checkpoint has none.
 func (s storedClocks) lowestOf(source *source) int64 {
 	if low, known := s.lowest[subscription.SourceOf(source.name)]; known {
 		return low

@@ -19,16 +19,18 @@ type Lookahead interface {
 	Following() iter.Seq[*record.Record]
 }
 
-// survey is what the clock has seen of a batch and of the records that follow it.
+// survey is what the clock has learned from the records that were fetched with a batch and follow
+// it. A costly query can get one fetch as many short batches, which share one survey.
 type survey struct {
-	// undelivered counts those records after the current batch.
+	// undelivered counts the surveyed records that come after the current batch.
 	undelivered int
 	// trusted is the estimate that one batch with all those records would have given. The estimates
 	// of the short batches may not exceed it.
 	trusted int64
 }
 
-// survey finds the spikes of a batch and of the records that follow it, unless an earlier call has.
+// survey finds the spikes (spikes.go) of a batch and of the records that follow it, unless an
+// earlier call has. For a source without event time, it also bounds the estimate (estimate.go).
 func (c *Clock) survey(p *partition, records []record.Record) {
 	f := &p.future
 	if len(records) <= f.survey.undelivered {

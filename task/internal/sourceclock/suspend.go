@@ -27,17 +27,21 @@ type Idleness struct {
 	Period   time.Duration `json:"period"`
 	At       time.Time     `json:"at"`
 	// Age is that of the last event time, and Silence the time in sight since then.
-	Age     time.Duration    `json:"age"`
-	Silence time.Duration    `json:"silence"`
-	Views   []suspendedView  `json:"views,omitempty"`
-	Trails  []suspendedTrail `json:"trails,omitempty"`
+	Age     time.Duration `json:"age"`
+	Silence time.Duration `json:"silence"`
+	// Views are the latest periods in which the partition was in sight (silence.go). Trails has the
+	// state of each trail of the partition (trail.go).
+	Views  []suspendedView  `json:"views,omitempty"`
+	Trails []suspendedTrail `json:"trails,omitempty"`
 }
 
+// suspendedView is a view. Age is that of its beginning.
 type suspendedView struct {
 	Age    time.Duration `json:"age"`
 	Length time.Duration `json:"length"`
 }
 
+// suspendedTrail is a trail. Age is trail.age, which identifies it among those of the partition.
 type suspendedTrail struct {
 	Age      time.Duration   `json:"age"`
 	Greatest int64           `json:"greatest"`
@@ -45,6 +49,7 @@ type suspendedTrail struct {
 	Marks    []suspendedMark `json:"marks,omitempty"`
 }
 
+// suspendedMark is a mark of a trail without its offset. Age tells how long ago it was seen.
 type suspendedMark struct {
 	Age      time.Duration `json:"age"`
 	Greatest int64         `json:"greatest"`
@@ -74,6 +79,7 @@ func (c *Clock) Suspend(positions map[record.SourcePartition]record.Position) (a
 	return all
 }
 
+// suspend exports the trail. It leaves out the marks that would not raise its greatest time.
 func (t *trail) suspend(now time.Time) suspendedTrail {
 	saved := suspendedTrail{Age: t.age, Greatest: t.greatest, Resumed: t.resumed}
 
@@ -101,12 +107,16 @@ func (c *Clock) Resume(all []Idleness) {
 		if p == nil || !p.source.timed() {
 			continue
 		}
+		// The measurements are void if the partition starts elsewhere, or its idle period was
+		// edited.
 		if p.offset == saved.Offset && p.clock.Greatest == saved.Greatest && p.quiet.idle == saved.Period {
 			p.quiet.resume(saved, max(wall.Sub(saved.At), 0))
 		}
 	}
 }
 
+// resume restores the measurements of a partition. outage is the time since they were saved. Only
+// the views move back by it, so that it counts as time out of sight.
 func (q *quiet) resume(saved Idleness, outage time.Duration) {
 	now := q.checked
 	q.since, q.length = now.Add(-saved.Age), saved.Silence

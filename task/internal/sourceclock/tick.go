@@ -13,7 +13,8 @@ const (
 	stillTick  = 250 * time.Millisecond
 )
 
-// nextTick returns when Update must be called again.
+// nextTick returns when Update must be called again. With a real Kafka, that is a multiple of the
+// tick, so that the periodic work of the process shares its wake-ups.
 func (c *Clock) nextTick(now instant) time.Time {
 	if c.opts.Feed != Kafka {
 		return now.wall.Add(c.tick)

@@ -25,7 +25,8 @@ func (p *partition) noteUnsorted(offset, lag int64) {
 	u.Records++
 }
 
-// TakeUnsorted returns an entry for each partition that has had such records since the last call.
+// TakeUnsorted returns an entry for each partition of a stream that has had records far behind its
+// greatest event time since the last call. Tables are left out.
 func (c *Clock) TakeUnsorted() (list []Unsorted) {
 	for _, p := range c.partitions {
 		if u := p.unsorted; u.Records > 0 && !p.source.table {
