@@ -16,7 +16,7 @@ import (
 	"github.com/weirstream/weir/tests/kafkatest"
 )
 
-// TTL is that of all jobs.
+// TTL is the state TTL of all jobs in this package.
 const TTL = time.Hour
 
 const partitions, shops = 6, 50
@@ -33,10 +33,12 @@ type History struct {
 	Loaded bool
 }
 
-// event is a record about an order. It is written together with the later order slot.
+// event is a record about the order with the number order. slot is its place in time: the record is
+// written at the same time as the order with that number, which is the same or a later one.
 type event struct{ order, slot int }
 
-// orders repeats every fifth order a little later.
+// orders yields each order in its own slot. It yields every fifth order once more, a thousandth of
+// Span later, as a duplicate for the jobs to remove.
 func (h History) orders(yield func(event) bool) {
 	for slot := range h.Orders {
 		repeated := slot - h.Orders/1000
@@ -46,8 +48,10 @@ func (h History) orders(yield func(event) bool) {
 	}
 }
 
-// payments pays each order once. If Span is 100 TTLs, that takes a quarter of a TTL, and for every
-// eleventh order one and a half.
+// payments yields at most one payment for each order. Most come 1/400 of Span after their order,
+// and that of every eleventh order comes 3/200 of Span after it. If Span is 100 TTLs, the prompt
+// ones thus take a quarter of a TTL, and the late ones one and a half, which is too late for the
+// join. A payment that would come after the last order is left out.
 func (h History) payments(yield func(event) bool) {
 	for slot := range h.Orders {
 		if prompt := slot - h.Orders/400; prompt >= 0 && prompt%11 != 0 && !yield(event{prompt, slot}) {
@@ -59,8 +63,11 @@ func (h History) payments(yield func(event) bool) {
 	}
 }
 
-// record puts the orders of a shop into all partitions. Five shops take turns with five others, so
-// that their totals expire. The ID is long, because a job cannot leave it out of its state.
+// record encodes an event. The partition depends on the ID, so the orders of a shop are in all
+// partitions. The ID is long, because a job cannot leave it out of its state.
+//
+// In every third fiftieth of the history, the orders of the shops 0 to 4 go to the shops 50 to 54
+// instead. All ten thus have pauses, in which their totals can expire.
 func (h History) record(e event, start time.Time) kafkatest.Record {
 	number, shop := e.order, e.order%shops
 	if h.Returning {
@@ -84,6 +91,7 @@ type Backlog struct {
 	orders, payments topic
 }
 
+// topic is a Kafka topic, with the path of the file that has a copy of its values.
 type topic struct {
 	name, file string
 	records    int64
@@ -103,6 +111,7 @@ func Write(t testing.TB, kafka *kafkatest.Endpoint, h History) *Backlog {
 	return &Backlog{kafka, write("orders", h.orders), write("payments", h.payments)}
 }
 
+// fill writes each event to the topic, and its value as a line to the file, which DuckDB reads.
 func (t *topic) fill(kafka *kafkatest.Endpoint, events iter.Seq[event], encode func(event) kafkatest.Record) error {
 	file, err := os.Create(t.file)
 	if err != nil {

@@ -21,6 +21,7 @@ const (
 	Paid   Query = "paid"
 )
 
+// script is the job. Query.fill replaces the words that begin with $.
 const script = `SET 'pipeline.name' = '$job';
 SET 'table.exec.state.ttl' = '$ttl ms';
 CREATE TABLE orders (id STRING, shop INT, cents BIGINT, $time)
@@ -34,7 +35,12 @@ CREATE VIEW paid AS SELECT o.shop, p.cents FROM first_orders o JOIN payments p O
 INSERT INTO totals SELECT shop, COUNT(*), SUM(cents) FROM $sales GROUP BY shop;
 `
 
-// reference spells out the TTL. An order is repeated only once, so its previous record has passed.
+// reference is the DuckDB query for the results of script, with the TTL written out as conditions.
+// A shop's total restarts after a pause of a TTL, so last_lives keeps only the sales since the last
+// such pause.
+//
+// first_orders compares each order with the previous record of its ID, and not with the last one
+// that has passed. That is enough, because an order is repeated only once.
 const reference = `WITH orders AS (FROM read_json('$orders')), payments AS (FROM read_json('$payments')),
 first_orders AS (FROM orders QUALIFY ts - lag(ts, 1, 0) OVER (PARTITION BY id ORDER BY ts) >= $ttl),
 paid AS (SELECT o.shop, p.cents, greatest(o.ts, p.ts) AS ts
@@ -51,6 +57,7 @@ func (b *Backlog) Expected(t testing.TB, q Query) []string {
 	return rows
 }
 
+// fill replaces the placeholders in text: $ttl, $sales, and the pairs of placeholder and value.
 func (q Query) fill(text string, pairs ...string) string {
 	pairs = append(pairs, "$ttl", fmt.Sprint(TTL.Milliseconds()), "$sales", string(q))
 	return strings.NewReplacer(pairs...).Replace(text)

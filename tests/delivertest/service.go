@@ -1,5 +1,6 @@
-// Package delivertest has a service for tests of deliver. It decodes calls without Weir's own code,
-// and compares them with the records of a topic.
+// Package delivertest has a service for tests of deliver, the option with which a sink sends its
+// committed records to an HTTP service. It decodes calls without Weir's own code, and compares them
+// with the records of a topic.
 package delivertest
 
 import (
@@ -31,6 +32,7 @@ type Service struct {
 	t   testing.TB
 	mu  struct {
 		sync.Mutex
+		// answer returns the status of a call, and may be nil; see Answer.
 		answer func([]Event) int
 		// accepted has the acknowledged events by ID, and last their highest offset by partition.
 		accepted map[string]Event
@@ -55,6 +57,7 @@ func (s *Service) Answer(status func([]Event) int) {
 	s.mu.answer = status
 }
 
+// serve handles one call. Its events count as delivered only if the status of the reply is 2xx.
 func (s *Service) serve(w http.ResponseWriter, r *http.Request) {
 	var call struct {
 		Keys []struct {
@@ -85,6 +88,9 @@ func (s *Service) serve(w http.ResponseWriter, r *http.Request) {
 	w.WriteHeader(status)
 }
 
+// accept records acknowledged events. Delivery is at least once, so an event may come again, but
+// only with the same key and value. The first deliveries of a partition must be in the order of
+// their offsets. An ID has the form TOPIC/PARTITION/OFFSET.
 func (s *Service) accept(events []Event) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -27,8 +27,11 @@ type Copy struct {
 }
 
 var (
-	from    = regexp.MustCompile(`^FROM \S+ AS (\S+)$`)
+	// from captures the name of a stage.
+	from = regexp.MustCompile(`^FROM \S+ AS (\S+)$`)
+	// copying captures the stage, the owner, the sources and the target of a COPY.
 	copying = regexp.MustCompile(`^(?:--from=(\S+) )?(?:--chown=(\S+) )?([^-].*) (\S+)$`)
+	// goBuild captures the output file and the package.
 	goBuild = regexp.MustCompile(`^go build .*-o (\S+) (\S+)$`)
 )
 
@@ -55,6 +58,8 @@ func Parse(text string) (map[string]*Stage, error) {
 	return stages, nil
 }
 
+// add applies one instruction to the stage. It accepts ARG, WORKDIR, and a RUN other than go build,
+// without recording them.
 func (s *Stage) add(line string) error {
 	instruction, rest, _ := strings.Cut(line, " ")
 	switch instruction {

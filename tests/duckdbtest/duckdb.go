@@ -10,6 +10,8 @@ import (
 	"github.com/weirstream/weir/internal/testhook/testrun"
 )
 
+// program is the Python script that runs the query in its first argument. It prints each value as
+// text, and a null as NULL.
 const program = `
 import duckdb, sys
 db = duckdb.connect(config={"autoinstall_known_extensions": False, "threads": 1})

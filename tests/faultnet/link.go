@@ -12,13 +12,17 @@ import (
 
 // link is a caller's connection, and the connection to the called instance that it is forwarded to.
 type link struct {
-	network        *Network
+	network *Network
+	// caller and called are the names of the instances. caller is empty until greet has read it.
 	caller, called string
 	// frozen is closed when the link stops forwarding, and ended when its connections are closed.
-	frozen, ended  chan struct{}
+	frozen, ended chan struct{}
+	// freezing closes frozen, and once closes ended.
 	freezing, once sync.Once
 	mu             sync.Mutex
-	ends           [2]net.Conn
+	// ends has the caller's connection, and then that to the called instance, which is nil until
+	// joined.
+	ends [2]net.Conn
 }
 
 const (
@@ -28,13 +32,16 @@ const (
 
 var errHello = errors.New("no hello of an instance")
 
+// between reports whether the link connects a and b, whichever of them has opened it.
 func (l *link) between(a, b string) bool {
 	return l.caller == a && l.called == b || l.caller == b && l.called == a
 }
 
 func (l *link) freeze() { l.freezing.Do(func() { close(l.frozen) }) }
 
-// greet reads the hello, and sets l.caller from it.
+// greet reads the hello, the first message on a connection, and sets l.caller from it. A hello is a
+// header that ends with a 4-byte length, and then that many bytes of JSON. greet returns the whole
+// hello, which has yet to be forwarded.
 func (l *link) greet() ([]byte, error) {
 	buf := make([]byte, helloHeader+maxHello)
 	if _, err := io.ReadFull(l.ends[0], buf[:helloHeader]); err != nil {
@@ -58,7 +65,8 @@ func (l *link) greet() ([]byte, error) {
 	return hello, nil
 }
 
-// joined adds the second end, unless the link has ended.
+// joined adds the connection to the called instance. It reports false if the link has ended
+// already.
 func (l *link) joined(to net.Conn) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -15,6 +15,7 @@ import (
 // It runs one goroutine for each instance, which accepts, and three for each connection, one of
 // them for each direction. Close waits for all.
 type Network struct {
+	// below is the real or simulated network on which the bytes travel.
 	below   tcp.Network
 	running sync.WaitGroup
 	mu      struct {
@@ -130,6 +131,7 @@ func (n *Network) on(r route) state {
 	return *n.route(r)
 }
 
+// cut resets the links that the function selects, and returns their number.
 func (n *Network) cut(which func(*link) bool) (count int) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -152,7 +154,9 @@ func (n *Network) accept(l net.Listener, instance, target string) {
 	}
 }
 
-// serve carries one connection.
+// serve carries one connection to the instance called, which listens at target. It reads the hello
+// to learn who is calling, waits while the route from that caller is held, and only then dials the
+// target. It forwards both directions until one of them ends.
 func (n *Network) serve(from net.Conn, called, target string) {
 	l := &link{
 		network: n, called: called, ends: [2]net.Conn{from}, frozen: make(chan struct{}), ended: make(chan struct{}),
@@ -187,6 +191,7 @@ func (n *Network) serve(from net.Conn, called, target string) {
 	l.pump(from, to, route{l.caller, called})
 }
 
+// add registers a link. It reports false if the network is closed.
 func (n *Network) add(l *link) bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()

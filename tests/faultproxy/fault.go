@@ -45,9 +45,11 @@ type Fault struct {
 type Armed struct {
 	fault Fault
 	proxy *Proxy
-	seen  int
-	hits  int
-	hit   chan struct{}
+	// seen counts the matching requests, and hits those that the fault has affected. The proxy's
+	// lock guards both. hit is the channel that Done returns.
+	seen int
+	hits int
+	hit  chan struct{}
 }
 
 // Hits is how often the fault has happened.
@@ -76,7 +78,8 @@ func (p *Proxy) Inject(f Fault) *Armed {
 	return a
 }
 
-// match returns the fault that happens to a request of this kind.
+// match returns the fault that happens to a request with this API key, or the zero Fault. It counts
+// the hit, and disarms a fault that has reached its Count.
 func (p *Proxy) match(request kmsg.Key) Fault {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -29,6 +29,8 @@ type link struct {
 	detached bool
 }
 
+// pending is a request that waits for its response. fault is the kind of fault that has hit it, if
+// any, and since is when it was forwarded.
 type pending struct {
 	request     kmsg.Key
 	version     int16
@@ -44,6 +46,8 @@ func (l *link) requests() error {
 		if err != nil {
 			return err
 		}
+		// A request begins with its length (4 bytes), API key (2), version (2) and correlation ID
+		// (4).
 		if len(frame) < 12 {
 			return fmt.Errorf("fault proxy: a request of %d bytes has no header", len(frame))
 		}
@@ -93,6 +97,7 @@ func (l *link) late(frame []byte, key kmsg.Key, correlation uint32, fault Fault)
 // versionOf returns the version of a request.
 func versionOf(frame []byte) int16 { return int16(binary.BigEndian.Uint16(frame[6:])) }
 
+// expect notes a request that is about to be forwarded.
 func (l *link) expect(request kmsg.Key, version int16, correlation uint32, fault Kind) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -106,6 +111,7 @@ func (l *link) answers() error {
 		if err != nil {
 			return err
 		}
+		// A response begins with its length (4 bytes) and the correlation ID of its request (4).
 		request, detached, err := l.answered(binary.BigEndian.Uint32(frame[4:]))
 		if err == nil && request.request == kmsg.ApiVersions {
 			frame, err = l.proxy.advertise(frame, request.version)
@@ -129,7 +135,8 @@ func (l *link) answers() error {
 	}
 }
 
-// answered takes the oldest request off the list.
+// answered takes the oldest request off the list, and returns it with l.detached. It fails if that
+// request has another correlation ID.
 func (l *link) answered(correlation uint32) (pending, bool, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

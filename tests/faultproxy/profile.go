@@ -72,7 +72,9 @@ func (p *Proxy) Rejected() []string {
 	return slices.Clone(p.mu.rejected)
 }
 
-// admit fails for a request outside the profile. A client may send any version of ApiVersions.
+// admit fails for a request outside the profile, and records it for Rejected. Without a profile,
+// all requests pass. A client may send any version of ApiVersions, because it learns the supported
+// versions only from the response.
 func (p *Proxy) admit(key kmsg.Key, version int16) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -86,7 +88,8 @@ func (p *Proxy) admit(key kmsg.Key, version int16) error {
 	return errors.New("fault proxy: unsupported request " + name)
 }
 
-// advertise rewrites the frame of an ApiVersions response to match the profile.
+// advertise rewrites the frame of an ApiVersions response to match the profile. version is that of
+// the request. The first 8 bytes of the frame are its length and the correlation ID.
 func (p *Proxy) advertise(frame []byte, version int16) ([]byte, error) {
 	p.mu.Lock()
 	profile := p.mu.profile

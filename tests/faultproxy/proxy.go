@@ -153,6 +153,8 @@ func (p *Proxy) accept() {
 	}
 }
 
+// serve connects a client to the broker, and forwards requests and responses until either direction
+// ends. It resets the client if the broker is down or the proxy refuses connections.
 func (p *Proxy) serve(client net.Conn) {
 	broker, err := net.DialTimeout("tcp", p.target, 2*time.Second)
 	if err != nil {
@@ -173,6 +175,7 @@ func (p *Proxy) serve(client net.Conn) {
 	_ = l.requests()
 }
 
+// add registers a link. It reports false if the proxy refuses connections or is closed.
 func (p *Proxy) add(l *link) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -25,8 +25,9 @@ func Check(b *testing.B, bound float64, limit, path func()) {
 	CheckTurns(b, Records, bound, limit, path)
 }
 
-// CheckTurns is Check for turns of the given number of records. An expensive path needs short turns,
-// because the median of a few long ones is not steady.
+// CheckTurns is Check for functions that process the given number of records in each call, which is
+// called a turn. An expensive path needs short turns, because the median of a few long ones is not
+// steady.
 func CheckTurns(b *testing.B, records int, bound float64, limit, path func()) {
 	b.Helper()
 	limit()

@@ -82,6 +82,7 @@ func Extract(repository, commit, dir string) error {
 	if err := run(partial, "tar", "-xf", archive); err != nil {
 		return err
 	}
+	// If dir exists by now, a parallel test has extracted the same commit.
 	if err := os.Rename(filepath.Join(partial, "source"), dir); !errors.Is(err, fs.ErrExist) {
 		return err
 	}

@@ -10,7 +10,8 @@ import (
 	"github.com/weirstream/weir/internal/formats/lazyjson"
 )
 
-// serve runs the count as a service that is about as fast as Weir.
+// serve runs the count as an HTTP service for the verb call. It avoids allocations, so that it is
+// about as fast as Weir.
 func serve(address string) error {
 	buffers := sync.Pool{New: func() any { return new(bytes.Buffer) }}
 	server := http.Server{Addr: address, ReadHeaderTimeout: time.Minute,
@@ -21,6 +22,7 @@ func serve(address string) error {
 			_, err := body.ReadFrom(r.Body)
 			var reply []byte
 			if err == nil {
+				// The reply is built in the spare capacity of the same buffer, behind the request.
 				body.Grow(body.Len())
 				reply, err = appendReply(body.AvailableBuffer(), body.Bytes())
 			}
@@ -34,7 +36,11 @@ func serve(address string) error {
 	return server.ListenAndServe()
 }
 
+// appendReply appends the reply to a call. The call has the state and the events of some keys, as
+// in {"keys":[{"state":4,"events":[{},{}]}]}. The reply has a count for each event and the new
+// state: {"keys":[{"emit":[{"value":{"count":5}},{"value":{"count":6}}],"state":6}]}.
 func appendReply(dst, call []byte) ([]byte, error) {
+	// lazyjson.Fields puts the value of each requested name at the same index of members.
 	var members [2][]byte
 	if err := lazyjson.Fields(call, []string{"keys"}, members[:1]); err != nil {
 		return nil, err
@@ -51,6 +57,7 @@ func appendReply(dst, call []byte) ([]byte, error) {
 			dst = append(strconv.AppendInt(append(dst, `{"value":{"count":`...), n, 10), "}},"...)
 			return nil
 		})
+		// The slice drops the comma after the last result. Each key must have an event.
 		dst = append(strconv.AppendInt(append(dst[:len(dst)-1], `],"state":`...), n, 10), "},"...)
 		return err
 	})

@@ -18,7 +18,8 @@ type Binary struct {
 	// name is that of the system, without slashes.
 	name string
 	path string
-	// source is the directory of the source code. It is the working tree for a given binary.
+	// source is the directory of the source code. For a ready-made binary such as
+	// weir@/usr/bin/weir, it is the working tree.
 	source string
 	// profiles is the directory for CPU profiles, or empty.
 	profiles string
@@ -58,6 +59,7 @@ func Build(t *testing.T, system string) *Binary {
 	return b
 }
 
+// buildCommit builds a git revision from an extracted copy of its source, and points b at both.
 func (b *Binary) buildCommit(t *testing.T, revision string) {
 	// A branch can move, so the cache needs the name of the commit.
 	commit := strings.TrimSpace(string(run(t, "git", "-C", b.source, "rev-parse", "--short=7", revision+"^{commit}")))

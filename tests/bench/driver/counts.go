@@ -60,8 +60,9 @@ func addMetrics(t *testing.T, address string, sums map[string]float64) {
 	must(t, lines.Err())
 }
 
-// CountsTable returns the Counts of the pairs in Markdown. The tables of Flink have the size of its
-// checkpoint, which is not compressed.
+// CountsTable returns the Counts of the pairs in Markdown. other is the title of the other system.
+// Flink reports no Counts, so the size of its checkpoint, which is not compressed, stands in for
+// the size of its state.
 func CountsTable(other string, pairs []Pair) string {
 	if len(pairs) == 0 {
 		return ""

@@ -37,10 +37,13 @@ type Flink struct {
 	rig   *Rig
 	name  string
 
+	// pid is that of the JVM, and compilers has the IDs of its JIT compiler threads.
 	pid       int
 	compilers []string
-	commands  io.Writer
-	replies   *bufio.Scanner
+	// commands and replies are the standard input and output of the Java program FlinkSql. Each
+	// command and each reply is one line.
+	commands io.Writer
+	replies  *bufio.Scanner
 }
 
 // The heap starts small and shrinks between jobs, so that little of one job counts for the peak memory of the next.
@@ -52,6 +55,7 @@ var javaOptions = []string{
 	"--add-opens=java.base/java.util=ALL-UNNAMED", "--add-opens=java.base/java.lang=ALL-UNNAMED",
 }
 
+// javaBuild is where Maven puts its output, relative to the root of the repository.
 const javaBuild = "bin/java"
 
 func newFlink(t *testing.T, r *Rig, name string) *Flink {
@@ -66,6 +70,8 @@ func (f *Flink) Cold() bool {
 	return !running
 }
 
+// boot starts the JVM on the cores of the system, waits until it is ready, and moves its JIT
+// compiler threads to the broker's core.
 func (f *Flink) boot(t *testing.T) {
 	args := slices.Concat([]string{"-c", f.rig.setup.systemCores(), "java"}, javaOptions,
 		[]string{"-cp", filepath.Join(testrun.File(javaBuild), "sql/lib/*"), "FlinkSql"})
@@ -80,12 +86,15 @@ func (f *Flink) boot(t *testing.T) {
 	f.pid, f.commands, f.replies = cmd.Process.Pid, commands, bufio.NewScanner(replies)
 
 	f.await(t, "ready")
+	// Linux cuts the name "C2 CompilerThread0" to 15 bytes.
 	f.compilers = proc.Threads(f.pid, "CompilerThre")
 	for _, thread := range f.compilers {
 		run(t, "taskset", "-cp", proc.BrokerCore, thread)
 	}
 }
 
+// start submits a job, and returns once it runs. The CPU time and the peak memory count from then
+// on, which leaves out planning and all earlier jobs of the JVM.
 func (f *Flink) start(t *testing.T, p Program, _ string) job {
 	if f.Cold() {
 		f.boot(t)
@@ -106,6 +115,7 @@ func (f *Flink) start(t *testing.T, p Program, _ string) job {
 	}
 }
 
+// used returns the CPU seconds of the JVM, without those of its JIT compiler.
 func (f *Flink) used() float64 {
 	seconds, _ := proc.Used(f.pid)
 	return seconds - proc.UsedByThreads(f.pid, f.compilers)
@@ -117,6 +127,8 @@ func (f *Flink) ask(t *testing.T, command, reply string) {
 	f.await(t, reply)
 }
 
+// await skips the output of the JVM up to the line reply. It fails the test if Flink refuses the
+// job or exits.
 func (f *Flink) await(t *testing.T, reply string) {
 	for f.replies.Scan() {
 		switch f.replies.Text() {
@@ -129,6 +141,9 @@ func (f *Flink) await(t *testing.T, reply string) {
 	t.Fatalf("Flink has ended without the reply %q", reply)
 }
 
+// settings returns Flink's configuration for one job, whose checkpoints and temporary files go
+// below dir. The last checkpoint is retained after the job is canceled, so that its size can be
+// measured.
 func (f *Flink) settings(dir string) map[string]string {
 	interval := f.rig.setup.Interval.Milliseconds()
 	s := map[string]string{

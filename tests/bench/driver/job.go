@@ -19,7 +19,8 @@ type job struct {
 	used func() float64
 	// written watches the checkpoint store.
 	written meter
-	// counts reads the figures of a job at rest. It is nil for Flink.
+	// counts reads the Counts of a job that has finished its work. events is the size of its input.
+	// It is nil for Flink.
 	counts func(events int) Counts
 	// stop ends the job and returns the size of its last checkpoint in bytes.
 	stop func() int64
@@ -59,8 +60,9 @@ func (j job) awaitRest() {
 	}
 }
 
-// watch measures the time for which the job is busy, until the test ends. Unlike the time until the
-// last commit, that is no multiple of the checkpoint interval.
+// watch measures the time for which the job is busy, until the test ends. It returns a function
+// that reads the total so far. The time until the last commit would be a coarser measure, because
+// it is a multiple of the checkpoint interval.
 func (j job) watch(t *testing.T) (busy func() time.Duration) {
 	var total atomic.Int64
 	ctx := t.Context()

@@ -18,6 +18,9 @@ import (
 
 // Result is the cost of a run whose output was right.
 type Result struct {
+	// Micros is the CPU time for each event, in microseconds. BusySeconds is the time in which the
+	// job used at least a fifth of a core; MeasureSteady puts the CPU seconds there instead. PeakMB
+	// is the peak resident memory, and CheckpointMB the size of the last checkpoint.
 	Micros       float64 `json:"cpu_us_per_event"`
 	BusySeconds  float64 `json:"busy_seconds"`
 	PeakMB       float64 `json:"peak_mb"`
@@ -39,9 +42,10 @@ func median(runs []Result) Result {
 
 // Results holds the latest result of each query and system.
 type Results struct {
-	// path lacks the extension.
+	// path is that of the result files, without the extension.
 	path    string
-	Machine string                       `json:"machine"`
+	Machine string `json:"machine"`
+	// Queries is indexed by the query, and then by the system.
 	Queries map[string]map[string]Result `json:"queries"`
 }
 

@@ -55,11 +55,14 @@ type Output struct {
 type Rig struct {
 	setup Setup
 	kafka *kafkatest.Cluster
-	runs  int
+	// runs counts the jobs that were started, to give each a name of its own.
+	runs int
 }
 
 // NewRig starts a broker that ends with the test.
 func NewRig(t *testing.T, s Setup) *Rig {
+	// Level 4 turns on the JVM's optimizing compiler, which the brokers of ordinary tests do
+	// without.
 	t.Setenv("WEIR_BROKER_JIT", "4")
 	t.Setenv("WEIR_BROKER_HEAP", "1g")
 	properties := kafkatest.Properties("log.retention.ms=-1", "log.segment.delete.delay.ms=500")
@@ -98,7 +101,9 @@ func (r *Rig) WarmUp(t *testing.T, s System, w Workload, limit time.Duration) {
 	r.awaitOffsets(t, j, name, limit)
 }
 
-// Measure runs a workload until its committed output passes the check.
+// Measure runs a workload until its committed output passes the check. It waits until the job has
+// committed all its input and is no longer busy, and takes the figures before it checks the output.
+// It fails the test if the fourth check fails too.
 func (r *Rig) Measure(t *testing.T, s System, w Workload) (got Result) {
 	j, name := r.start(t, s, w)
 	defer func() { got.CheckpointMB = float64(j.stop()) / 1e6 }()
@@ -140,6 +145,7 @@ func (r *Rig) verify(t *testing.T, w Workload, name string) error {
 	return nil
 }
 
+// start creates the output topics and starts a job. name is that of the job and its consumer group.
 func (r *Rig) start(t *testing.T, s System, w Workload) (j job, name string) {
 	r.runs++
 	name = fmt.Sprintf("%s-run%d", w.Name, r.runs)

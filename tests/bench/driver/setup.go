@@ -25,6 +25,8 @@ type Setup struct {
 	// Interval is the time between checkpoints.
 	Interval time.Duration
 
+	// These are the variables of the same names; see the package comment. memoryMiB is 0 for no
+	// limit.
 	parallelism, cores, instances, memoryMiB uint64
 }
 
@@ -73,7 +75,8 @@ func (s Setup) Suffix() (name string) {
 	return name
 }
 
-// Chosen returns the items of a variable, which commas separate. Its default is otherwise.
+// Chosen returns the comma-separated items of an environment variable. If the variable is empty, it
+// returns those of the list in the second argument.
 func Chosen(variable, otherwise string) []string {
 	return strings.Split(cmp.Or(os.Getenv(variable), otherwise), ",")
 }

@@ -42,6 +42,7 @@ func (r *Rig) MeasureSteady(t *testing.T, s System, w Workload, traffic Traffic)
 		Micros: used * 1e6 / events, BusySeconds: used, PeakMB: j.sum(proc.PeakMB), FinalMB: j.sum(proc.ResidentMB),
 		WrittenBytes: float64(j.written()-written) / events,
 	}
+	// The sender may overrun by 5% and a second. Beyond that, the job did not get the stated rate.
 	if took := time.Since(began); took > traffic.Span*21/20+time.Second {
 		t.Fatalf("the traffic of %v has taken %v; lower its rate", traffic.Span, took)
 	}
@@ -67,6 +68,7 @@ func (r *Rig) send(t *testing.T, j job, traffic Traffic, span time.Duration) (se
 		for due := int(elapsed.Seconds() * float64(traffic.Rate)); sent < due; sent++ {
 			client.Produce(t.Context(), kafkaRecord(traffic.Next()), outcome.Promise())
 		}
+		// The meter must be called often, or it misses files that are soon deleted.
 		j.written()
 		time.Sleep(time.Until(began.Add(elapsed)))
 	}

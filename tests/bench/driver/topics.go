@@ -49,7 +49,9 @@ func Follow(t *testing.T, broker, topic string) *kgo.Client {
 	return client
 }
 
-// read passes the committed records of a topic to yield, until that returns false.
+// read passes the committed records of a topic to yield, until that returns false. It stops at the
+// last stable offsets that the topic has at the call. It also fetches transaction markers, because
+// a marker can have the last offset of a partition.
 func (r *Rig) read(t *testing.T, topic string, yield func(key, value []byte) bool) {
 	ends := map[int32]int64{}
 	for p, o := range r.kafka.Offsets(topic) {

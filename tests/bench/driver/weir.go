@@ -16,7 +16,8 @@ import (
 
 // Weir starts new processes for each job. Its CPU time includes the start.
 type Weir struct {
-	// Source is the directory from which the binary was built. It is the working tree for a given binary.
+	// Source is the directory from which the binary was built. For a ready-made binary such as
+	// weir@/usr/bin/weir, it is the working tree.
 	Source string
 
 	rig    *Rig
@@ -75,6 +76,8 @@ func clusterSettings(t *testing.T, peers []string, i int) []string {
 	}
 }
 
+// start launches the instances of a job on the cores of the system. Several instances form a
+// cluster. Each serves HTTP on a port of its own, from which the job's Counts are read.
 func (w *Weir) start(t *testing.T, p Program, name string) job {
 	if KindOf(w.binary.name) == WeirMiniBatch {
 		p.Statements = append([]string{"SET 'table.exec.mini-batch.enabled' = 'true'"}, p.Statements...)
@@ -116,6 +119,7 @@ func (w *Weir) start(t *testing.T, p Program, name string) job {
 	return j
 }
 
+// checkMemory fails the test if the peak memory of p has exceeded MEMORY_MIB.
 func (w *Weir) checkMemory(t *testing.T, p *Process) {
 	limit := w.rig.setup.memoryMiB
 	if peak := p.PeakMiB(); limit > 0 && peak > float64(limit) {
@@ -123,7 +127,9 @@ func (w *Weir) checkMemory(t *testing.T, p *Process) {
 	}
 }
 
-// lastCheckpoint returns the size of that checkpoint. env has the variables of any instance.
+// lastCheckpoint returns the bytes of the job's last checkpoint, which weir checkpoint inspect
+// lists first. env has the variables of any instance, and file is the job's script or pipeline
+// file.
 func (w *Weir) lastCheckpoint(t *testing.T, env []string, file string) int64 {
 	var manifests []struct {
 		Bytes int64 `json:"bytes"`

@@ -23,7 +23,9 @@ type fileVersion struct {
 	size, modified int64
 }
 
-// directoryMeter counts a file once two calls in a row have found it unchanged.
+// directoryMeter returns the meter of a checkpoint store in a directory. It counts a file once two
+// calls in a row have found it unchanged, so that a file which is still being written does not
+// count at each of its sizes.
 func directoryMeter(dir string) meter {
 	var total int64
 	var sightings map[fileVersion]int

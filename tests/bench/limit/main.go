@@ -31,6 +31,7 @@ func main() {
 	}
 }
 
+// run executes the command in args[1] with the flags that follow it.
 func run(args []string) error {
 	if len(args) < 2 {
 		return errors.New("usage: limit load|copy|count …")
@@ -55,6 +56,7 @@ func run(args []string) error {
 	case "copy":
 		return report(l.run(nil))
 	case "count":
+		// The table does not grow, so the topic must have fewer keys than its 4M slots.
 		return report(l.run(newTable(1 << 22)))
 	}
 	return fmt.Errorf("unknown command %s", args[1])
@@ -68,25 +70,33 @@ func report(us float64, err error) error {
 }
 
 const (
+	// batchRecords is the number of pending records from which a partition gets a batch.
 	batchRecords = 2048
-	window       = 5
-	fetchBytes   = 1 << 20
+	// window is the most produce requests in flight.
+	window = 5
+	// fetchBytes is the most that one fetch asks of each partition.
+	fetchBytes = 1 << 20
 )
 
 // loop is one connection to read with and one to write with.
 type loop struct {
+	// These are the flags; see run.
 	broker, topic, to string
 	records, keys     int
 	anywhere          bool
-	parts             int
-	fetch, send       *sarama.Broker
-	inFlight          chan struct{}
-	sent              sync.WaitGroup
-	pending           [][]*sarama.Record
+	// parts is the number of partitions of the topic.
+	parts       int
+	fetch, send *sarama.Broker
+	// inFlight has an element for each produce request without a response, and sent waits for them.
+	inFlight chan struct{}
+	sent     sync.WaitGroup
+	// pending has, by partition, the records that are not sent yet.
+	pending [][]*sarama.Record
 	// failed is the first error in a produce response.
 	failed atomic.Pointer[error]
 }
 
+// open looks up the partitions of the topic, and opens the two connections.
 func (l *loop) open() error {
 	cfg := sarama.NewConfig()
 	cfg.Version, cfg.Net.MaxOpenRequests = sarama.V4_0_0_0, window
@@ -152,8 +162,9 @@ func (l *loop) failure() error {
 	return nil
 }
 
-// flush sends one request, with a batch for each partition whose pending records number least or
-// more.
+// flush sends one request, with a batch for each partition that has least or more pending records.
+// It blocks while the window is full. more is true if it has sent a request, so that a further call
+// may find more to send.
 func (l *loop) flush(topic string, least int) (more bool, err error) {
 	req := &sarama.ProduceRequest{Version: 8, RequiredAcks: sarama.WaitForAll, Timeout: 10_000}
 	for p, rs := range l.pending {
@@ -173,6 +184,7 @@ func (l *loop) flush(topic string, least int) (more bool, err error) {
 	return true, l.send.AsyncProduce(req, l.answered)
 }
 
+// batch returns the records as a batch of a producer that is not idempotent, which the -1s say.
 func batch(rs []*sarama.Record) *sarama.RecordBatch {
 	now := time.Now()
 	for i, r := range rs {
@@ -184,6 +196,7 @@ func batch(rs []*sarama.Record) *sarama.RecordBatch {
 	}
 }
 
+// answered handles a produce response. It keeps the first error, and frees a place in the window.
 func (l *loop) answered(resp *sarama.ProduceResponse, err error) {
 	if err == nil {
 		for _, blocks := range resp.Blocks {
@@ -204,7 +217,8 @@ func (l *loop) answered(resp *sarama.ProduceResponse, err error) {
 // warm sets the warm-up: timing starts after 1/warm of the records.
 const warm = 5
 
-// run is the bare loop. It returns µs of CPU per record.
+// run is the bare loop. It returns µs of CPU per record. It copies the records if counts is nil,
+// and counts them otherwise.
 func (l *loop) run(counts *table) (float64, error) {
 	offsets := make([]int64, l.parts)
 	done, mark := 0, 0
@@ -228,6 +242,8 @@ func (l *loop) run(counts *table) (float64, error) {
 	return (cpu() - used).Seconds() * 1e6 / float64(done-mark), nil
 }
 
+// read fetches once from offsets, advances them, and adds the records to l.pending. If counts is
+// not nil, each value becomes the count of its key. n is the number of records.
 func (l *loop) read(offsets []int64, counts *table) (n int, err error) {
 	req := &sarama.FetchRequest{
 		Version: 11, MaxWaitTime: 100, MinBytes: 1, MaxBytes: 64 << 20, Isolation: sarama.ReadCommitted,
@@ -243,6 +259,7 @@ func (l *loop) read(offsets []int64, counts *table) (n int, err error) {
 		for _, set := range block.RecordsSet {
 			for _, r := range set.RecordBatch.Records {
 				at := set.RecordBatch.FirstOffset + r.OffsetDelta
+				// Kafka returns whole batches, which may begin before the requested offset.
 				if at < offsets[p] {
 					continue
 				}
@@ -267,17 +284,22 @@ func cpu() time.Duration {
 
 // table counts by key with linear probing.
 type table struct {
+	// keys has each key plus one, so that 0 marks a free slot.
 	keys, counts []uint64
 	mask         uint64
-	values       []byte
+	// values is the memory for the results of add. It is replaced when it is full, and never
+	// reused, because pending records still point into it.
+	values []byte
 }
 
+// newTable returns a table with size slots, which must be a power of two.
 func newTable(size int) *table {
 	return &table{keys: make([]uint64, size), counts: make([]uint64, size), mask: uint64(size - 1)}
 }
 
 // add counts a key and returns its count, big endian.
 func (t *table) add(key uint64) []byte {
+	// Multiplying by 2^64 divided by the golden ratio spreads consecutive keys over the table.
 	at := key * 0x9e3779b97f4a7c15 >> 20 & t.mask
 	for t.keys[at] != key+1 && t.keys[at] != 0 {
 		at = (at + 1) & t.mask

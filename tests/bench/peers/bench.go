@@ -30,9 +30,11 @@ type bench struct {
 // task is the part of a workload that remains to be measured.
 type task struct {
 	workload
+	// about is the first line of the results file, which describes the conditions of the runs.
 	about session
 	// had are the earlier results that are kept.
-	had   []result
+	had []result
+	// cells has one element for each run that is still to be made.
 	cells []cell
 }
 
@@ -75,7 +77,9 @@ func (b *bench) task(ctx context.Context, w workload) (t task, err error) {
 	return t, nil
 }
 
-// missing returns the cells of all repetitions, except those with a result in had.
+// missing returns a cell for each run of w that is still to be made, in the order of the runs. Each
+// result in had stands for one run of its system and interval. Systems that -systems does not
+// select are left out.
 func (o options) missing(w workload, had []result) (all []cell) {
 	type run struct {
 		system   string
@@ -111,7 +115,9 @@ func (b *bench) workload(ctx context.Context, t task) (err error) {
 	return errors.Join(err, b.publish(r))
 }
 
-// systems runs cells one after the other, with the same input.
+// systems runs the cells of t one after the other, and adds each result to r. The cells share one
+// input topic, with two exceptions. A paced or grown run writes its own input while it runs. Each
+// step of a scaling workload gets a new topic, because the steps may differ in their partitions.
 func (b *bench) systems(ctx context.Context, t task, r *report) error {
 	in := "in-" + t.id
 	if err := errors.Join(b.withLoads(t.cells), b.enter(ctx)); err != nil {
@@ -158,6 +164,8 @@ func (b *bench) provide(ctx context.Context, in string, w workload) error {
 	return b.fill(ctx, in, w)
 }
 
+// session describes the conditions under which w is about to be measured: the machine, the versions
+// and the installed size of each system.
 func (b *bench) session(ctx context.Context, w workload) (session, error) {
 	s := session{Workload: w.id, Title: w.title, Records: w.records, Keys: w.keys,
 		Began: time.Now().UTC().Truncate(time.Second), Machine: proc.Machine(),

@@ -81,6 +81,7 @@ func startBroker(ctx context.Context, root, dir string) (*broker, error) {
 		return nil, errors.Join(fmt.Errorf("status of Kafka: %w", err), b.close())
 	}
 	b.addr = strings.TrimSpace(string(addr))
+	// The status line has the number of the node, its state, and then its process ID.
 	if b.pid, err = strconv.Atoi(strings.Fields(string(status))[2]); err != nil {
 		return nil, errors.Join(fmt.Errorf("process of Kafka: %w", err), b.close())
 	}
@@ -125,6 +126,7 @@ func (b *broker) create(ctx context.Context, topic string, partitions int, setti
 		if err == nil && len(ends) == partitions {
 			return nil
 		}
+		// These errors mean that the broker has not finished creating the partitions.
 		if errors.Is(err, kerr.UnknownTopicOrPartition) || errors.Is(err, kerr.LeaderNotAvailable) ||
 			errors.Is(err, kerr.NotLeaderForPartition) {
 			err = sleep.For(ctx, 20*time.Millisecond)
@@ -174,6 +176,8 @@ func (b *broker) remove(ctx context.Context, prefix string) error {
 // committed returns the last stable offset of each partition of a topic.
 func (b *broker) committed(ctx context.Context, topic string) ([]int64, error) {
 	req, one := kmsg.NewPtrListOffsetsRequest(), kmsg.NewListOffsetsRequestTopic()
+	// The replica -1 is a consumer, and level 1 is read_committed. The timestamp -1 asks for the
+	// end.
 	req.ReplicaID, req.IsolationLevel, one.Topic = -1, 1, topic
 	ends := make([]int64, b.width(topic))
 	for p := range ends {

@@ -19,7 +19,8 @@ import (
 // built has the paths of the compiled programs.
 type built struct {
 	weir, franz string
-	// runs is the Weir binary that is measured.
+	// runs is the Weir binary that is measured. It is the one in the field weir, or a build with
+	// symbols if profiles are taken.
 	runs string
 	// jvm is a directory with a subdirectory for each module of java/.
 	jvm string
@@ -92,6 +93,7 @@ func javaHome(ctx context.Context) (string, error) {
 // compiler needs.
 func size(at string) (mb float64, err error) {
 	err = filepath.WalkDir(at, func(_ string, d fs.DirEntry, err error) error {
+		// ct.sym and src.zip are parts of a JDK that no running program needs.
 		if err != nil || !d.Type().IsRegular() || d.Name() == "ct.sym" || d.Name() == "src.zip" {
 			return err
 		}

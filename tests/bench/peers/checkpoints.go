@@ -27,6 +27,7 @@ func (c checkpoints) mean(before checkpoints) (seconds, acknowledged float64) {
 func (j job) checkpoints(ctx context.Context, of program) (c checkpoints, err error) {
 	switch of {
 	case runsWeir:
+		// The three values are in the order of the fields of checkpoints.
 		v, err := j.metrics(ctx, `duration_seconds_count{phase="total"}`, `duration_seconds_sum{phase="total"}`,
 			`duration_seconds_sum{phase="barrier"}`)
 		if err != nil {
@@ -57,6 +58,8 @@ func (j job) metrics(ctx context.Context, names ...string) (values []float64, er
 	return values, nil
 }
 
+// ofFlink reads the checkpoint statistics from Flink's REST API, which reports milliseconds.
+// Flink's checkpoint ends with the last acknowledgement, so both durations are the same.
 func (j job) ofFlink(ctx context.Context) (c checkpoints, err error) {
 	path, err := j.flinkJob(ctx)
 	if err != nil {

@@ -19,4 +19,12 @@
 // every run (oracle.go). Results are JSON lines (result.go), from which tables and plots are made.
 //
 // To add a system, write a program that copies or counts, and extend built.command (system.go).
+//
+// # Terms
+//
+// The harness is this program. A turn is one repetition of the cells. A run is void if the system
+// has failed or its output is wrong, and then does not count. A run is cut if the harness has
+// stopped it before the end of its input. Paced input is sent at a fixed rate during the run. A
+// grown workload first builds a large state, and is measured while it updates that state
+// (grown.go). workload.go lists the workloads, which results call W1, W2 and so on.
 package main

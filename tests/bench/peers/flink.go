@@ -33,7 +33,8 @@ func (s system) processes() int {
 	return s.instances
 }
 
-// role returns the arguments that give a process its role in the Flink cluster.
+// role returns the arguments that give a process its role in the Flink cluster. The last of j.peers
+// is the job manager, and the others are task managers.
 func (j job) role() []string {
 	workers := len(j.peers) - 1
 	args := []string{"manager=" + j.peers[workers], fmt.Sprint("workers=", workers)}
@@ -84,7 +85,8 @@ func (j job) working(ctx context.Context) (workers []string, err error) {
 	return workers, err
 }
 
-// aimAtWorker chooses a task manager that has work: the loss of an idle one costs nothing.
+// aimAtWorker chooses the process to kill (kill.go). It must be a task manager that has work,
+// because the loss of an idle one costs nothing.
 func (m *members) aimAtWorker(ctx context.Context) error {
 	workers, err := m.jobs[m.instances].working(ctx)
 	if err != nil {

@@ -12,7 +12,8 @@ import (
 // gate serializes the benchmarks on one machine that use the same lock file.
 type gate struct {
 	// path is the lock file, or empty for no locking.
-	path  string
+	path string
+	// held is the locked file, or nil. since is when the lock was acquired.
 	held  *os.File
 	since time.Time
 }

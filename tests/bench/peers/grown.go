@@ -29,7 +29,8 @@ type growth struct {
 	built time.Duration
 }
 
-// ahead returns the maximum backlog, in records, while the state is built.
+// ahead returns the maximum backlog, in records, while the state is built. Only committed results
+// reduce the backlog, so a longer commit interval needs a larger one.
 func (c cell) ahead() int64 { return 400_000 * int64(1+c.interval/(5*time.Second)) }
 
 // grown builds the state of a cell, and then measures the cost of updating it.
@@ -66,11 +67,14 @@ func (b *bench) grown(ctx context.Context, c cell, j job, r *result) error {
 	stop(err)
 	err = p.end(errors.Join(err, <-sent))
 	r.Checkpoint, r.Acknowledged = g.to.mean(g.from)
+	// Only the samples of the update phase count.
 	w.moments = slices.DeleteFunc(w.moments, func(m moment) bool { return m.at < g.built })
 	return b.conclude(ctx, c, j, r, w, err)
 }
 
-// send writes each key, and then a hundredth of them in each second.
+// send writes the input in two phases. It first writes each key once, and waits until the system
+// has committed all results and has come to rest. It then updates a hundredth of the keys in each
+// second, which is the phase that is measured.
 func (g *growth) send(ctx context.Context) (err error) {
 	for most := g.ahead(); g.written < g.keys; {
 		g.write(ctx, min(most/4, g.keys-g.written))
@@ -89,6 +93,7 @@ func (g *growth) send(ctx context.Context) (err error) {
 		return err
 	}
 	g.built = time.Since(g.running.began)
+	// The updates of each second are written in this many portions.
 	const steps = 10
 	each := max(1, g.keys/100/steps)
 	ticks := time.NewTicker(time.Second / steps)

@@ -8,12 +8,14 @@ import (
 
 // input makes the records of a workload, one after the other.
 type input struct {
-	keys   *draw
+	keys *draw
+	// number is that of the next record, counting from 0.
 	number int64
 	// noise is random text. Large values are slices of it, so that a state store cannot compress
 	// them.
 	noise []byte
-	cuts  draw
+	// cuts is the random generator for noise, and for the places at which values are cut from it.
+	cuts draw
 }
 
 func newInput(w workload) *input {
@@ -38,7 +40,8 @@ func (in *input) next() *kgo.Record {
 	return &kgo.Record{Key: binary.BigEndian.AppendUint64(nil, key), Value: value}
 }
 
-// newRecord returns a record with a small value that begins with number.
+// newRecord returns a record with an 8-byte key and a value of valueBytes. The value has number in
+// its first 8 bytes, by which the oracle recognizes the record, and then letters.
 func newRecord(key uint64, number int64) *kgo.Record {
 	b := make([]byte, 8+valueBytes)
 	binary.BigEndian.PutUint64(b, key)

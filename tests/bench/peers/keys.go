@@ -3,6 +3,7 @@ package main
 // draw generates keys from 0 to n-1. The sequence is the same in each run, so the oracle can
 // reproduce it.
 type draw struct {
+	// state is that of the random generator.
 	state uint64
 	n     uint64
 	// first is the next key of an initial pass through all keys. It is n after that pass, or if

@@ -31,12 +31,18 @@ type killing struct {
 	// aim chooses the victim. It is separate from kill, so that its duration is not part of the
 	// outage.
 	aim, kill func()
-	at        time.Time
+	// at is the time of the kill, and zero before it.
+	at time.Time
 	// fresh has, for each partition, the scheduled send time of the record with the latest result.
 	fresh [partitions]time.Time
-	back  [partitions]time.Duration
+	// back has, for each partition, the time from the kill to the first result of a record that was
+	// sent after it. It is 0 until then.
+	back [partitions]time.Duration
 }
 
+// take handles a result that has arrived at the time now, for a record that was scheduled at due.
+// Before the kill, it waits until every partition has a result no older than k.usual, and then
+// kills the victim. Afterwards it notes when each partition is back.
 func (k *killing) take(partition int32, due, now time.Time) {
 	if k.at.IsZero() {
 		k.fresh[partition] = due
@@ -66,8 +72,9 @@ func (k *killing) outage() (outage, error) {
 type members struct {
 	*bench
 	cell
-	jobs   []job
-	all    []*process
+	jobs []job
+	all  []*process
+	// victim is the index in jobs and all of the process to kill.
 	victim int
 }
 
@@ -111,6 +118,8 @@ func (m *members) aim(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
+		// The metric is 1 on the coordinator, which is the victim unless the system asks for a
+		// follower.
 		if (coordinates[0] == 1) != m.follower {
 			m.victim = i
 			return nil
@@ -137,6 +146,7 @@ func (m *members) lose(ctx context.Context) error {
 // outage.
 func (m *members) survived() error {
 	for i, p := range m.all {
+		// The victim is expected to be gone, unless it is a single instance, which was restarted.
 		if _, running := proc.Used(p.cmd.Process.Pid); !running && (i != m.victim || m.instances == 1) {
 			return fmt.Errorf("process %d has ended by itself", i)
 		}

@@ -74,7 +74,9 @@ func (o options) offered(c cell) (float64, error) {
 	return slowest / 2, nil
 }
 
-// peak returns the system's records per second in the workload c.loaded, at the longest interval.
+// peak returns the system's records per second in the stored results of the workload c.loaded, at
+// the longest interval. A system that runs at half its rate (system.eased) has the peak of the
+// system without that suffix in its name.
 func (o options) peak(c cell) (float64, error) {
 	r, err := readReport(o.out, c.loaded)
 	if err != nil {

@@ -36,6 +36,7 @@ func main() {
 	}
 }
 
+// run parses the flags, and then measures the chosen workloads or redraws their stored results.
 func run(ctx context.Context, args []string) error {
 	var o options
 	flags := flag.NewFlagSet("peers", flag.ContinueOnError)
@@ -74,7 +75,8 @@ func run(ctx context.Context, args []string) error {
 	return errors.Join(b.all(ctx, chosen), b.broker.close(), os.RemoveAll(b.dir), os.RemoveAll(b.logs))
 }
 
-// chosen returns the requested workloads, in the order given.
+// chosen returns the requested workloads, in the order given. An item of -w may have its own commit
+// intervals, as in 9@20ms+1s.
 func (o options) chosen() (chosen []workload, err error) {
 	all, names := workloads(), []string(nil)
 	for _, w := range all {
@@ -104,7 +106,8 @@ func (o options) chosen() (chosen []workload, err error) {
 	return chosen, nil
 }
 
-// durations reads a list such as 20ms+1s.
+// durations reads a list such as 20ms+1s. The intervals must differ and be whole milliseconds,
+// because results are stored by that number. The least is 10 ms.
 func durations(list string) (all []time.Duration, err error) {
 	for text := range strings.SplitSeq(list, "+") {
 		d, err := time.ParseDuration(text)
@@ -141,6 +144,7 @@ func (o options) measures(w workload) bool {
 	return len(o.missing(w, nil)) > 0
 }
 
+// wanted reports whether -systems selects s. An empty flag selects all systems.
 func (o options) wanted(s system) bool {
 	name := strings.ToLower(s.name)
 	return slices.ContainsFunc(strings.Split(strings.ToLower(o.systems), ","),

@@ -34,7 +34,8 @@ func (b *broker) judge(ctx context.Context, topic string, o oracle) error {
 	return o.verdict()
 }
 
-// read calls see for each committed record of a topic.
+// read calls see for each committed record of a topic. It also fetches transaction markers, because
+// a marker can have the last offset of a partition.
 func (b *broker) read(ctx context.Context, topic string, see func(*kgo.Record)) error {
 	ends, err := b.committed(ctx, topic)
 	if err != nil {
@@ -74,12 +75,16 @@ func (b *broker) read(ctx context.Context, topic string, see func(*kgo.Record)) 
 // copyOracle expects each record number of the input once. Numbers must ascend within a partition,
 // because a copy keeps its partition.
 type copyOracle struct {
+	// records is the size of the input. The others count faults: records that are missing, that
+	// came again, that came out of order, and that are no record of the input.
 	records, lost, doubled, late, strange int64
 	// seen has a bit for each number.
 	seen []uint64
+	// last has, by partition, the number of the last record plus one.
 	last []int64
 }
 
+// see marks the number in the first 8 bytes of the value as seen, and counts any fault.
 func (o *copyOracle) see(r *kgo.Record) {
 	if len(r.Value) != valueBytes || int64(binary.BigEndian.Uint64(r.Value)) >= o.records {
 		o.strange++
@@ -118,10 +123,13 @@ type countOracle struct {
 	// cut is true if the system was stopped early. The last counts of a key may then be missing.
 	cut bool
 	// seen is the last count of each key.
-	seen  []uint32
+	seen []uint32
+	// fault is the first wrong record.
 	fault error
 }
 
+// see checks that r has the next count of its key. The key and the count are 8-byte numbers, and
+// the key must be one of the workload.
 func (o *countOracle) see(r *kgo.Record) {
 	if o.fault != nil {
 		return
@@ -162,6 +170,8 @@ func (o *countOracle) left() (missing int64) {
 	return missing
 }
 
+// surplus returns an error if a key was counted more often than the input has it. It must be called
+// after left, which has subtracted the input.
 func (o *countOracle) surplus() error {
 	for key, n := range o.seen {
 		if n != 0 {

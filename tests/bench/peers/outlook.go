@@ -14,6 +14,7 @@ type outlook struct {
 }
 
 // guess estimates the duration of a run on an idle machine, including startup and the output check.
+// The figures are rough, and affect only the progress messages. each is the time for one record.
 func (c cell) guess() time.Duration {
 	each := 2 * time.Microsecond
 	switch {
@@ -33,6 +34,7 @@ func (c cell) guess() time.Duration {
 	return 8*time.Second + time.Duration(c.records)*each
 }
 
+// expect adds runs that are still to be made.
 func (o *outlook) expect(cells []cell) {
 	for _, c := range cells {
 		o.runs++

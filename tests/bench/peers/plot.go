@@ -13,9 +13,11 @@ import (
 type drawing struct{ bytes.Buffer }
 
 const (
+	// plotWidth is in pixels.
 	plotWidth = 760
 	// labels is the width of the labels to the left of the bars.
-	labels   = 270
+	labels = 270
+	// These are the colours of text, of the grid and the other systems' bars, and of Weir.
 	ink      = "#24292f"
 	faint    = "#d0d7de"
 	emphasis = "#0969da"
@@ -42,7 +44,8 @@ func (d *drawing) save(file string, height float64) error {
 	return os.WriteFile(file, []byte(head+d.String()+"</svg>\n"), 0o644)
 }
 
-// plot draws the main metric of a workload into file.
+// plot draws the main metric of a workload into file. That is the first column of its table, except
+// for a latency workload, where it is the second one, the 99th percentile.
 func (r *report) plot(file string) error {
 	var rows []*row
 	for _, one := range r.rows() {
@@ -56,7 +59,8 @@ func (r *report) plot(file string) error {
 	return bars(file, r.possible()[0], rows)
 }
 
-// bars draws a bar for each row, with a thin line from the minimum to the maximum.
+// bars draws a bar for each row, with a thin line from the minimum to the maximum. The bar shows
+// the median. Coordinates are in pixels; step is the distance between two bars.
 func bars(file string, c column, rows []*row) error {
 	const step, top = 22, 40
 	most := 0.0

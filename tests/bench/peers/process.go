@@ -21,7 +21,8 @@ import (
 type process struct {
 	cmd   *exec.Cmd
 	began time.Time
-	said  strings.Builder
+	// said collects the standard output and the standard error.
+	said strings.Builder
 }
 
 // start runs a system on its core.

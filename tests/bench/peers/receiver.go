@@ -18,7 +18,9 @@ import (
 // them afterwards, with another client.
 type receiver struct {
 	endpoint
-	next    wire.FetchRequest
+	// next is the next request. It has the offset that each partition is read up to.
+	next wire.FetchRequest
+	// filter drops the batches of aborted transactions.
 	filter  wire.CommittedFilter
 	records []record.Record
 	// seen is how many results have come.
@@ -65,10 +67,13 @@ func (r *receiver) receive(ctx context.Context, until int64, take func([]record.
 	return nil
 }
 
+// read passes the committed records of one partition of a fetch response to take, batch by batch.
+// It advances the offset for the next fetch, and notes when transaction markers arrive.
 func (r *receiver) read(p *wire.Fetched, take func([]record.Record)) error {
 	r.filter.Reset(p.Aborted)
 	for data := p.Records; len(data) > 0; {
 		batch, rest, err := wire.Next(data)
+		// The size limit of the fetch has cut the last batch off. The next fetch gets it again.
 		if errors.Is(err, wire.ErrCut) {
 			break
 		}

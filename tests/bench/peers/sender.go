@@ -80,6 +80,8 @@ func (e endpoint) produce(ctx context.Context, req *wire.ProduceRequest) error {
 	return nil
 }
 
+// gather refills s.batches with the next records, up to the record number until or until one batch
+// is full. The records have the layout of newRecord.
 func (s *sender) gather(until int64) {
 	for p := range s.batches {
 		s.batches[p].Reset(s.batches[p].Room())

@@ -16,6 +16,7 @@ import (
 // stream sends input at a fixed rate and reads the results.
 type stream struct {
 	workload
+	// begin is when pacing has started. The schedule of the records counts from it.
 	begin time.Time
 	// timed is the sampling factor: one key in timed has its latency measured. That gives about as
 	// many samples as the default pace would.
@@ -81,6 +82,8 @@ func (s *stream) flow(ctx context.Context, j job) error {
 	return g.Wait()
 }
 
+// receive reads the results of all records. It measures the time between commits only after the
+// warm-up, which ends at the record number that workload.settles returns.
 func (s *stream) receive(ctx context.Context, out *receiver) error {
 	if err := out.receive(ctx, s.settles(), s.take); err != nil {
 		return err
@@ -110,7 +113,9 @@ func (s *stream) send(ctx context.Context, in *sender) error {
 	return nil
 }
 
-// take measures the latency of results. It skips malformed ones, which the oracle reports.
+// take measures the latency of results. It skips malformed ones, which the oracle reports. It also
+// skips the keys that are not sampled, and the records of the warm-up. A copy has the number of its
+// record in its value. For a count, s.numbers gives that number.
 func (s *stream) take(results []record.Record, now time.Time) {
 	counts, from := s.counts(), s.settles()
 	for i := range results {

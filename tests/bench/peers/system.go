@@ -117,6 +117,7 @@ var streamsSession = []string{
 
 // job has the parameters of one process of a system.
 type job struct {
+	// app is the name of the job, broker is the address of Kafka, and in and out are topics.
 	app, broker, in, out string
 	// dir is the process's own empty directory. store is the checkpoint directory, which instances
 	// share. port is a free port to listen on.
@@ -181,6 +182,8 @@ func (b *built) command(c cell, j job) ([]string, error) {
 	return append(args, c.settings...), err
 }
 
+// words returns the command line of a cell without the system's own settings. For Weir, it also
+// writes the pipeline file.
 func (b *built) words(c cell, j job) ([]string, error) {
 	switch c.program {
 	case runsWeir:
@@ -208,6 +211,8 @@ func (b *built) words(c cell, j job) ([]string, error) {
 // smaller SSTables.
 const oneTable = 5_000_000
 
+// java returns the command line of Kafka Streams or Flink. module is a directory of java/, and
+// class is its main class, which takes its parameters as NAME=VALUE.
 func (b *built) java(module, class string, c cell, j job) []string {
 	heap, store := usualHeap, "rocksdb"
 	if c.managed() {
@@ -233,6 +238,7 @@ func (b *built) java(module, class string, c cell, j job) []string {
 		args = append(args, "flink.taskmanager.network.memory.buffer-debloat.enabled=true",
 			"flink.taskmanager.network.memory.buffer-debloat.target=50ms")
 	}
+	// Smaller SSTables keep their filters in the block cache; see oneTable.
 	if c.work == counting && c.keys > oneTable && module == "flink" {
 		args = append(args, "flink.state.backend.rocksdb.compaction.level.target-file-size-base=16mb")
 	}

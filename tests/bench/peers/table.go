@@ -30,7 +30,9 @@ func (r *report) columns() []column {
 	})...)
 }
 
-// possible returns all columns that a workload can have.
+// possible returns all columns that a workload can have, with its main metric first. The first
+// character of the workload's ID tells its kind: 6 updates a large state, 7 kills a process, and 9
+// measures latency. The others measure throughput.
 func (s session) possible() []column {
 	cpu := column{"CPU µs per record", func(r result) float64 { return r.CPU }, 2, -1}
 	broker := column{"broker's CPU µs", func(r result) float64 { return r.BrokerCPU }, 2, -1}
@@ -86,6 +88,7 @@ func (s session) possible() []column {
 // scales reports whether the rows are the steps of a scaling workload.
 func (s session) scales() bool { return strings.HasPrefix(s.Workload, "scale") }
 
+// paced reports whether the workload measures latency.
 func (s session) paced() bool { return strings.HasPrefix(s.Workload, "9") }
 
 // spread is the median, minimum and maximum of repeated runs.
@@ -111,8 +114,9 @@ func (s spread) text(digits int) string {
 type row struct {
 	system   string
 	interval int64
-	good     []result
-	void     int
+	// good are the runs that count, and void is the number of the others.
+	good []result
+	void int
 }
 
 func (r *row) spread(c column) spread {
@@ -229,7 +233,9 @@ func weirAt(rows []*row, interval int64) *row {
 	return rows[at]
 }
 
-// beats says whether another system is better than Weir. A figure of 0 was not measured.
+// beats reports whether the row system has a better median in this column than Weir's row weirs,
+// which may be nil. A row without a valid run cannot win, nor can a variant of Weir itself. A
+// figure of 0 was not measured.
 func (c column) beats(system, weirs *row) bool {
 	if weirs == nil || len(system.good) == 0 || strings.HasPrefix(system.system, weir.name) {
 		return false
@@ -238,7 +244,9 @@ func (c column) beats(system, weirs *row) bool {
 	return theirs > 0 && (theirs-ours)*float64(c.better) > 0
 }
 
-// losses names every figure in which Weir is not the best.
+// losses names every figure in which Weir is not the best. It compares Weir's row at each interval
+// with the other rows at that interval. It also names the intervals that Weir has exceeded by more
+// than the factor held.
 func (r *report) losses(rows []*row) string {
 	var b strings.Builder
 	for _, c := range r.columns() {
@@ -272,12 +280,14 @@ func (r *report) line(b *strings.Builder, system, weirs *row) {
 	if system.void > 0 {
 		runs += fmt.Sprintf(", %d void", system.void)
 	}
+	// The run was cut short, so the table tells how much of the input the figures cover.
 	if len(system.good) > 0 && system.good[0].Done > 0 && system.good[0].Done < 1 {
 		runs += fmt.Sprintf(", the first %d %% of the records", int(100*system.good[0].Done))
 	}
 	if system.interval == 0 {
 		interval = "–"
 	}
+	// The ratio to Weir in the first column needs a valid run of both, and Weir must have kept up.
 	times := "–"
 	if first := r.columns()[0]; weirs != nil && !weirs.behind() && len(system.good) > 0 {
 		times = fmt.Sprintf("%.1f", system.spread(first).median/weirs.spread(first).median)

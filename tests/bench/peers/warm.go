@@ -15,6 +15,8 @@ func (b *bench) warmUp(ctx context.Context, w workload) (err error) {
 	if !b.warm {
 		b.warm, err = true, b.warmRecords(ctx)
 	}
+	// Before the first latency workload, the broker's code for commits is warmed up too. A kill
+	// workload is paced as well, but measures an outage and not latency.
 	if err == nil && w.paced && !w.killed && !b.practised {
 		b.practised, err = true, b.warmCommits(ctx)
 	}

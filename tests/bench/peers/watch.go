@@ -34,7 +34,13 @@ type watched struct {
 	cut bool
 }
 
-// watch follows a process until it has committed the results of all records, and nothing more comes for a while.
+// watch follows a process until it has committed the results of all records, and nothing more comes
+// for a while. It polls the last stable offsets of the output topic, and takes a sample whenever
+// new results have appeared. The sum of those offsets stands for the number of results, although it
+// includes the transaction markers.
+//
+// It returns early, with w.cut set, if the run has lasted long enough, or if a grown workload has
+// stopped sending (cell.over).
 func (b *bench) watch(ctx context.Context, p *process, c cell, j job) (w watched, err error) {
 	longest, sent := c.longest(), uploads{}
 	ctx, cancel := context.WithTimeoutCause(ctx, longest, fmt.Errorf("not done after %v", longest))

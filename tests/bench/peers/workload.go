@@ -145,7 +145,8 @@ func (w workload) counts() bool { return w.work != copying }
 // fills reports whether each key is sent once before any repeats.
 func (w workload) fills() bool { return w.full || w.grown }
 
-// cache returns the cache size in bytes for a system that keeps its state on disk.
+// cache returns the cache size in bytes for a system that keeps its state on disk. With large
+// values, that is a twentieth of the state, and at least 128 MiB.
 func (w workload) cache() int64 {
 	if w.work == keeping {
 		return max(w.keys*largeBytes/20, 128<<20)
@@ -155,6 +156,9 @@ func (w workload) cache() int64 {
 
 // start returns the number of records after which the measurement begins. By then a JVM has
 // compiled its hot code, and a full state has all its keys.
+//
+// A grown workload skips the pass through its keys. A full one skips a hundredth of the remaining
+// records too. Any other skips a fifth of its records, up to warm.
 func (w workload) start() int64 {
 	switch {
 	case w.grown:

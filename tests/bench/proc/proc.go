@@ -41,6 +41,9 @@ func usedBy(dir string) (seconds float64, running bool) {
 	if err != nil {
 		return 0, false
 	}
+	// The command name is in parentheses and may have spaces, so the fields count from its end.
+	// Field 0 is then the state, where Z is a process that has exited. 11 and 12 are the user and
+	// the system time; see proc_pid_stat(5).
 	f := strings.Fields(string(stat[bytes.LastIndexByte(stat, ')')+1:]))
 	return sum(f[11:13]), f[0] != "Z"
 }
@@ -55,7 +58,7 @@ func times() []string {
 	return strings.Fields(string(stat[:bytes.IndexByte(stat, '\n')]))[1:]
 }
 
-// Busy returns the CPU time of the whole machine in seconds.
+// Busy returns the CPU time of the whole machine in seconds: user, nice, system, irq and softirq.
 func Busy() float64 {
 	t := times()
 	return sum(t[:3]) + sum(t[5:7])
@@ -65,6 +68,7 @@ func Busy() float64 {
 // waiting.
 func Stolen() float64 { return sum(times()[7:8]) }
 
+// sum adds up fields that count clock ticks, and returns seconds.
 func sum(fields []string) (seconds float64) {
 	for _, s := range fields {
 		v, _ := strconv.ParseFloat(s, 64) // the kernel writes numbers
@@ -76,7 +80,7 @@ func sum(fields []string) (seconds float64) {
 // PeakMB returns the peak resident memory of a process, including native memory.
 func PeakMB(pid int) float64 { return megabytes(pid, "VmHWM:") }
 
-// ResidentMB is PeakMB for the present moment.
+// ResidentMB returns the memory of a process that is resident now.
 func ResidentMB(pid int) float64 { return megabytes(pid, "VmRSS:") }
 
 func megabytes(pid int, field string) float64 {

@@ -29,5 +29,6 @@ func UsedByThreads(pid int, ids []string) (seconds float64) {
 
 // ResetPeak makes PeakMB start again from the memory that is resident now.
 func ResetPeak(pid int) error {
+	// The command 5 resets the peak; see proc_pid_clear_refs(5).
 	return os.WriteFile(fmt.Sprintf("/proc/%d/clear_refs", pid), []byte("5"), 0o600)
 }

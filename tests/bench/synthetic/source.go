@@ -22,8 +22,10 @@ type source struct {
 	// next has the next offset of each partition, and paused marks those that may not be read.
 	next   map[record.SourcePartition]int64
 	paused map[record.SourcePartition]bool
-	turn   int
-	batch  record.Batch
+	// turn counts the partitions that Poll has tried, and so selects the next one.
+	turn int
+	// batch is reused for each Poll.
+	batch record.Batch
 	// offered is the number of batches that may still be read, and size the records in each.
 	offered, size atomic.Int64
 }
@@ -55,6 +57,8 @@ func (s *source) Position(at record.SourcePartition) record.Position {
 	return record.Position{Source: planned.Name, Topic: planned.Topic, Partition: at.Partition}
 }
 
+// Poll returns a batch of the next partition that is not paused. It returns nil if all are paused,
+// or if the batches that Subtask.Offer has allowed are used up.
 func (s *source) Poll() *record.Batch {
 	if s.offered.Load() == 0 {
 		return nil
@@ -70,6 +74,7 @@ func (s *source) Poll() *record.Batch {
 	return nil
 }
 
+// read generates the next batch of a partition.
 func (s *source) read(at record.SourcePartition) *record.Batch {
 	b, first, size := &s.batch, s.next[at], s.size.Load()
 	for i := range size {

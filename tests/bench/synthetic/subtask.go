@@ -35,12 +35,15 @@ func Load(tb testing.TB, pipeline string) *config.Config {
 
 // Options describe one subtask.
 type Options struct {
-	Plan  *topology.Plan
+	Plan *topology.Plan
+	// Index is the number of the subtask in the plan.
 	Index int
-	Mesh  *exchange.Mesh
+	// Mesh has the channels between the subtasks.
+	Mesh *exchange.Mesh
+	// Waker wakes the subtask when it has work, as after Offer.
 	Waker task.Waker
 	Input Input
-	// Report is task.Options.Report.
+	// Report receives what the subtask would send to the coordinator.
 	Report func(context.Context, task.Report) error
 }
 
@@ -82,7 +85,8 @@ func (s *Subtask) Offer(batches, records int) {
 // Results returns the number of records that the subtask has written.
 func (s *Subtask) Results() int64 { return s.sink.results.Load() }
 
-// sink implements task.Sink.
+// sink implements task.Sink. It counts the results and discards them, so it confirms each barrier
+// at once.
 type sink struct {
 	subtask *task.Subtask
 	results atomic.Int64

@@ -16,13 +16,17 @@ import (
 	"github.com/weirstream/weir/tests/servicetest"
 )
 
-// link is the state of a key, and each of its results.
+// link is the state of a key, and each of its results. Token is a random name for the link, and
+// Previous is the Token of the link before it. ID is that of the invocation that has made it.
 type link struct {
 	ID, Previous, Token string
 	// Fired is the timer that has caused the link, and Armed the one that is pending after it.
 	Fired, Armed string
 }
 
+// chain is the function of the service. It appends a link to the chain of a key, and makes that
+// link both the result and the new state. If no timer is pending, one record in 20 sets a timer
+// that is due within 300 ms. A timer is named after the link that has set it.
 func chain(in *servicetest.Invocation) (err error) {
 	var l link
 	if err := json.Unmarshal(in.State, &l); err != nil {
@@ -42,15 +46,19 @@ func chain(in *servicetest.Invocation) (err error) {
 // fault waits for a call with keys, and then affects all requests for a short time.
 type fault struct {
 	kind string
-	// met receives a value from the first call, which also sets until.
+	// met is closed by the first call with keys. That call also sets until, the end of the fault in
+	// Unix nanoseconds.
 	met   chan struct{}
 	until atomic.Int64
 }
 
 const faultLasts = 100 * time.Millisecond
 
+// faults holds the fault that was requested last.
 type faults struct{ current atomic.Pointer[fault] }
 
+// arm serves POST /fault/KIND. It responds once a call has met the fault, and withdraws the fault
+// if the client gives up before that.
 func (f *faults) arm(w http.ResponseWriter, r *http.Request) {
 	armed := &fault{kind: r.PathValue("kind"), met: make(chan struct{})}
 	f.current.Store(armed)
@@ -62,6 +70,9 @@ func (f *faults) arm(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
+// intercept sees each call before chain does, and reports whether it has answered the call itself.
+// It always fails a call with the value "poison". Other calls get the current fault while that
+// lasts.
 func (f *faults) intercept(w http.ResponseWriter, r *http.Request, c *servicetest.Call) bool {
 	for _, k := range c.Keys {
 		for _, e := range k.Events {
@@ -81,7 +92,9 @@ func (f *faults) intercept(w http.ResponseWriter, r *http.Request, c *servicetes
 	return time.Now().UnixNano() < armed.until.Load() && misbehave(armed.kind, w, r, len(c.Keys))
 }
 
-// misbehave reports whether it has answered the call.
+// misbehave applies a kind of fault to a call with the given number of keys. It reports whether it
+// has answered the call. Its JSON replies have the token "forged", which shows in the output if
+// Weir accepts one of them. An unknown kind aborts the connection.
 func misbehave(kind string, w http.ResponseWriter, r *http.Request, keys int) bool {
 	forged := servicetest.Outcome{
 		State: []byte(`{"Token":"forged"}`), Emit: []servicetest.Result{{Value: link{Token: "forged"}}},

@@ -9,6 +9,7 @@ import (
 	"sync"
 )
 
+// verdict is the outcome for one mutation. The package comment explains the values.
 type verdict string
 
 const (
@@ -40,7 +41,8 @@ type judge struct {
 	open []int
 	// findings has the verdict so far of each mutation.
 	findings map[int]finding
-	// rounds has a number for each mutation, which no other mutation of its line has.
+	// rounds has a number for each mutation, which no other mutation of its line has. Only
+	// mutations with the same number run together.
 	rounds map[int]int
 }
 
@@ -75,12 +77,17 @@ func (j *judge) try(t *test) error {
 	return nil
 }
 
+// run runs a test with some mutations switched on. The caller holds j.mu, which is released
+// meanwhile.
 func (j *judge) run(t *test, mutations []int) (usage, error) {
 	j.mu.Unlock()
 	defer j.mu.Lock()
 	return j.execute(t, mutations)
 }
 
+// tryTogether runs a test with all mutations of a group switched on. If it passes, those that it
+// has reached have survived. Otherwise the test must pass without a mutation, which also shows
+// which ones it reaches. Each of those is then tried alone.
 func (j *judge) tryTogether(t *test, group []int) error {
 	used, err := j.run(t, group)
 	if err == nil {
@@ -132,6 +139,8 @@ func (j *judge) failsAgain(t *test, id int) bool {
 	return err != nil && !errors.Is(err, errTimeout)
 }
 
+// noteSurvival notes that a test has reached a mutation and passed. Any other verdict than
+// unreached stays.
 func (j *judge) noteSurvival(id int) {
 	if j.findings[id].verdict == unreached {
 		j.findings[id] = finding{verdict: survived}
@@ -145,6 +154,7 @@ func (j *judge) note(id int, v verdict, reason string) {
 	}
 }
 
+// decide records a final verdict, after which no further test tries the mutation.
 func (j *judge) decide(id int, v verdict, reason string) {
 	j.note(id, v, reason)
 	j.open = slices.DeleteFunc(j.open, func(other int) bool { return other == id })

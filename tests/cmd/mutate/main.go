@@ -44,6 +44,7 @@ import (
 	"github.com/weirstream/weir/tests/cmd/mutate/mutant"
 )
 
+// options are the flags; see main.
 type options struct {
 	plan, dir, only string
 	n               int
@@ -75,6 +76,7 @@ func main() {
 	}
 }
 
+// run draws the mutations and lists them, or builds the tests and prints the verdicts.
 func run(o options, out io.Writer) error {
 	p, err := readPlan(o.plan)
 	if err != nil {
@@ -138,6 +140,9 @@ func (p plan) draw(o options, out io.Writer) ([]mutation, error) {
 
 // prepare compiles the tests, and measures their quick forms. It returns the quick forms with the
 // cheapest first. It leaves out a test that fails without a mutation.
+//
+// slow has the tests from files with a build tag, and each quick test once more, to run without
+// -short.
 func (p plan) prepare(o options, mutations []mutation, out io.Writer) (quick, slow []*test, _ error) {
 	dir, err := filepath.Abs(o.dir)
 	if err != nil {
@@ -204,6 +209,8 @@ func onAllCores(tests []*test, what string, out io.Writer, do func(*test) error)
 	_ = running.Wait() // no goroutine returns an error
 }
 
+// report judges the mutations that -only selects, first with the quick tests and then with the slow
+// ones. It prints a line for each mutation, and the totals.
 func report(o options, mutations []mutation, quick, slow []*test, out io.Writer) {
 	if o.only != "" {
 		chosen := strings.Split(o.only, ",")

@@ -44,6 +44,8 @@ type finder struct {
 	found []mutation
 }
 
+// visit adds the mutations of one node. It is the callback of ast.Inspect, and so reports whether
+// the children of the node are to be visited.
 func (f *finder) visit(node ast.Node) bool {
 	switch n := node.(type) {
 	case *ast.BinaryExpr:
@@ -68,6 +70,7 @@ func (f *finder) visit(node ast.Node) bool {
 	return true
 }
 
+// cases adds, for a switch without a tag, a mutation for each condition that makes it never true.
 func (f *finder) cases(clauses []ast.Stmt) {
 	for _, clause := range clauses {
 		for _, condition := range clause.(*ast.CaseClause).List {
@@ -76,6 +79,9 @@ func (f *finder) cases(clauses []ast.Stmt) {
 	}
 }
 
+// binary adds the mutations of a binary expression. An operand of && is made always true, and one
+// of || never true, so that only the other operand counts. An operator in switched becomes a call:
+// a < b turns into mutant.Less(ID, a, b).
 func (f *finder) binary(n *ast.BinaryExpr) {
 	if n.Op == token.LAND || n.Op == token.LOR {
 		f.force(n.X, n.Op == token.LAND)
@@ -85,6 +91,7 @@ func (f *finder) binary(n *ast.BinaryExpr) {
 
 	s, found := switched[n.Op]
 	result, isBasic := f.info.TypeOf(n).Underlying().(*types.Basic)
+	// A + that joins strings is left alone, because mutant.Plus takes only numbers.
 	if !found || !isBasic || result.Info()&types.IsString != 0 {
 		return
 	}
@@ -150,6 +157,7 @@ func rewrite(source string, mutations []mutation) string {
 		}
 	}
 
+	// The import of package mutant goes at the end of the package clause, so that no line is added.
 	clause := strings.Index("\n"+source, "\npackage ")
 	clause += strings.IndexByte(source[clause:], '\n')
 	edits = append(edits, edit{from: clause, to: clause, text: fmt.Sprintf("; import %q", switchPackage)})

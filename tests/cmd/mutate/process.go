@@ -18,7 +18,8 @@ const memoryKB = 3 << 20
 
 var errTimeout = errors.New("timed out")
 
-// limits returns the CPU time and the wall time that a run of the test may take.
+// limits returns the CPU time and the wall time that a run of the test may take. Once the test is
+// measured, they are generous multiples of what it takes without a mutation.
 func (t *test) limits() (cpu, timeout time.Duration) {
 	if t.Baseline == nil {
 		return 5 * time.Minute, 10 * time.Minute

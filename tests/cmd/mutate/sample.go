@@ -66,6 +66,8 @@ func findMutations(patterns []string) ([]mutation, error) {
 	return f.found, nil
 }
 
+// addPackage parses and type-checks the named files of the package with the given import path, and
+// adds their possible mutations to f.found.
 func (f *finder) addPackage(checker *types.Config, path string, names []string) error {
 	var files []*ast.File
 	for _, name := range names {
@@ -98,6 +100,7 @@ func sample(all []mutation, n int, seed uint64) (drawn []mutation) {
 // the file contains once.
 type plantedBug struct{ Name, File, After, Insert string }
 
+// mutation returns the bug as a mutation. It fails unless the file has the text After exactly once.
 func (p plantedBug) mutation() (mutation, error) {
 	source, err := os.ReadFile(p.File)
 	if err != nil {

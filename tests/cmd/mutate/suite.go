@@ -13,7 +13,8 @@ import (
 // test is a top-level test in its quick or its slow form.
 type test struct {
 	Dir, Name, Binary string
-	// Slow is false for the form that the gate runs: with -short, and from a file without a build tag.
+	// Slow is false for the form that the gate, the check of every change, runs: with -short, and
+	// from a file without a build tag.
 	Slow bool
 	// Baseline is a run without a mutation. It is nil until the test has been measured.
 	Baseline *usage
@@ -64,6 +65,7 @@ type builder struct {
 	digests map[string][sha256.Size]byte
 }
 
+// build sets t.Binary, and compiles that binary with the mutations unless this run has done so.
 func (b *builder) build(t *test) error {
 	t.Binary = filepath.Join(b.dir, flat(t.Dir)+".test")
 	if _, built := b.digests[t.Binary]; built {

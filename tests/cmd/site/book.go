@@ -16,7 +16,11 @@ const (
 )
 
 var (
+	// listedPage matches a list item that begins with a link, and captures its title and its
+	// target.
 	listedPage = regexp.MustCompile(`^(?:-|\d+\.) \[(.+?)\]\((.+?)\)`)
+	// titledCode matches the start of a code block with a title, and captures the fence and the
+	// title.
 	titledCode = regexp.MustCompile("(?m)^(```\\w+) title=\"(.+)\"$")
 	// codeOrLink also matches code, so that brackets inside it are not taken for a link.
 	codeOrLink = regexp.MustCompile("(?s)```.*?```|`[^`]*`|\\]\\([^)\\s]+\\)")
@@ -24,10 +28,13 @@ var (
 
 // book collects the input of mdBook from a source tree.
 type book struct {
-	tree     fs.FS
-	pages    []string
-	summary  strings.Builder
-	files    map[string]string
+	tree fs.FS
+	// pages has the paths of the pages in the manual, and summary is the text of SUMMARY.md.
+	pages   []string
+	summary strings.Builder
+	// files has the content of each file to write, by its path.
+	files map[string]string
+	// problems may contain nil, which errors.Join drops.
 	problems []error
 }
 
@@ -49,6 +56,8 @@ func (b *book) read(name string) string {
 	return string(content)
 }
 
+// readContents builds the list of pages and the summary from docs/README.md. Each "##" heading
+// there becomes the title of a part. Each list item links to a page, or to a directory of pages.
 func (b *book) readContents() {
 	b.addPage("", "Weir", "README.md")
 	b.addPage("", "Contents", contents)
@@ -93,10 +102,14 @@ func (b *book) convert(page string) string {
 	return titledCode.ReplaceAllString(text, "**`$2`**\n\n$1")
 }
 
-// resolve returns the form that a link of the page has on the site.
+// resolve returns the form that a link of the page has on the site. A link to a file of the source
+// code or to a directory leads to the repository. A picture or another file below docs is copied
+// into the book. A missing target is a problem, and so is a page below docs that the contents do
+// not list.
 func (b *book) resolve(page, link string) string {
 	file, _, _ := strings.Cut(link, "#")
 	target := path.Join(path.Dir(page), file)
+	// A link within the page, to another site, or to a page that the site has works as it is.
 	if file == "" || strings.Contains(file, "://") || slices.Contains(b.pages, target) || b.isRedirect(target) {
 		return link
 	}

@@ -24,6 +24,7 @@ func main() {
 	}
 }
 
+// write prepares the manual from the current directory, and writes its files below dir.
 func write(dir string) error {
 	files, err := prepare(os.DirFS("."))
 	if err != nil {

@@ -23,6 +23,8 @@ type goTest struct {
 	short     bool
 }
 
+// runs reports whether the command runs t. The test must pass -run, -skip and -short, be in one of
+// the packages, and be compiled with the command's build tags.
 func (g goTest) runs(t test) bool {
 	switch {
 	case g.run != nil && !g.run.MatchString(t.name), g.skip != nil && g.skip.MatchString(t.name), g.short && t.slow:
@@ -56,6 +58,8 @@ func parseScript(script string) (commands []goTest, err error) {
 	return commands, nil
 }
 
+// parseArgs reads the arguments of "go test". It ignores the listed flags that select no tests, and
+// fails for an unknown flag, which might. -race counts as the build tag race.
 func parseArgs(args []string) (g goTest, err error) {
 	flags := flag.NewFlagSet("go test", flag.ContinueOnError)
 	flags.SetOutput(io.Discard)

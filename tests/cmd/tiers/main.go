@@ -7,6 +7,9 @@
 // It compiles no test. It asks make for the "go test" commands of each tier, and applies their
 // packages, build tags and patterns to the source code. With -since, it also prints the tests of
 // that commit that no longer exist. It fails if no tier runs a test, or if the gate runs one twice.
+//
+// A tier is a set of make targets that run together; tier.go lists them. The first is the gate, the
+// targets that CI runs for every change.
 package main
 
 import (
@@ -30,6 +33,8 @@ func main() {
 	}
 }
 
+// run prints the tiers of the tests below root. If since names a commit, it also prints the tests
+// that were removed after it.
 func run(root, since string, out io.Writer) error {
 	tiers, err := loadTiers(root)
 	if err != nil {
@@ -47,7 +52,8 @@ func run(root, since string, out io.Writer) error {
 	return errors.Join(faults, reportRemoved(root, since, tests, out))
 }
 
-// report prints the tier of each test, and the size of each tier. The first tier is the gate.
+// report prints the tier of each test, and the size of each tier. The first tier is the gate. It
+// returns an error for each test that no tier runs, or that the gate runs twice.
 func report(tiers []tier, tests []test, out io.Writer) error {
 	var faults []error
 	sizes := map[string]int{}

@@ -56,10 +56,12 @@ func findTests(root string) (tests []test, err error) {
 	return tests, err
 }
 
+// isIgnored reports whether a directory has no tests of the module, and need not be searched.
 func isIgnored(directory string) bool {
 	return strings.HasPrefix(directory, ".") || directory == "testdata" || directory == "node_modules"
 }
 
+// testsOfFile returns the tests that a file declares. Methods are no tests, whatever their names.
 func testsOfFile(dir, file string) (tests []test, err error) {
 	parsed, err := parser.ParseFile(token.NewFileSet(), file, nil, parser.SkipObjectResolution)
 	if err != nil {

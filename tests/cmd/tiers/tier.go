@@ -27,7 +27,8 @@ func (t tier) runs(candidate test) (count int) {
 	return count
 }
 
-// loadTiers returns the tiers in the order in which a change meets them.
+// loadTiers returns the tiers in the order in which a change meets them. For each tier, a shell
+// command lists its make targets, and a dry run of make prints their commands.
 func loadTiers(root string) ([]tier, error) {
 	const releaseParts = `tests/tools/release-check.sh list | awk 'NR > 1 { print $2 }'`
 	const onRequest = `make -s bench B=list | awk '{ print "bench-" $1 } END { print "flink-search" }'`

@@ -27,11 +27,13 @@ import (
 
 func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	// After the first signal, the default handling returns, so that a second one ends the process.
 	context.AfterFunc(ctx, stop)
 	os.Exit(run(ctx, os.Args[1:], os.Stdout, os.Stderr))
 }
 
-// run feeds until ctx ends at the latest, and then waits for the remaining results.
+// run feeds the job until ctx ends at the latest, and then waits for the remaining results. It
+// returns the exit status.
 func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	p, err := parse(args, stderr)
 	switch {
@@ -45,6 +47,7 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 		fmt.Fprintln(stderr, "weircheck:", err)
 		return 1
 	}
+	// A run that writes input must start with an empty input topic.
 	if p.Duration > 0 || p.Count > 0 {
 		if err := verify.Empty(p.Brokers, p.Config, p.Topics.Input); err != nil {
 			fmt.Fprintln(stderr, "weircheck:", err)
@@ -83,6 +86,7 @@ func awaitLedger(ctx context.Context, p verify.Plan) error {
 	}
 }
 
+// parse turns the flags into a plan. At least one topic of results must be named.
 func parse(args []string, stderr io.Writer) (verify.Plan, error) {
 	p := verify.Plan{Config: verify.Config("weircheck"), Workload: verify.DefaultWorkload()}
 	f := flag.NewFlagSet("weircheck", flag.ContinueOnError)

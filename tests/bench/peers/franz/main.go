@@ -19,6 +19,7 @@ func main() {
 	}
 }
 
+// run copies the topic in one transaction for each interval, until an error occurs.
 func run(ctx context.Context, args []string) error {
 	fs := flag.NewFlagSet("franz", flag.ContinueOnError)
 	brokers := fs.String("brokers", "", "bootstrap broker")

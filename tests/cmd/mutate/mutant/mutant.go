@@ -39,6 +39,8 @@ func parseIDs(list string) (on [MaxID + 1]bool) {
 // On reports whether a mutation is on, and records that it was reached. Callers ask only when the
 // answer changes a value, so that fewer tests have to run.
 func On(id int) bool {
+	// Only the first call writes the file. The Load spares all later calls a write to shared
+	// memory.
 	if directory != "" && !reached[id].Load() && !reached[id].Swap(true) {
 		if err := os.WriteFile(filepath.Join(directory, strconv.Itoa(id)), nil, 0o600); err != nil {
 			panic(err)
