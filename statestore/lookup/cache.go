@@ -30,7 +30,7 @@ type Cache struct {
 	log    *slog.Logger
 	ranges *rangeCache
 	pebble *lsm.Shared
-	// The following are keyed by the names of files.
+	// snapshots and databases hold what the open States use. Their keys are made of file names.
 	snapshots shared[*snapshotFile]
 	databases shared[*database]
 	// inUse counts the users of each file in ranges.

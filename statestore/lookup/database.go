@@ -8,8 +8,9 @@ import (
 	"github.com/weirstream/weir/statestore/internal/lsm"
 )
 
-// database is a base with the SSTables that were ingested on top of it. Another SSTable makes it
-// another database, which finds the ranges of the common files in the cache.
+// database is a stored Pebble database, which is opened at its first use: a base with the SSTables
+// that were ingested on top of it. If a later checkpoint adds an SSTable, that checkpoint gets a
+// database of its own. The two share the cached pages of their common files.
 type database struct {
 	cache  *Cache
 	handle record.StateHandle
@@ -29,7 +30,8 @@ func newDatabase(c *Cache, h record.StateHandle, groups int) *database {
 	return &database{cache: c, handle: h, groups: groups, stored: newLazy[openDatabase]()}
 }
 
-// databaseKey identifies the database of a result of layout.DatabasesOf.
+// databaseKey returns the key under which States share a database: the paths and names of all its
+// files. h describes one database, as returned by layout.DatabasesOf.
 func databaseKey(h record.StateHandle) string {
 	var key strings.Builder
 	for i, b := range h.Blobs {
@@ -46,6 +48,8 @@ func (d *database) load(ctx context.Context) (openDatabase, error) {
 	return *db, nil
 }
 
+// open opens the database with the context of the Cache, because the database outlives the read
+// that needs it first.
 func (d *database) open(context.Context) (*openDatabase, error) {
 	c := d.cache
 	db, err := lsm.OpenStored(c.ctx, d.handle, lsm.Config{Groups: d.groups, Shared: c.pebble, Log: c.log}, cachedFiles{c})

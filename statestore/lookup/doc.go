@@ -23,4 +23,15 @@
 //
 // Nothing here keeps a checkpoint from being collected. A read that needs a deleted file fails with
 // the error of Files.
+//
+// # Terms
+//
+//   - A handle (record.StateHandle) lists the files of one operator in one subtask at one
+//     checkpoint. A blob (record.Blob) is one such file in the checkpoint store.
+//   - A base is a stored copy of a Pebble database. A delta is a snapshot file with later changes.
+//     Package snapfile has the format of snapshot files, with their blocks and frames.
+//   - A page is the piece of a file that is read and cached as one: about pageSize bytes, or one
+//     frame of a compressed file.
+//   - The prefix of a key is the part by which the indexes find it. It is the whole key, unless
+//     Operator.Prefixes has a function for the table.
 package lookup

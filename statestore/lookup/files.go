@@ -35,7 +35,8 @@ type cachedFile struct {
 	blob  record.Blob
 }
 
-// ReadAt implements io.ReaderAt. It reads the store at most once.
+// ReadAt implements io.ReaderAt. At the first page that is not cached, it fetches all the remaining
+// pages of the range, so it reads the checkpoint store at most once.
 func (f cachedFile) ReadAt(p []byte, offset int64) (n int, err error) {
 	end := min(offset+int64(len(p)), f.blob.Size)
 	for at := offset; at < end; at = offset + int64(n) {

@@ -15,6 +15,7 @@ import (
 // hasher hashes the prefixes of the keys of one table and key group.
 type hasher struct {
 	seed maphash.Seed
+	// base is the hash of the table and the key group.
 	base uint64
 }
 
@@ -70,9 +71,12 @@ func newIndex(entries []located, pageSize int) *index {
 	return x
 }
 
+// bucket scales the high 32 bits of hash to the number of buckets, which avoids a division.
+//
 //nolint:gosec // a length
 func (x *index) bucket(hash uint64) uint64 { return hash >> 32 * uint64(len(x.bounds)-1) >> 32 }
 
+// tag returns the bits of hash that a slot stores above the offset.
 func (x *index) tag(hash uint64) uint32 { return uint32(hash) &^ x.offsetMask } //nolint:gosec // the low half
 
 // appendOffsets appends the offsets of the entries that may have the hash, in ascending order.

@@ -15,6 +15,8 @@ type lazy[T any] struct {
 
 func newLazy[T any]() *lazy[T] { return &lazy[T]{turn: make(chan struct{}, 1)} }
 
+// get returns the value, and calls load if there is none yet. Only one caller loads at a time. The
+// others wait until it is done or their ctx ends.
 func (l *lazy[T]) get(ctx context.Context, load func(context.Context) (*T, error)) (*T, error) {
 	if v := l.value.Load(); v != nil {
 		return v, nil

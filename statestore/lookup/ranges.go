@@ -34,7 +34,8 @@ type rangeCache struct {
 		sync.Mutex
 		files map[string]map[span]*list.Element
 		// recent has the last used range first.
-		recent           list.List
+		recent list.List
+		// cached is the bytes of the ranges, and reserved the bytes of the indexes.
 		cached, reserved int64
 	}
 }
@@ -82,7 +83,8 @@ func (c *rangeCache) drop(file string) {
 	}
 }
 
-// reserve takes memory for an index, and reports whether there was room.
+// reserve takes memory for an index, and reports whether there was room. Indexes may take three
+// quarters of the limit, and displace cached ranges.
 func (c *rangeCache) reserve(bytes int64) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -107,7 +109,8 @@ func (c *rangeCache) bytes() int64 {
 	return c.mu.cached + c.mu.reserved
 }
 
-// evict requires c.mu.
+// evict removes the least recently used ranges until the cache is within its limit. The caller
+// holds c.mu.
 func (c *rangeCache) evict() {
 	for c.mu.cached+c.mu.reserved > c.limit {
 		c.remove(c.mu.recent.Back())

@@ -10,9 +10,11 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
-// Scan calls visit for the entries of a key group that have a prefix, in the order of their keys.
-// The table must have a function in Operator.Prefixes, and every key that begins with prefix must
-// have just that prefix. The slices are valid during the call of visit.
+// Scan calls visit for the entries of a key group whose keys begin with prefix, in the order of
+// their keys. The slices are valid during the call of visit.
+//
+// The table must have a function in Operator.Prefixes. For every key that begins with prefix, that
+// function must return exactly prefix, because the indexes find entries by the hash of its result.
 func (s *State) Scan(
 	ctx context.Context, table string, group record.KeyGroup, prefix []byte, visit func(key, value []byte) error,
 ) error {
@@ -54,13 +56,15 @@ func (s source) changes(ctx context.Context, q *query) (map[string]change, error
 	return newest, nil
 }
 
-// scan merges the changes with the entries of the database.
+// scan merges the changes in the snapshot files with the entries of the database, in key order. A
+// change replaces the database's entry for its key, and a deletion hides that entry.
 func (s source) scan(ctx context.Context, q *query, visit func(key, value []byte) error) error {
 	changes, err := s.changes(ctx, q)
 	if err != nil {
 		return err
 	}
 	keys := slices.Sorted(maps.Keys(changes))
+	// visitChangesWhile consumes the changed keys, smallest first, as long as due accepts them.
 	visitChangesWhile := func(due func(key string) bool) (err error) {
 		for ; err == nil && len(keys) > 0 && due(keys[0]); keys = keys[1:] {
 			if value := changes[keys[0]].value; value != nil {

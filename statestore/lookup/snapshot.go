@@ -20,8 +20,10 @@ import (
 const pageSize = 32 << 10
 
 // snapshotFile is a delta, a part of a tail, or the whole state of a subtask with the fs or memory
-// backend. A tail is the newest small changes of a store. Its parts are ranges of shared journal
-// files, and the bytes inside the handle (layout.Extent).
+// backend. A tail is the newest small changes of a store, which have no delta file of their own. A
+// part of a tail is either a range of a journal file, which the stores of a job share
+// (layout.Extent), or the bytes inside the handle. It consists of blocks only, without a file
+// header.
 type snapshotFile struct {
 	cache    *Cache
 	operator Operator
@@ -41,6 +43,7 @@ type pageList struct {
 	reserved int64
 }
 
+// page describes where a page is in its snapshot file, and which entries it may have.
 type page struct {
 	span
 	// framed is true if the span is a frame of a compressed file.
@@ -177,6 +180,9 @@ func (f *snapshotFile) search(
 // searchPage visits the entries of q's table and key group at the given offsets, or all of them if
 // offsets is nil.
 func (f *snapshotFile) searchPage(data snapfile.Page, q *query, offsets []int, visit func(key, value []byte)) error {
+	// Without an index, the first inner loop reads each wanted block in full. With one, the second
+	// reads the entries at offsets. An offset in a block of another table or key group is a hash
+	// collision, and is skipped.
 	all := offsets == nil
 	for start := 0; start < len(data) && (all || len(offsets) > 0); {
 		b, err := data.Block(start, f.operator.Groups)
@@ -212,7 +218,8 @@ func visitEntry(
 	return next, err
 }
 
-// read returns the content of a page, from the cache if it is there.
+// read returns the content of a page, from the cache if it is there. A file inside a handle is in
+// memory and was verified by readPages, so it bypasses the cache.
 func (f *snapshotFile) read(ctx context.Context, p *page) (snapfile.Page, error) {
 	if f.blob.Name == "" && p.framed {
 		return snapfile.CheckFrame(f.inline[p.offset : p.offset+p.size])

@@ -67,7 +67,8 @@ func (c *Cache) Open(o Operator, handles []record.StateHandle) (*State, error) {
 	return s, nil
 }
 
-// add adds the files of one subtask.
+// add adds the files of one subtask. It lists the snapshot files from the oldest to the newest: the
+// deltas, then the ranges of journal files, then the changes inside the handle.
 func (s *State) add(h record.StateHandle) {
 	for _, blob := range h.Blobs {
 		s.uses[blob.Name] = s.cache.retain(blob.Name)
@@ -107,12 +108,15 @@ func (s *State) newSnapshotFile(blob record.Blob, tail span) *snapshotFile {
 	return &snapshotFile{cache: s.cache, operator: s.operator, blob: blob, tail: tail, pages: newLazy[pageList]()}
 }
 
+// addInline adds a snapshot file that is stored inside a handle. tail is as in snapshotFile.
 func (s *State) addInline(content []byte, tail span) {
 	f := s.newSnapshotFile(record.Blob{}, tail)
 	f.inline = content
 	s.snapshots, s.releases = append(s.snapshots, f), append(s.releases, f.close)
 }
 
+// addSnapshotFile adds a stored snapshot file, or the range tail of a journal file. States that
+// pass the same key share its indexes.
 func (s *State) addSnapshotFile(key string, blob record.Blob, tail span) {
 	f := s.cache.snapshots.acquire(key, func() *snapshotFile { return s.newSnapshotFile(blob, tail) })
 	s.snapshots = append(s.snapshots, f)
@@ -173,6 +177,8 @@ func (s *State) databaseBytes() (bytes int64) {
 	return bytes
 }
 
+// preloadDatabase opens d. With prefetch, it first reads into the cache the files of d that no
+// State has prefetched yet.
 func (s *State) preloadDatabase(ctx context.Context, d *database, prefetch bool) error {
 	for _, blob := range d.handle.Blobs {
 		if use := s.uses[blob.Name]; prefetch && !use.prefetched.Load() {

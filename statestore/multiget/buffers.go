@@ -21,6 +21,8 @@ func (idle idleBuffers) take() *block.BufferPool {
 	}
 }
 
+// put keeps the buffers of a finished search, or frees them. largestBlock is the stored size of the
+// largest block that they have held, in bytes.
 func (idle idleBuffers) put(buffers *block.BufferPool, largestBlock uint64) {
 	if largestBlock <= maxIdleBlock {
 		select {

@@ -16,4 +16,10 @@
 //     with range deletions, merge operands or values outside its data blocks is rejected.
 //   - Nothing keeps a compaction from deleting a table that a look-up is about to read. The look-up
 //     then lists the tables again. It never skips ahead to older ones.
+//
+// # Terms
+//
+//   - A table is an SSTable, not a table of Weir's state. A filter is an SSTable's Bloom filter.
+//   - The cache is Pebble's block cache. A filter is pinned while Pins keeps a copy that the cache
+//     cannot evict.
 package multiget

@@ -27,7 +27,8 @@ type filter struct {
 	probes uint8
 }
 
-// filterOf returns the zero filter for a block with another layout.
+// filterOf parses the filter block of an SSTable. For a block with another layout, or with more
+// than mostLines lines, it returns the zero filter, which rules out no key.
 func filterOf(block []byte) filter {
 	size := len(block) - trailerBytes
 	if size <= 0 {
@@ -61,7 +62,8 @@ func (f *filter) prefetch(keys []Key) {
 }
 
 // mayContain reports whether all bits of a key are set. It reads them all, because the processor
-// cannot predict which one is missing.
+// cannot predict which one is missing. The format prescribes the step between two bits: the hash,
+// rotated left by 15.
 func (f *filter) mayContain(hash uint32) bool {
 	if f.lines == 0 {
 		return true

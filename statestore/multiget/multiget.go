@@ -76,7 +76,7 @@ type Database interface {
 // Key is a key to look up.
 type Key struct {
 	Bytes []byte
-	// ID is what the caller knows it by.
+	// ID is for the caller to recognize the key in the callback of Get.
 	ID int
 	// answered is true once an SSTable has yielded a value or a tombstone for the key.
 	answered bool
@@ -84,9 +84,10 @@ type Key struct {
 	hash uint32
 }
 
-// Get looks up keys that are in ascending order, in the database as it is at the call or later. It
-// calls found once for each that has a value, in any order; the value is valid during that call.
-// After an error nothing is known of the other keys. The slice is overwritten.
+// Get looks up keys, which must be in ascending order, in the database as it is at the call or
+// later. It calls found once for each key that has a value, in any order; the value is valid during
+// that call. After an error, a key for which found was not called may still exist. Get overwrites
+// the elements of keys.
 func (r *Reader) Get(db Database, keys []Key, found func(k Key, value []byte) error) (err error) {
 	r.pins.expire(time.Now())
 	for i := range keys {
@@ -108,8 +109,10 @@ func (r *Reader) Get(db Database, keys []Key, found func(k Key, value []byte) er
 // a file that is lost but still listed would be retried forever.
 const tries = 5
 
-// try searches the current SSTables, and returns the keys for a retry.
+// try lists the current SSTables and searches them, level by level. With an error, it returns the
+// keys to pass to the next try.
 func (r *Reader) try(db Database, keys []Key, found func(Key, []byte) error) ([]Key, error) {
+	// The end of the range is exclusive. Appending a zero byte gives the next possible key.
 	after := append(slices.Clip(keys[len(keys)-1].Bytes), 0)
 	levels, err := db.SSTables(pebble.WithKeyRangeFilter(keys[0].Bytes, after))
 	if err != nil {
@@ -131,7 +134,7 @@ func (r *Reader) try(db Database, keys []Key, found func(Key, []byte) error) ([]
 }
 
 // within returns the keys inside the bounds of t. After an excise, its file also holds keys outside
-// those bounds.
+// those bounds. The upper bound is inclusive, unless Pebble marks it as an exclusive sentinel.
 func within(keys []Key, t *pebble.SSTableInfo) []Key {
 	keys = keys[sort.Search(len(keys), func(i int) bool { return bytes.Compare(keys[i].Bytes, t.Smallest.UserKey) >= 0 }):]
 	return keys[:sort.Search(len(keys), func(i int) bool {
@@ -140,6 +143,9 @@ func within(keys []Key, t *pebble.SSTableInfo) []Key {
 	})]
 }
 
+// getFrom searches one SSTable for the keys that are still unanswered. If a compaction has deleted
+// the file, it drops the table's entry, and Get tries again. It reports a corrupt or truncated file
+// to Files.Damaged.
 func (r *Reader) getFrom(info *pebble.SSTableInfo, keys []Key, s *search) error {
 	if !slices.ContainsFunc(keys, func(k Key) bool { return !k.answered }) {
 		return nil

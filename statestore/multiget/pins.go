@@ -21,7 +21,8 @@ type Pins struct {
 	clock atomic.Uint64
 
 	// mu guards free, expiresAt and reserved.
-	mu        sync.Mutex
+	mu sync.Mutex
+	// free is the number of bytes that more filters may take.
 	free      int64
 	expiresAt time.Time
 	// reserved has the function that ends the reservation of each pinned filter.
@@ -32,8 +33,10 @@ type Pins struct {
 type pin struct {
 	// filter is nil unless it is pinned. A lookup may go on using a filter that was unpinned.
 	filter atomic.Pointer[filter]
+	// usedAt is the value of Pins.clock when a lookup last asked for the filter.
 	usedAt atomic.Uint64
-	// Pins.mu guards readAt and closed.
+	// readAt is the value of Pins.clock when the filter was last read from its file, or 0 if it
+	// never was. closed is true once the SSTable is closed. Pins.mu guards both.
 	readAt uint64
 	closed bool
 }
@@ -47,6 +50,7 @@ func NewPins(cache *pebble.Cache) *Pins {
 // still need.
 const pinsLast = time.Minute
 
+// expire unpins all filters if pinsLast has passed since it last did so.
 func (p *Pins) expire(now time.Time) {
 	if !p.mu.TryLock() {
 		return // a lookup should not wait while a filter is copied
@@ -74,14 +78,16 @@ func (p *Pins) use(of *pin) *filter {
 	return of.filter.Load()
 }
 
-// offer notes that f was read from its file, and pins a copy from the second read on. The copy only
-// displaces filters that nobody has used since the previous read. So if not all filters fit, the
-// same ones stay pinned.
+// offer notes that the filter f was read from its file, and may pin a copy. The first read pins
+// nothing: only a second one shows that the cache has evicted a filter that is needed. The copy
+// only displaces filters that nobody has used since the previous read of f. So if not all filters
+// fit, the same ones stay pinned.
 func (p *Pins) offer(of *pin, f filter) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	size, previous := int64(len(f.bytes)), of.readAt
 	of.readAt = p.clock.Add(1)
+	// Another lookup may have pinned the filter, or the SSTable may have been closed, meanwhile.
 	if previous == 0 || of.closed || of.filter.Load() != nil || !p.makeRoom(size, previous) {
 		return
 	}
@@ -92,7 +98,9 @@ func (p *Pins) offer(of *pin, f filter) {
 	of.filter.Store(&f)
 }
 
-// makeRoom reports whether size bytes are free. It unpins unused filters only if that is enough.
+// makeRoom tries to have size bytes free, and reports whether it could. To that end it unpins
+// filters that were last used before the clock value unusedSince, but only if that frees enough.
+// The caller holds p.mu.
 func (p *Pins) makeRoom(size int64, unusedSince uint64) bool {
 	var unused []*pin
 	missing := size - p.free

@@ -15,11 +15,12 @@ import (
 type search struct {
 	reader *Reader
 	found  func(Key, []byte) error
-	// indexes are those of the first level and of the second.
+	// indexes[0] reads an SSTable's top index block. indexes[1] reads the index block below that,
+	// if the SSTable has a two-level index.
 	indexes [2]index
 	entries colblk.DataBlockIter
 	at      place // of entries
-	// buffers take blocks of entries, one after the other.
+	// buffers provides the memory for data blocks, which keeps them out of the block cache.
 	buffers *block.BufferPool
 	// largest is the stored size of the largest block that buffers has taken.
 	largest uint64
@@ -35,6 +36,7 @@ type place struct {
 	block.Handle
 }
 
+// index is an iterator over an index block, and the place of the block that it has loaded.
 type index struct {
 	colblk.IndexIter
 	at place
@@ -62,6 +64,7 @@ func (s *search) through(t *table, keys []Key) (err error) {
 			continue
 		}
 		k.answered, err = s.answer(t, *k)
+		// The key is not in t, and no filter was in memory to say so. Loading it may pay off.
 		if err == nil && !k.answered && !f.found {
 			f, err = t.missed()
 		}
@@ -101,8 +104,8 @@ func (s *search) answer(t *table, k Key) (bool, error) {
 	}
 }
 
-// seek returns the block that the index at a place names for a key. There is none for a key after
-// the last.
+// seek loads the index block at the given place, and returns the place of the block that may have
+// key. ok is false if key is beyond the last key of that index.
 func (x *index) seek(at place, key []byte) (next place, ok bool, err error) {
 	if x.at != at {
 		b, err := at.table.blocks.Read(context.Background(), block.NoReadEnv, nil, at.Handle, blockkind.Index,
@@ -122,7 +125,7 @@ func (x *index) seek(at place, key []byte) (next place, ok bool, err error) {
 	return place{at.table, to.Handle}, err == nil, err
 }
 
-// load reads a block of entries, unless it is the last one again.
+// load points s.entries at a data block. It reads nothing if that block is already loaded.
 func (s *search) load(at place) error {
 	if s.at == at {
 		return nil

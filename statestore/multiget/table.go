@@ -15,12 +15,13 @@ import (
 // ErrUnsupported means that an SSTable has records that only Pebble's own iterator can interpret.
 var ErrUnsupported = errors.New("the SSTable contains records other than point sets and point deletes")
 
-// table is a sorted table, and where its parts lie.
+// table is the file of an SSTable, and the positions of its index and its filter.
 type table struct {
 	options sstable.ReaderOptions
 	pins    *Pins
 	pin     pin
-	// opening lets one look-up open it while others wait. What follows does not change once file is set.
+	// opening lets one look-up open the file while others wait. The fields from file to hasFilter
+	// do not change once file is set.
 	opening sync.Mutex
 	file    File
 	blocks  *block.Reader
@@ -53,6 +54,9 @@ func (t *table) open(files Files) error {
 	return nil
 }
 
+// readLayout finds the index and the filter in the file. It returns ErrUnsupported for an SSTable
+// that search cannot read: one without columnar blocks, with range deletions, or with values
+// outside its data blocks.
 func (t *table) readLayout(from *readable) error {
 	r, err := sstable.NewReader(context.Background(), from, t.options)
 	if err != nil {

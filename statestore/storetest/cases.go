@@ -11,6 +11,8 @@ import (
 	"github.com/weirstream/weir/statestore"
 )
 
+// This file has the tests of Run that follow fixed steps, and their helpers.
+
 func open(t *testing.T, o statestore.Options, run string, restore []record.StateHandle, files *Files,
 	owned func(record.KeyGroup) bool) *statestore.Store {
 	t.Helper()
@@ -26,6 +28,8 @@ func open(t *testing.T, o statestore.Options, run string, restore []record.State
 	return s
 }
 
+// tryOpen opens a store, with defaults for the operator, the key groups and the directory if o has
+// none. Unlike open, it returns the error and leaves closing to the caller.
 func tryOpen(t *testing.T, o statestore.Options, run string, restore []record.StateHandle, files *Files,
 	owned func(record.KeyGroup) bool) (*statestore.Store, error) {
 	o.Run = run
@@ -57,6 +61,7 @@ func put(t *testing.T, table *statestore.Table, key, value string) {
 	}
 }
 
+// expect checks the value of key. An empty value means that the key must not exist.
 func expect(t *testing.T, table *statestore.Table, key, value string) {
 	t.Helper()
 	got, found, err := table.Get(record.GroupOf([]byte(key), groups), []byte(key))
@@ -74,6 +79,8 @@ func persist(t *testing.T, s *statestore.Store, n record.CheckpointID, files *Fi
 	return h
 }
 
+// testFailingUploads checks that Persist can be repeated after failed uploads, and then stores the
+// state as of Freeze, without later changes.
 func testFailingUploads(t *testing.T, o statestore.Options) {
 	if o.Backend == statestore.Memory {
 		t.Skip("the memory back end uploads nothing")
@@ -99,6 +106,8 @@ func testFailingUploads(t *testing.T, o statestore.Options) {
 	expect(t, table(t, open(t, o, "r2", []record.StateHandle{h}, files, nil)), "k", "old")
 }
 
+// testOrder checks that snapshots can be persisted only in the order of their checkpoints, and only
+// once.
 func testOrder(t *testing.T, o statestore.Options) {
 	files := new(Files)
 	s := open(t, o, "r1", nil, files, nil)
@@ -121,6 +130,8 @@ func testOrder(t *testing.T, o statestore.Options) {
 	}
 }
 
+// testKeyGroups checks that a store rejects key groups that it does not own, and that its handle
+// lists only the owned one.
 func testKeyGroups(t *testing.T, o statestore.Options) {
 	owned := func(g record.KeyGroup) bool { return g == 3 }
 	s := open(t, o, "r1", nil, new(Files), owned)
@@ -137,6 +148,7 @@ func testKeyGroups(t *testing.T, o statestore.Options) {
 	}
 }
 
+// testOtherGroups checks that a job with another number of key groups cannot restore the state.
 func testOtherGroups(t *testing.T, o statestore.Options) {
 	files := new(Files)
 	s := open(t, o, "r1", nil, files, nil)
@@ -149,6 +161,7 @@ func testOtherGroups(t *testing.T, o statestore.Options) {
 	}
 }
 
+// testUnknownFormat checks that a handle of a newer format or an unknown backend is rejected.
 func testUnknownFormat(t *testing.T, o statestore.Options) {
 	files := new(Files)
 	s := open(t, o, "r1", nil, files, nil)
@@ -167,6 +180,7 @@ func testUnknownFormat(t *testing.T, o statestore.Options) {
 	}
 }
 
+// testForeignFolder checks that Open refuses a directory with other files, and deletes none.
 func testForeignFolder(t *testing.T, o statestore.Options) {
 	if o.Backend == statestore.Memory {
 		t.Skip("the memory back end has no folder")

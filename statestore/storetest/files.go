@@ -25,6 +25,7 @@ type Files struct {
 	fail    error
 	uploads int
 	fetched []string
+	// damaged is true after Damage. Download then checks the size of a file, but not its digest.
 	damaged bool
 }
 
@@ -117,6 +118,7 @@ func (f *Files) OpenAt(_ context.Context, blob record.Blob) (statestore.File, er
 	return part{bytes.NewReader(content)}, err
 }
 
+// part is the content of a stored file as a statestore.File.
 type part struct{ io.ReaderAt }
 
 func (part) Close() error { return nil }

@@ -17,6 +17,11 @@ import (
 	"github.com/weirstream/weir/statestore"
 )
 
+// This file has the model-based test. It applies random operations to real stores and to a map, the
+// model, and compares the two. walk.go has the operations that read stored checkpoints, and
+// cases.go the tests with fixed steps.
+
+// groups is the number of key groups in the tests.
 const groups = 8
 
 // Run tests the backend that o selects. It sets Dir, Groups, Subtask, Operator and Run itself.
@@ -35,7 +40,7 @@ func Run(t *testing.T, o statestore.Options) {
 // Mix is Run's test of random operations where each restore goes to another of the back ends.
 func Mix(t *testing.T, options ...statestore.Options) { testRandom(t, options) }
 
-// entryKey is where a value lies in the model.
+// entryKey is a key of the model. table is 0 for the table "a", and 1 for "b".
 type entryKey struct {
 	table int
 	key   string
@@ -45,7 +50,8 @@ type entryKey struct {
 type persisting struct {
 	n    record.CheckpointID
 	done chan error
-	got  []record.StateHandle
+	// got has the handle of each subtask, once done has delivered nil.
+	got []record.StateHandle
 }
 
 // machine runs a job of several subtasks next to its model.
@@ -53,22 +59,30 @@ type machine struct {
 	options []statestore.Options
 	dir     string
 	files   *Files
-	runs    int
-	n       record.CheckpointID
+	// runs counts the calls of start, and n is the last checkpoint that was frozen.
+	runs int
+	n    record.CheckpointID
 	// rewrites counts the checkpoints that were stored again.
 	rewrites int
 
-	stores  []*statestore.Store
-	tables  [][]*statestore.Table // by subtask
+	stores []*statestore.Store
+	tables [][]*statestore.Table // by subtask
+	// pending has the snapshots that wait for persist, by checkpoint (oldest first) and subtask.
 	pending [][]*statestore.Snapshot
 	running *persisting
 
+	// model is what the stores must contain, and changed has its keys that were written since the
+	// last freeze or restore.
 	model   map[entryKey]string
 	changed map[entryKey]bool
+	// frozen has the model as it was at each checkpoint, and handles what Persist returned for that
+	// checkpoint.
 	frozen  map[record.CheckpointID]map[entryKey]string
 	handles map[record.CheckpointID][]record.StateHandle
 }
 
+// testRandom runs random sequences of the machine's operations. rapid calls the one with the empty
+// name after each step.
 func testRandom(t *testing.T, options []statestore.Options) {
 	rapid.Check(t, func(rt *rapid.T) {
 		dir, err := os.MkdirTemp("", "storetest")
@@ -90,6 +104,8 @@ func testRandom(t *testing.T, options []statestore.Options) {
 	})
 }
 
+// start opens the stores of a new run from the handles in restore. It draws the backend and the
+// number of subtasks. Key group g belongs to subtask g modulo that number.
 func (m *machine) start(t *rapid.T, restore []record.StateHandle) {
 	o := rapid.SampledFrom(m.options).Draw(t, "back end")
 	subtasks := rapid.IntRange(1, 3).Draw(t, "subtasks")
@@ -131,6 +147,7 @@ func (m *machine) stop(t *rapid.T) {
 	}
 }
 
+// at returns the table of the subtask that owns k, with the key group and the bytes of the key.
 func (m *machine) at(k entryKey) (*statestore.Table, record.KeyGroup, []byte) {
 	g := record.GroupOf([]byte(k.key), groups)
 	return m.tables[int(g)%len(m.stores)][k.table], g, []byte(k.key)
@@ -266,6 +283,8 @@ func (m *machine) changes(t *rapid.T) {
 			for g := range record.KeyGroup(groups) {
 				err := table.Changed(g, func(key, value []byte) error {
 					k := entryKey{n, string(key)}
+					// The key must belong to this subtask, be listed once, and have the model's
+					// value.
 					if int(g)%len(m.stores) != i || got[k] || m.model[k] != string(value) {
 						return fmt.Errorf("changed: %v is foreign, repeated or old", k)
 					}
@@ -283,6 +302,7 @@ func (m *machine) changes(t *rapid.T) {
 	}
 }
 
+// freeze begins a checkpoint in all stores, as a barrier does.
 func (m *machine) freeze(t *rapid.T) {
 	if len(m.pending) > 3 {
 		t.Skip("enough in flight")

@@ -13,8 +13,12 @@ import (
 	"github.com/weirstream/weir/statestore"
 )
 
-// rewrite replaces the handles of a checkpoint by dumps of what Walk sees, so that a later restore
-// reads those.
+// This file has the operations of the model-based test (suite.go) that read a stored checkpoint
+// without restoring it.
+
+// rewrite reads a random checkpoint with Walk, and checks the order and the content of its entries.
+// It writes them to a dump, which is one snapshot file. The dump replaces the handles of the
+// checkpoint, so that a later restore reads it.
 func (m *machine) rewrite(t *rapid.T) {
 	if len(m.handles) == 0 {
 		t.Skip("nothing is stored")
@@ -83,6 +87,7 @@ func (m *machine) find(t *rapid.T) {
 		t.Skip("nothing is stored")
 	}
 	n := rapid.SampledFrom(slices.Sorted(maps.Keys(m.handles))).Draw(t, "checkpoint")
+	// The second key is one that machine.burst may have written.
 	keys := []string{drawKey(t).key, "burst-1001"}
 	for _, key := range keys {
 		o := statestore.Options{Groups: groups, Operator: "count"}
@@ -97,6 +102,7 @@ func (m *machine) find(t *rapid.T) {
 	}
 }
 
+// adopt closes the dump at path, uploads it, and makes it the only handle of checkpoint n.
 func (m *machine) adopt(t *rapid.T, n record.CheckpointID, path string, dump *statestore.DumpFile) {
 	if err := dump.Close(); err != nil {
 		t.Fatal(err)

@@ -15,4 +15,7 @@
 // In version 3, which only deltas have, frames follow the header. A frame has the length and
 // checksum of a block. Its payload is a codec (1 byte) and a run of whole blocks, compressed
 // together. A lookup can therefore read one frame alone, and a merge can copy one as it is.
+//
+// A delta is a snapshot file with changes on top of a stored Pebble database. A page is a run of
+// whole, uncompressed blocks in memory: the unit that a lookup reads and caches (see Page).
 package snapfile

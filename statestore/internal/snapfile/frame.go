@@ -15,6 +15,9 @@ import (
 	"github.com/weirstream/weir/statestore/internal/layout"
 )
 
+// This file writes and reads the frames of compressed snapshot files. The package comment has the
+// format.
+
 // CompressedVersion is the version of a file whose blocks are in frames.
 const CompressedVersion = 3
 
@@ -25,17 +28,19 @@ const (
 )
 
 const (
-	// frameTarget is the size of the blocks at which a frame ends.
+	// frameTarget is the uncompressed size, in bytes, at which a frame ends.
 	frameTarget = 64 << 10
-	// maxCompressed limits the blocks of a compressed frame. Only a very large entry exceeds it.
+	// maxCompressed is the largest uncompressed size of a compressed frame, which bounds the memory
+	// of the decoder. A larger frame is stored plain. Only a very large entry makes one.
 	maxCompressed = 8 << 20
 )
 
 // frameWriter groups the blocks of one file into frames. Each call of Write has whole blocks.
 type frameWriter struct {
-	w          io.Writer
-	zstd       *zstd.Encoder
-	allowance  *Allowance
+	w         io.Writer
+	zstd      *zstd.Encoder
+	allowance *Allowance
+	// blocks holds the uncompressed blocks of the frame that is being collected.
 	blocks     []byte
 	compressed bytes.Buffer
 }
@@ -73,6 +78,8 @@ func (d *Writer) WriteCompressed(w io.Writer, groups int, allowance *Allowance, 
 	return frames.flush()
 }
 
+// Write adds whole blocks to the current frame, and writes the frame once it has frameTarget bytes.
+// Input of that size or more becomes a frame of its own.
 func (f *frameWriter) Write(block []byte) (int, error) {
 	if len(block) >= frameTarget { // not worth a copy
 		return len(block), errors.Join(f.flush(), f.writeFrame(block))
@@ -84,7 +91,9 @@ func (f *frameWriter) Write(block []byte) (int, error) {
 	return len(block), f.flush()
 }
 
-// flushIfLarge ends a large frame before the last block, because a copy must decompress the last frame.
+// flushIfLarge is called before the last block of the file is written. It ends the current frame if
+// that is large. CopyBlocks must decompress the frame with the last block, but can copy a large
+// frame before it without doing so.
 func (f *frameWriter) flushIfLarge() error {
 	if len(f.blocks) < 2*keptFrame {
 		return nil
@@ -101,6 +110,7 @@ func (f *frameWriter) flush() error {
 	return f.writeFrame(blocks)
 }
 
+// writeFrame writes blocks as one frame, which is plain unless compression makes it smaller.
 func (f *frameWriter) writeFrame(blocks []byte) error {
 	codec, data, err := f.compress(blocks)
 	if err != nil {
@@ -112,6 +122,7 @@ func (f *frameWriter) writeFrame(blocks []byte) error {
 	return f.writePayload(codec, data)
 }
 
+// writePayload writes a frame whose data is already encoded with codec.
 func (f *frameWriter) writePayload(codec byte, data []byte) error {
 	sum := crc32.Update(crc32.Checksum([]byte{codec}, castagnoli), castagnoli, data)
 	head := binary.BigEndian.AppendUint32(nil, uint32(1+len(data)))
@@ -123,6 +134,8 @@ func (f *frameWriter) writePayload(codec byte, data []byte) error {
 	return err
 }
 
+// compress encodes blocks with zstd. It returns them as they are if they exceed what the decoder
+// accepts, or if the CPU allowance for compression is used up. data is valid until the next call.
 func (f *frameWriter) compress(blocks []byte) (codec byte, data []byte, err error) {
 	if len(blocks) > maxCompressed || !f.allowance.take(len(blocks)) {
 		return plainFrame, blocks, nil
@@ -174,6 +187,8 @@ func (f *frameReader) decode() (err error) {
 	return nil
 }
 
+// decompress appends the blocks in the payload of a frame to dst. It creates the zstd decoder when
+// the first frame needs it.
 func (f *frameReader) decompress(dst, payload []byte) (_ []byte, err error) {
 	if len(payload) == 0 {
 		return nil, errors.New("no codec")

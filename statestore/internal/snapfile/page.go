@@ -12,8 +12,8 @@ import (
 )
 
 // Page is a run of whole blocks of a snapshot file, uncompressed. It never has the file's last
-// block. Only this package makes one, so its checksums and block lengths are valid. Two pages in a
-// row are a page too.
+// block. Only this package makes one, so its checksums and block lengths are valid. The
+// concatenation of two pages is a page too.
 type Page []byte
 
 // Place is the range of a file that holds a page.
@@ -53,6 +53,8 @@ func ReadPages(r io.Reader, groups, size int, visit func(Place, Page) error) err
 		if !last {
 			page = append(append(page, header[:]...), block.Bytes()...)
 		}
+		// A page ends when it is full. At the end of the file, the remaining blocks form a short
+		// one.
 		if len(page) >= size || last && len(page) > 0 {
 			if err := visit(Place{Offset: offset, Size: int64(len(page))}, bytes.Clone(page)); err != nil {
 				return err

@@ -96,6 +96,8 @@ func checkHeader(r io.Reader, groups int) (in *bufio.Reader, framed bool, _ erro
 	return in, v == CompressedVersion, nil
 }
 
+// readBlock reads the payload of the next block into block, and verifies its checksum. It also
+// reads frames, which have the same header.
 func readBlock(in io.Reader, block *bytes.Buffer) error {
 	var header [blockHeader]byte
 	if _, err := io.ReadFull(in, header[:]); err != nil {
@@ -112,13 +114,15 @@ func readBlock(in io.Reader, block *bytes.Buffer) error {
 	return nil
 }
 
-// visitBlock visits the entries of a block and counts them. last is true for the final block, which
-// holds the total.
+// visitBlock calls visit for the entries in the block payload b, and returns their number in
+// entries. last is true for the final block of a file. That block has no entries, and total is then
+// the number of entries that it declares for the whole file.
 func visitBlock(b []byte, groups int, visit Visitor) (total uint64, last bool, entries uint64, err error) {
 	c := cursor{rest: b}
 	table := string(c.bytes(c.uvarint()))
 	group := c.uvarint()
 	if table == "" {
+		// The final block has the number of entries in place of a key group.
 		return group, true, 0, c.end()
 	}
 	if c.bad || group >= uint64(groups) {
@@ -167,6 +171,7 @@ func (c *cursor) bytes(n uint64) []byte {
 	return b
 }
 
+// end returns an error unless the payload was read exactly to its end.
 func (c *cursor) end() error {
 	if c.bad || len(c.rest) > 0 {
 		return fmt.Errorf("malformed entry in a snapshot file block: %w", layout.ErrCorrupt)

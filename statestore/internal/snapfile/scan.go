@@ -47,6 +47,7 @@ func (s *Scanner) Next() (table string, group record.KeyGroup, err error) {
 	c := cursor{rest: head[blockHeader:]}
 	name := string(c.bytes(c.uvarint()))
 	number := c.uvarint()
+	// In the last block, which has no name, number is the count of entries and not a key group.
 	if c.bad || name != "" && number >= uint64(s.groups) {
 		return "", 0, fmt.Errorf("malformed block header in a snapshot file: %w", layout.ErrCorrupt)
 	}

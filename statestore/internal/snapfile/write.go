@@ -14,7 +14,8 @@ import (
 const Version = layout.FormatSnapshotFile
 
 const (
-	magic       = "WEIRDUMP"
+	magic = "WEIRDUMP"
+	// fileHeader and blockHeader are the sizes of the two headers, in bytes.
 	fileHeader  = 16
 	blockHeader = 8
 	// blockTarget is the size at which Add ends a block.
@@ -25,9 +26,10 @@ var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
 // Writer writes a snapshot file. The zero value is ready for Start.
 type Writer struct {
-	w       io.Writer
-	table   string
-	group   record.KeyGroup
+	w     io.Writer
+	table string
+	group record.KeyGroup
+	// block is the current block, with room for its header, which flush fills in.
 	block   []byte
 	entries uint64
 }
@@ -97,6 +99,7 @@ func (d *Writer) head(table string, group record.KeyGroup) {
 	d.block = binary.AppendUvarint(d.block, uint64(group))
 }
 
+// flush completes the header of the current block, if there is one, and writes the block.
 func (d *Writer) flush() error {
 	if len(d.block) == 0 {
 		return nil
@@ -153,6 +156,7 @@ func (d *Writer) WritePage(limit int, fill func(*Writer) error) (Page, error) {
 	return out.page, err
 }
 
+// pageBuffer collects the blocks for WritePage, up to limit bytes.
 type pageBuffer struct {
 	page  Page
 	limit int

@@ -11,8 +11,9 @@ import (
 	"github.com/weirstream/weir/statestore/internal/diskio"
 )
 
-// Cache holds checkpoint files that a later restore may need, under their digests. Any goroutine
-// may call its methods, but Keep must not overlap with Load.
+// Cache holds checkpoint files that a later restore may need, under their digests. A worker fills
+// it ahead of that restore. Any goroutine may call its methods, but Keep must not overlap with
+// Load.
 type Cache struct {
 	dir      string
 	verified identities
@@ -72,8 +73,9 @@ func (c *Cache) admit(blob record.Blob) error {
 	return err
 }
 
-// Keep removes all files but those of handles, and returns the missing ones, each once. It links
-// the files that the local copies in the store directories have.
+// Keep removes from the cache all files but those of handles. stores lists the directories of
+// stores: a file that one of their local copies has is linked into the cache. Keep returns the
+// files that are still missing, each once, for the caller to Load.
 func (c *Cache) Keep(ctx context.Context, handles []record.StateHandle, stores []string) ([]record.Blob, error) {
 	var local []localFiles
 	for _, dir := range stores {
@@ -84,6 +86,7 @@ func (c *Cache) Keep(ctx context.Context, handles []record.StateHandle, stores [
 	wanted := map[string]bool{}
 	for _, h := range handles {
 		for i, blob := range h.Blobs[:min(len(h.Blobs), len(h.Paths))] {
+			// A file that is already in wanted was dealt with for an earlier handle or path.
 			if !wanted[blob.Digest] && !c.has(blob) && !c.adopt(ctx, local, blob, h.Paths[i]) {
 				missing = append(missing, blob)
 			}
@@ -127,13 +130,14 @@ func (c *Cache) Load(ctx context.Context, fetch Fetcher, blob record.Blob) error
 // Before returns a Fetcher that asks fetch only for the files that the cache cannot provide.
 func (c *Cache) Before(fetch Fetcher) Fetcher { return cachedFetcher{c, fetch} }
 
+// cachedFetcher is a Fetcher that tries the cache first, and then the checkpoint store.
 type cachedFetcher struct {
 	cache *Cache
 	store Fetcher
 }
 
-// link makes a cached file appear at path, and reports whether it could. It checks the new link,
-// because the cache may replace its own at any time.
+// link makes a cached file appear at path, and reports whether it could. intact must check the file
+// at path and not the one in the cache, because the cache may replace that at any time.
 func (f cachedFetcher) link(blob record.Blob, path string, intact func() bool) bool {
 	if os.Link(f.cache.path(blob), path) != nil {
 		return false
@@ -146,7 +150,8 @@ func (f cachedFetcher) link(blob record.Blob, path string, intact func() bool) b
 	return false
 }
 
-// Link implements Fetcher.
+// Link implements Fetcher. It uses a cached file without reading it, if the file has not changed
+// since its digest was verified.
 func (f cachedFetcher) Link(ctx context.Context, blob record.Blob, path string) (bool, error) {
 	unchanged := func() bool {
 		identity, known := f.cache.verified.get(blob.Digest)

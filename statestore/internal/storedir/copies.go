@@ -21,13 +21,14 @@ func LocalCopy(dir string, n record.CheckpointID) string {
 	return filepath.Join(dir, fmt.Sprintf("chk-%08d", n))
 }
 
-// copyOf returns the base of which the entry of a store's directory is the local copy.
+// copyOf parses the name of an entry in a store's directory. If the entry is a local copy, ok is
+// true and n is the checkpoint at which the copy begins.
 func copyOf(name string) (n record.CheckpointID, ok bool) {
 	_, err := fmt.Sscanf(name, "chk-%d", &n)
 	return n, err == nil
 }
 
-// copies lists the bases with a local copy.
+// copies returns the checkpoints at which the local copies in dir begin.
 func copies(dir string) ([]record.CheckpointID, error) {
 	entries, err := os.ReadDir(dir)
 	var list []record.CheckpointID

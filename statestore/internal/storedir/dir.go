@@ -33,16 +33,18 @@ func (e *ForeignError) Error() string {
 // OperatorDecides marks the error as one that needs an administrator: a restart does not fix it.
 func (e *ForeignError) OperatorDecides() bool { return true }
 
-// Claim creates the directory of a store, or hands its contents to deleter. Local copies of
-// checkpoints stay for the restore. Claim syncs a new marker through files.
+// Claim prepares dir for a store that is being opened. It creates the directory, or hands its old
+// contents to deleter. Local copies of checkpoints stay for the restore. Claim returns a
+// ForeignError if dir has no marker and holds files that may be somebody else's. It uses files only
+// to sync the directory after it has written a new marker.
 func Claim(dir string, files vfs.FS, deleter *Deleter) error {
 	entries, err := os.ReadDir(dir)
 	if err != nil && !errors.Is(err, os.ErrNotExist) {
 		return err
 	}
 	marked := slices.ContainsFunc(entries, func(e os.DirEntry) bool { return e.Name() == marker })
-	// If the directory of a running store is deleted, the store may leave local copies without the
-	// marker.
+	// Local copies and the two work directories do not count as foreign. If the directory of a
+	// running store is deleted, the store may create them again, without the marker.
 	foreign := slices.ContainsFunc(entries, func(e os.DirEntry) bool {
 		_, copied := copyOf(e.Name())
 		return !copied && e.Name() != NextBaseDir && e.Name() != FlushDir
@@ -51,6 +53,7 @@ func Claim(dir string, files vfs.FS, deleter *Deleter) error {
 		return &ForeignError{dir}
 	}
 	for _, e := range entries {
+		// The restore needs the local copies, and suspectMarker to know whether to trust them.
 		if _, copied := copyOf(e.Name()); e.Name() != marker && e.Name() != suspectMarker && !copied {
 			if err := deleter.discard(dir, e.Name()); err != nil {
 				return err

@@ -9,4 +9,9 @@
 // such a file instead of downloading it, if the file is known to have the right digest. A Pool does
 // the same across the stores of one process. After a checksum failure the directory is marked as
 // suspect, and the next restore verifies every digest.
+//
+// A handle (record.StateHandle) lists the files of one store in one checkpoint. A blob
+// (record.Blob) is one such file in the checkpoint store, with its size and digest. With the Pebble
+// backend, the files are a base, which is a copy of the whole database, and the changes since:
+// ingested SSTables and snapshot files called deltas. To link a file is to make a hard link.
 package storedir

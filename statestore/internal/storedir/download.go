@@ -25,7 +25,7 @@ type Fetcher interface {
 }
 
 // downloadsAtOnce bounds the parallel downloads of one restore. A remote store has high latency,
-// and a chain has many small files.
+// and an incremental checkpoint has many small files.
 const downloadsAtOnce = 8
 
 // ErrUnverified accompanies ErrCorrupt if the damage may be in a file whose digest was not
@@ -42,7 +42,8 @@ type Downloader struct {
 	mu         struct {
 		sync.Mutex
 		bytes int64 // downloaded so far
-		told  time.Time
+		// told is when the progress was last logged, or else when the Downloader was created.
+		told time.Time
 	}
 }
 
@@ -73,6 +74,9 @@ func (f *Downloader) Download(ctx context.Context, h record.StateHandle, dir str
 
 // downloadFile fetches one file, with a hard link if the file is on this disk. Only immutable files
 // may share their storage with the checkpoint store. Pebble's other files are copied.
+//
+// For an immutable file it tries a local copy, then a link from the Fetcher, and then a download.
+// With verifyAll it skips the link from the Fetcher, which checks no digest.
 func (f *Downloader) downloadFile(ctx context.Context, blob record.Blob, path string) error {
 	if err := ctx.Err(); err != nil {
 		return err

@@ -32,13 +32,14 @@ const digestList = "digests"
 
 // localFiles are the files of checkpoints that earlier processes left in the directory of a store.
 type localFiles struct {
-	// listed has the files whose digest is known, by digest. named has the others, by base name.
+	// listed has the paths of the files whose digest is known, by digest. named has the paths of
+	// the others, by file name without the directory.
 	listed map[string]string
 	named  map[string][]string
 }
 
-// localFilesIn scans the local copies in dir. It ignores read errors, which only leave fewer files
-// to reuse.
+// localFilesIn scans the local copies in dir. trust says whether to believe their digest lists. It
+// ignores read errors, which only leave fewer files to reuse.
 func localFilesIn(dir string, trust bool) localFiles {
 	l := localFiles{listed: map[string]string{}, named: map[string][]string{}}
 	copies, _ := copies(dir)
@@ -53,6 +54,7 @@ func localFilesIn(dir string, trust bool) localFiles {
 func (l *localFiles) add(dir string, trust bool) {
 	digests := map[string]string{}
 	_ = filepath.WalkDir(dir, func(path string, e fs.DirEntry, err error) error {
+		// WalkDir visits a directory before its files, so their digests are known in time.
 		if err == nil && e.IsDir() && trust {
 			readDigests(filepath.Join(path, digestList), digests)
 		}
@@ -83,6 +85,7 @@ func (l *localFiles) link(ctx context.Context, blob record.Blob, name, path stri
 	return false, false
 }
 
+// hasContent reports whether the file at path has the size and the digest of blob.
 func hasContent(ctx context.Context, path string, blob record.Blob) (bool, error) {
 	info, err := os.Stat(path)
 	if err != nil || info.Size() != blob.Size {
@@ -127,6 +130,7 @@ func readDigests(path string, digests map[string]string) {
 	}
 	lines := bufio.NewScanner(bytes.NewReader(content))
 	for lines.Scan() {
+		// A line has three fields: the FileIdentity, the digest and the BootID.
 		if f := strings.Fields(lines.Text()); len(f) == 3 && f[2] == started {
 			digests[f[0]] = f[1]
 		}
@@ -142,6 +146,7 @@ func ListDigests(dir string, files []string, blobs []record.Blob) {
 	}
 	var lines strings.Builder
 	for i, file := range files {
+		// Only immutable files are ever reused. A file of another size cannot have this digest.
 		if info, err := os.Stat(filepath.Join(dir, file)); err == nil && layout.Immutable(file) &&
 			info.Size() == blobs[i].Size {
 			fmt.Fprintln(&lines, FileIdentity(info), blobs[i].Digest, started)

@@ -15,7 +15,8 @@ import (
 type Pool struct {
 	fetch Fetcher
 	dir   string
-	// copies are the files of local copies that are linked here, by digest.
+	// copies is true for the digest of each file that NewPool has linked from a local copy into
+	// dir.
 	copies map[string]bool
 	// unlisted are the files of local copies whose digest is unknown, as after a reboot.
 	unlisted map[namedSize]bool
@@ -55,6 +56,8 @@ func NewPool(dir string, stores []string, needed []record.StateHandle, fetch Fet
 	return p
 }
 
+// path returns where the pool keeps a file. kind is "copy-" for a link to a local copy, "link-" for
+// a link that Prefetch got from the Fetcher, and empty for a download.
 func (p *Pool) path(kind, digest string) string { return filepath.Join(p.dir, kind+digest) }
 
 // Link implements Fetcher.
@@ -65,7 +68,8 @@ func (p *Pool) Link(ctx context.Context, blob record.Blob, path string) (bool, e
 	return p.fetch.Link(ctx, blob, path)
 }
 
-// Download implements Fetcher.
+// Download implements Fetcher. The first call for a file downloads it into the pool. Later calls
+// wait for that download. Each then links the file to its path.
 func (p *Pool) Download(ctx context.Context, blob record.Blob, path string) error {
 	d, first := p.downloadOnce(ctx, blob)
 	select {

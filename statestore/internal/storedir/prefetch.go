@@ -24,6 +24,8 @@ type namedSize struct {
 	size int64
 }
 
+// noteUnlisted records the local files whose digest is unknown. Prefetch does not download a file
+// with the same name and size, because the restore can probably verify and reuse the local one.
 func (p *Pool) noteUnlisted(local localFiles) {
 	for name, paths := range local.named {
 		for _, path := range paths {
@@ -51,6 +53,7 @@ func (p *Pool) Prefetch(
 	}
 }
 
+// prefetchAll fetches files in parallel, within prefetchSlots, until one fails.
 func (p *Pool) prefetchAll(ctx context.Context, files []record.Blob) {
 	group, failed := errgroup.WithContext(ctx)
 	free := semaphore.NewWeighted(prefetchSlots)
@@ -67,6 +70,8 @@ func (p *Pool) prefetchAll(ctx context.Context, files []record.Blob) {
 	_ = group.Wait()
 }
 
+// prefetch downloads one file into the pool. It does not if the Fetcher can link the file, which
+// shows that the file is on this disk, or if a store has already begun the download.
 func (p *Pool) prefetch(ctx context.Context, blob record.Blob) error {
 	if linked, err := p.fetch.Link(ctx, blob, p.path("link-", blob.Digest)); linked || err != nil {
 		return err
@@ -95,8 +100,9 @@ func (p *Pool) lacking(handles []record.StateHandle, owned func(record.KeyGroup)
 	return files
 }
 
-// partsOf divides each valid handle into its databases and its changes. A restore needs all files
-// of a part or none.
+// partsOf divides each valid handle into parts: one for each Pebble database, and one for the
+// changes on top of them. The changes are the deltas and the journal files, in which the stores of
+// a job share their small changes (layout.Extent). A restore needs all files of a part or none.
 func partsOf(handles []record.StateHandle) (parts []record.StateHandle) {
 	for _, h := range handles {
 		if layout.CheckHandle(h) != nil {
