@@ -10,6 +10,9 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// This file runs the asynchronous step of a chain, which calls a service and emits its results when
+// the replies arrive. See "Asynchronous steps" in doc.go.
+
 // attachAsync makes the operator of step i the asynchronous one of its chain. The planner has put it
 // at the start of that chain.
 func attachAsync(s *Subtask, i int) {
@@ -33,7 +36,8 @@ func (c *chain) asyncFull() bool { return c.callsAtLimit() || c.roundAwaitsRepli
 
 func (c *chain) callsAtLimit() bool { return c.async != nil && (c.parked || c.async.Full()) }
 
-// roundAwaitsReplies reports whether c takes no records because of a round; see passRound.
+// roundAwaitsReplies reports whether c takes no records because a round of lookups waits for the
+// replies of its asynchronous step; see passRound.
 func (c *chain) roundAwaitsReplies() bool {
 	return c.awaitedRound > c.answeredRound && c.asyncBusy() && time.Since(c.awaitedSince) < rounds.Patience
 }
@@ -50,6 +54,7 @@ func (c *chain) passRound(arrived int64) int64 {
 	return c.answeredRound
 }
 
+// noteAnswered lets the awaited round pass, once the asynchronous step has no unfinished work.
 func (c *chain) noteAnswered() {
 	if c.awaitedRound > c.answeredRound && !c.asyncBusy() {
 		c.answeredRound = c.awaitedRound
@@ -59,7 +64,8 @@ func (c *chain) noteAnswered() {
 // asyncBusy reports whether the asynchronous step of c has unfinished work.
 func (c *chain) asyncBusy() bool { return c.async != nil && c.async.Waiting() > 0 }
 
-// awaitsOutage reports whether that work waits for a service that is unavailable.
+// awaitsOutage reports whether the asynchronous step of c has unfinished work that waits for a
+// service that is unavailable.
 func awaitsOutage(s *Subtask, c *chain) bool {
 	if !c.asyncBusy() {
 		return false
@@ -68,7 +74,9 @@ func awaitsOutage(s *Subtask, c *chain) bool {
 	return stats != nil && stats.Counts().Unavailable != nil
 }
 
-// awaitsReplies reports whether an aligned barrier waits in front of the asynchronous step of c.
+// awaitsReplies reports whether an aligned barrier waits in front of the asynchronous step of c,
+// which is step 0. A barrier that is forced through does not wait, nor does one in a parked chain:
+// their checkpoints store the unanswered records.
 func (c *chain) awaitsReplies() bool {
 	return c.phase == passingBarrier && c.step == 0 && !c.passing.hurried && !c.parked && c.asyncBusy()
 }
@@ -78,8 +86,10 @@ func (c *chain) asyncTarget() topology.Target {
 	return topology.Target{Kind: topology.ToStep, Index: c.steps[0]}
 }
 
-// mayPoll reports whether the asynchronous step of c may change its state and emit results. Records
-// in the replay queue that have passed the step already are older than those results.
+// mayPoll reports whether the asynchronous step of c may change its state and emit results. It may
+// not after the final barrier or once the chain is parked. While a barrier is in the chain, it may
+// only if that barrier waits for its replies. Records in the replay queue that have passed the step
+// already are older than new results, so they go first.
 func (c *chain) mayPoll() bool {
 	switch {
 	case c.async == nil, c.ended, c.parked, c.phase != processing && !c.awaitsReplies():

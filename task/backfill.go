@@ -19,6 +19,7 @@ import (
 // scannable is the operator of a table that can give its stored rows to new readers.
 type scannable interface {
 	// StartBackfill makes later calls of the operator append scanned rows to out, each row once.
+	// recomputed is true if the rows of the table are themselves being computed.
 	StartBackfill(recomputed bool, out *record.Batch) error
 	// WatchNotations makes the started scan add the keys of rows to s.
 	WatchNotations(s *notation.Set)
@@ -37,7 +38,7 @@ type tableScan struct {
 	rows    record.Batch
 	// passed has the results of the steps on the current route, by their names.
 	passed map[string][]record.Record
-	// notations are those of the table's rows, if a route has a guard.
+	// notations has the notations of the table's keys, if a route has a guard; see mayDelete.
 	notations notation.Set
 }
 
@@ -148,6 +149,8 @@ func (t *tableScan) settleDeletions(b *record.Batch, route backfill.Route) {
 		if len(rest) > 0 && bytes.Equal(rest[0].Key, r.Key) {
 			r, rest = rest[0], rest[1:]
 		}
+		// A retired key is a key in one sink's topic that no row of the table can have. The table
+		// lists it among its own keys, but it concerns only the route to that sink.
 		if sink, _, retired := backfill.CutRetired(r.Key); retired && sink != route.Sink {
 			continue
 		}
@@ -161,7 +164,10 @@ func isGuarded(route backfill.Route) bool {
 	return route.Guard.On || slices.ContainsFunc(route.Next, isGuarded)
 }
 
-// mayDelete reports whether a guard lets the tombstone of a key pass.
+// mayDelete reports whether the guard of a route lets the tombstone of key pass. A notation is a
+// way to write a key: PostgreSQL takes [7,1] and ["7",1] for one row, so the tombstone of one could
+// delete the row of the other. A guard therefore passes only keys in the notation of the table's
+// rows. A subtask without rows uses the notation of guard.Example.
 func (t *tableScan) mayDelete(key []byte, guard backfill.Guard) bool {
 	known := t.notations
 	if len(known) == 0 && guard.Example != "" {

@@ -17,6 +17,9 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// This file builds a Subtask from its plan: the chains, the edges between them, and the steps with
+// their operators.
+
 // New builds the operators of a subtask.
 func New(o Options) (*Subtask, error) {
 	s := &Subtask{opts: o, positions: o.Positions, rereads: rereads{left: o.Rereads}}
@@ -31,6 +34,7 @@ func New(o Options) (*Subtask, error) {
 	s.probe.obstacles = make([]atomic.Int32, len(o.Plan.Chains))
 	s.reporter = newReporter(&s.opts)
 	s.activity.awoke = s.reporter.awoke
+	// A paused subtask must report when it has processed its restored in-flight records.
 	s.pause.untold, s.pause.replayed = o.Paused, s.reporter.replayed
 	s.pause.lasts.Store(o.Paused)
 	s.gate = newGate(o.Source, o.Plan)
@@ -103,6 +107,7 @@ func markSinks(s *Subtask) {
 			}
 			s.chains[chain].sink = s.opts.Sink
 			switch {
+			// The plans of some tests describe no outputs.
 			case t.Index >= len(p.Outputs):
 			case p.Outputs[t.Index].Netted:
 				addNetted(s, s.chains[chain], t.Index)
@@ -130,6 +135,7 @@ func markSinks(s *Subtask) {
 	}
 }
 
+// buildSteps creates all steps, and then finds those that can be fused (fused.go).
 func buildSteps(s *Subtask) error {
 	s.steps = make([]step, len(s.opts.Plan.Steps))
 	for i, st := range s.opts.Plan.Steps {
@@ -154,6 +160,7 @@ func buildStep(s *Subtask, i int, st topology.Step) (err error) {
 	s.steps[i].probe, s.steps[i].index = &s.probe, i
 	s.stats.Steps[i].Watermark.Store(record.NoTime)
 	countsFor := st.Name
+	// A combiner pre-aggregates records before an edge. Its notices belong to its aggregate.
 	if st.Role == topology.RoleCombine {
 		countsFor = st.Owner.Name
 	}

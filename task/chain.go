@@ -18,7 +18,8 @@ type chain struct {
 	index   int
 	inputs  []input
 	aligner *barrier.Aligner
-	steps   []int
+	// steps has the indexes in Subtask.steps of the chain's steps, in the order of the plan.
+	steps []int
 	// states are those of its keyed steps.
 	states []State
 	out    []*exchange.Channel
@@ -32,13 +33,13 @@ type chain struct {
 	// next step that its barrier has to pass.
 	passing *checkpoint
 	step    int
-	// settles is true if the chain leads to an output that holds all rows or all tombstones. Each
-	// barrier then waits for its due work.
+	// settles is true if the chain leads to an output that holds all rows or all tombstones until a
+	// settled barrier. Each barrier then waits for the due work of the chain.
 	settles bool
 	// unsettled is true if the next barrier to pass has left unfinished work behind, here or upstream.
 	unsettled bool
-	// catchingUp is true within a call that does due work for the barrier. caughtUp is true once the barrier
-	// waits for no more of that in its next step.
+	// catchingUp is true within a call that does due work for the passing barrier. caughtUp is true
+	// once the barrier has stopped waiting for the due work of the step that it passes next.
 	catchingUp, caughtUp bool
 	netted               []*nettedOutput
 	tombstones           tombstoneHolders
@@ -51,16 +52,18 @@ type chain struct {
 	// scanning is true while the chain has the scanned rows of a table. None of them may wait in
 	// ahead, because changes of the same rows follow at once.
 	scanning bool
-	// final is nil until the subtask has seen the final barrier. parked is true after park.
+	// final is the final checkpoint, or nil until the subtask has seen its barrier. parked is true
+	// once that barrier has stopped waiting for the chain's service (park.go).
 	final  *checkpoint
 	parked bool
 	// ended is true once the final barrier has passed. No transaction takes results after it.
 	ended bool
 	// async is the operator of the first step, if that is asynchronous.
 	async verb.Async
-	// The job reads the tables of lookups to their current ends in numbered rounds (record.Rounds).
-	// awaitedRound is the last round to wait for the asynchronous step, and answeredRound the last
-	// one to pass it.
+	// The job reads the tables of lookups to their current ends in numbered rounds (lookups.go).
+	// awaitedRound is the last round that has arrived at the asynchronous step, and awaitedSince is
+	// when it did. answeredRound is the last round that may pass the step, because the step has had
+	// all its replies.
 	awaitedRound, answeredRound int64
 	awaitedSince                time.Time
 	// retriers are those of its steps, and paused counts the paused ones.
@@ -124,9 +127,10 @@ func (c *chain) blocked() blocker {
 // ready reports whether c may process records.
 func (c *chain) ready() bool { return c.blocked() == notBlocked }
 
-// mayReplay reports whether c may process records for a target that it has taken already. A paused
-// step holds those. Records that have passed a full asynchronous step must go on, because that step
-// waits for them.
+// mayReplay reports whether c may pass records that it has taken already, such as those in its
+// replay queue, to the given target. Two blockers do not apply to such records. A paused step
+// simply holds them. A full asynchronous step stops only the records for itself: those that have
+// passed it must go on, because the step cannot emit before they have.
 func (c *chain) mayReplay(to topology.Target) bool {
 	b := c.blocked()
 	if b == blockedByCalls {

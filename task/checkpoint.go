@@ -9,6 +9,10 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
+// This file takes a barrier through the chains of a subtask, and collects the subtask's part of the
+// checkpoint on the way. overtake.go has what unaligned barriers add, and reporter.go stores the
+// result.
+
 // checkpoint holds this subtask's part of a checkpoint in progress.
 type checkpoint struct {
 	id        record.CheckpointID
@@ -45,8 +49,10 @@ type checkpoint struct {
 	// settlesAll is true if the barrier waits for the due work of every chain (settle.go).
 	patient, settlesAll bool
 	// settleBy is when the barrier stops waiting for due work.
-	settleBy   time.Time
-	overdraft  overdraft
+	settleBy time.Time
+	// overdraft limits the wait for due work while a state is at its dirty limit (settle.go).
+	overdraft overdraft
+	// unfinished is the work that the barrier has left in the steps (delays.go).
 	unfinished unfinished
 	// asksToSettle and serviceDown are those of Report.
 	asksToSettle, serviceDown bool
@@ -54,6 +60,7 @@ type checkpoint struct {
 	parkAt time.Time
 }
 
+// frozen is the state of one operator at a barrier.
 type frozen struct {
 	operator string
 	snapshot Snapshot
@@ -74,7 +81,9 @@ func (s *Subtask) pass(c *chain, b record.Barrier) error {
 	return s.proceed(c)
 }
 
-// passOn resumes the barrier that is passing c, once c has capacity and awaits no replies.
+// passOn resumes the barrier that is passing c, once c has capacity. Records in the replay queue
+// precede the barrier, so they go first. The barrier also waits for the replies of a service, and
+// for a write stall that holds up due work.
 func (s *Subtask) passOn(c *chain) (worked bool, err error) {
 	switch {
 	case !c.hasCapacity():
@@ -97,6 +106,7 @@ func (s *Subtask) passOn(c *chain) (worked bool, err error) {
 func (s *Subtask) proceed(c *chain) (err error) {
 	cp := c.passing
 	for c.step < len(c.steps) {
+		// A forced barrier does not wait for the replay queue: its checkpoint has a copy of that.
 		if c.awaitsReplies() || len(c.ahead) > 0 && !cp.hurried {
 			return nil
 		}
@@ -141,6 +151,8 @@ func (s *Subtask) forward(c *chain) error {
 		}
 	}
 
+	// The first line tells whether a finite job or a repair is done (finite.go). The second tells
+	// whether results of earlier records are still to come (flushes.go).
 	cp.settled = cp.settled && c.settled(s.steps) && s.time.appliedAtCut(c)
 	cp.leavesResults = cp.leavesResults || c.asyncBusy() || s.time.behind()
 	cp.serviceDown = cp.serviceDown || awaitsOutage(s, c)
@@ -199,6 +211,7 @@ func (s *Subtask) checkpointOf(b record.Barrier) *checkpoint {
 		}
 	}
 	cp := &checkpoint{id: b.Checkpoint, barrier: b, left: len(s.chains), settled: s.opts.Finite || s.opts.Cut != nil}
+	// Only a trigger has Settle. The barrier that goes through the channels does not.
 	cp.patient, cp.barrier.Settle = b.Settle, false
 	cp.settlesAll = settlesAllChains(s, b)
 	cp.settleBy = s.opts.Now().Add(s.opts.SettleTimeout)
@@ -222,8 +235,10 @@ func (s *Subtask) checkpointOf(b record.Barrier) *checkpoint {
 	return cp
 }
 
-// passStep makes step i emit some or all of its pending output, and reports whether more remains.
-// If none does, it freezes the step's state.
+// passStep makes step i emit some or all of its pending output and of what its merger holds, and
+// reports whether more remains. If none does, the barrier passes the step. The checkpoint gets the
+// records that wait for a retry and the frozen state, and the held errors are applied or stored
+// (failing.go).
 func (s *Subtask) passStep(c *chain, i int) (more bool, err error) {
 	st, cp := &s.steps[i], c.passing
 	err = s.steps[i].call(func(op topology.Operator) (err error) {
@@ -252,7 +267,9 @@ func (s *Subtask) passStep(c *chain, i int) (more bool, err error) {
 	return false, passFailing(s, c, i)
 }
 
-// passOwed gives pass the results that step i has made at a barrier, if there are any.
+// passOwed calls the function pass with the results that step i has made at a barrier, if there are
+// any. Results with event time are first made due no earlier than the step's watermark, which the
+// steps downstream may have had already.
 func (s *Subtask) passOwed(i int, pass func(int, *record.Batch) error) error {
 	st := &s.steps[i]
 	if len(st.owed.Records) == 0 {

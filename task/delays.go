@@ -53,7 +53,8 @@ func (u *unfinished) noteState(n record.CheckpointID, i int, st *step) {
 	}
 }
 
-// ttlSorter is an operator that knows Delay.Since. Each barrier must ask it.
+// ttlSorter is an operator in which records can wait to be sorted by time for a TTL. WaitingSince
+// returns the value for Delay.Since, and must be called at every barrier.
 type ttlSorter interface {
 	WaitingSince(barrier record.CheckpointID) record.CheckpointID
 }
@@ -76,9 +77,11 @@ func delaysOf(cp *checkpoint, plan *topology.Plan) (behind bool, delays []Delay)
 	if len(targets) > 0 {
 		delays = append(delays, Delay{Topics: topicsBehind(plan, targets)})
 	}
+	// Rows and errors that wait for a settled barrier (asksToSettle) are results to come too.
 	return len(delays) > 0 || len(cp.overtaken) > 0 || cp.asksToSettle, delays
 }
 
+// topicsBehind returns the output topics that records can reach from targets.
 func topicsBehind(plan *topology.Plan, targets []topology.Target) (topics []string) {
 	for _, output := range outputsBehind(plan, targets) {
 		topics = append(topics, plan.Outputs[output].Topic)

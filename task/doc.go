@@ -30,13 +30,26 @@
 // A step is one operator of the plan. A chain is a sequence of steps that call each other directly,
 // and an edge is a shuffle between two chains. Chain 0 reads the sources.
 //
+// A target (topology.Target) is where records go next: a step, an edge or an output. An output is a
+// topic that the job writes through the subtask's one Sink. In names such as outputsBehind, "behind"
+// means downstream. A turn is one pass of the loop over all chains.
+//
+// The pending output of an operator is the results that it holds back until a barrier, such as the
+// changed rows of an aggregate. The dirty limit bounds the state changes that are not durable yet.
+//
 // A timed step is one that gets watermarks. Its due work is whatever the current watermark allows
 // it to do, such as closing windows. It does that work in parts, so that backpressure can act
 // between them. The due time of a record is the time by which timed steps sort it
 // (record.Record.Due).
 //
 // The replay queue of a chain has records that it must process before any further input: restored
-// in-flight records, and records whose results found no capacity.
+// in-flight records, and records whose results found no capacity. The field is chain.ahead.
+//
+// A gated step, such as a decoder that waits for a schema, can make a batch of its source wait
+// (gate.go). The source clock (package sourceclock) computes the watermarks of the sources. An edit
+// is a change of the pipeline between a checkpoint and its restore. A notice is a counted event that
+// users should know of, such as a dropped record (package notice). A call of planted.Is guards a bug
+// that is planted on purpose to test the checks; it is always false in a normal build.
 //
 // # Barriers
 //
@@ -81,11 +94,14 @@
 // The coordinator then pauses the sources, so the unfinished work ends. It does not while calls
 // wait for a service that is down.
 //
+// Report.Settled, and the fields and methods named settled, mean more: no work at all is left. Only a
+// job with finite input or a repair asks for that, to know when it is done (finite.go).
+//
 // # Merged changes
 //
 // Some steps hold their results until the barrier, and pass on only the last one of each key
-// (merge.go). An error behind such a step cannot tell which input record is to blame, so the owner
-// of the subtask repeats the attempt without merging.
+// (merge.go). An error downstream of such a step cannot tell which input record is to blame, so the
+// owner of the subtask repeats the attempt without merging.
 //
 // # Asynchronous steps
 //

@@ -18,6 +18,7 @@ func Drive(s *Subtask) Driver { return Driver{s} }
 func (d Driver) Turn(ctx context.Context) (worked bool, err error) {
 	worked, err = d.s.turn()
 	worked = flushEdges(d.s.edges, !worked, d.s.opts.Now) || worked
+	// Do the work of the snapshot goroutine, as long as one of its channels has any.
 	for r := d.s.reporter; err == nil && len(r.handoff)+len(r.urges)+len(r.awoke)+len(r.replayed) > 0; worked = true {
 		_, err = r.next(ctx)
 	}

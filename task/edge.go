@@ -16,7 +16,8 @@ type edge struct {
 	// input is the index of the local channel among the inputs of to.
 	input   int
 	targets []topology.Target
-	route   []int32
+	// route has the subtask of each key group. It is nil if all records stay in this subtask.
+	route []int32
 	// out has a channel for each subtask, and nil for this one.
 	out  []*exchange.Channel
 	mesh *exchange.Mesh
@@ -25,7 +26,8 @@ type edge struct {
 	me     int32
 	// busy is true if the edge has sent records since the subtask was last idle.
 	busy bool
-	// open is true if out may have an open batch. opened is when the oldest one began at the earliest.
+	// open is true if a channel in out may have an open batch, which is one that still collects
+	// records (linger.go). No such batch began before opened.
 	open   bool
 	opened time.Time
 }
@@ -41,7 +43,9 @@ func (s *Subtask) wouldQueue() bool {
 	})
 }
 
-// direct reports whether the records of this subtask may enter the next chain without waiting.
+// direct reports whether the records of this subtask may enter the next chain without waiting. No
+// older record may be queued for that chain in the local channel or the replay queue, the local
+// input must not be blocked for a barrier, and the chain must be ready.
 func (d *edge) direct() bool {
 	return d.local.Empty() && len(d.to.ahead) == 0 && !d.to.aligner.Held(d.input) && d.to.ready()
 }

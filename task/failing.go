@@ -10,11 +10,18 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
-// The memory for the errors of one step. Beyond it, the oldest ones count at once. Errors that would stop the job
-// get more, because they cannot fill it at every checkpoint.
+// An expression can fail on a version of a table's row that a later change replaces at once. Such
+// an error should neither stop the job nor become a dead letter. A step therefore holds the errors
+// of rows (package failing), and a later change of the row cancels its error. on_error applies to
+// the rows that still fail at a settled barrier. An error "counts" once on_error is applied to it.
+
+// maxFailingBytes is the memory for the held errors of one step. Beyond it, the oldest ones count
+// at once. maxFatalBytes replaces it for errors whose policy is to fail. Those get more memory,
+// because they stop the job and so cannot fill it again at every checkpoint.
 const maxFailingBytes, maxFatalBytes = 8 << 20, 64 << 20
 
-// newFailingRows returns the held errors of step i.
+// newFailingRows returns the holder for the errors of step i. It counts a notice for each error
+// that a later record cancels, unless the step runs twice and its other copy reports errors.
 func newFailingRows(s *Subtask, i int) *failing.Rows {
 	planned := &s.opts.Plan.Steps[i]
 	return &failing.Rows{Corrected: func(f *failing.Failure) {
@@ -36,7 +43,10 @@ func holdOrReject(s *Subtask, i int, r *record.Record, cause error) error {
 		r = blamed(st.failing, planned, r)
 	}
 
-	// The policies for these depend on what is known only now: the route, the batch, or the type of the error.
+	// Three kinds of error cannot wait, because their handling needs what is known only during this
+	// call. For a scanned row, that is the route of the backfill. For a partly decoded record, it
+	// is the bytes of the batch. For a function with a policy of its own, it is the type of the
+	// error.
 	urgent := s.chains[planned.Chain].scanning || planned.Partial || planned.FunctionError != nil
 	if urgent || !st.failing.Hold(r, cause) {
 		st.failing.End()
@@ -74,6 +84,7 @@ func holdsErrors(s *Subtask) bool {
 	return false
 }
 
+// rejectOldest applies on_error to the oldest error that step i holds.
 func rejectOldest(s *Subtask, i int) error {
 	f := s.steps[i].failing.Take()
 	return s.reject(i, &f.Record, f.Cause)
@@ -100,7 +111,8 @@ func passFailing(s *Subtask, c *chain, i int) error {
 	return nil
 }
 
-// restoreFailing gives the steps their stored errors.
+// restoreFailing gives the steps their errors from the restored checkpoint, which stores them among
+// the in-flight records. A negative target index marks errors that an edit has made obsolete.
 func restoreFailing(s *Subtask) (err error) {
 	for _, r := range s.opts.Restored {
 		switch {

@@ -5,10 +5,14 @@ import (
 	"time"
 )
 
+// This file has what a job with finite input needs in order to end: a way to stop the timers of its
+// operators, and the test for whether a chain has work left (Report.Settled).
+
 // Seal stops the wall clock of the operators. A periodic timer would otherwise keep a job with finite
 // input from ending. Any goroutine may call it, repeatedly.
 func (s *Subtask) Seal() { s.commands.sealed.CompareAndSwap(nil, new(s.opts.Now())) }
 
+// operatorNow is the wall clock of the operators. It stays at the time of Seal.
 func (s *Subtask) operatorNow() time.Time {
 	if at := s.commands.sealed.Load(); at != nil {
 		return *at
@@ -18,6 +22,9 @@ func (s *Subtask) operatorNow() time.Time {
 
 // settled reports whether c has no work left. The subtask asks when a barrier has passed the steps
 // of c, so the answers of all chains describe one consistent cut of the job.
+//
+// Work is a record in the replay queue, a paused step, a call without a reply, a backfill, a key
+// that waits for a retry, or a timed step that has not finished the end of its input.
 func (c *chain) settled(steps []step) bool {
 	return len(c.ahead) == 0 && c.paused == 0 && !c.asyncBusy() && !slices.ContainsFunc(c.steps, func(i int) bool {
 		st := &steps[i]

@@ -22,14 +22,17 @@ type flushes struct {
 	unflushed int
 }
 
-// note takes a barrier that has passed all chains.
+// note is called with each checkpoint whose barrier has passed all chains. It makes that barrier
+// f.passed, unless the barrier has left results behind.
 func (f *flushes) note(cp *checkpoint) {
 	if (cp.leavesResults || len(cp.overtaken) > 0) && f.unflushed < maxUnflushed {
 		f.unflushed++
 		return
 	}
 
-	if f.passed == f.written { // otherwise slow writes might never reach it
+	// Keep the previous barrier until its writes are acknowledged. If passed moved on at every
+	// barrier, slow acknowledgements might never catch up with it.
+	if f.passed == f.written {
 		f.passed, f.unflushed = cp.id, 0
 	}
 }

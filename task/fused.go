@@ -31,14 +31,16 @@ type fusedRun struct {
 	// parted is nil unless the run takes a batch in parts.
 	parted partedSteps
 	steps  []int
-	// encoder is the index of a sink's step behind the run, and edge that of the edge to this step.
-	// Each is -1 if the run has none.
+	// encoder is the index of the step that follows the run and encodes its results for a sink.
+	// edge is the index of the edge that follows the run. Each is -1 if there is none.
 	encoder, edge int
 	// others holds the records on their way to other subtasks.
 	others record.Batch
 }
 
-// fuseFrom returns the run that starts at step i, or nil.
+// fuseFrom returns the run that starts at step i, or nil if that step cannot be fused. The run
+// grows while its last step feeds exactly one other step that can join it. It may end with an
+// encoder, also across an edge. It then encodes only the records that stay in this subtask.
 func fuseFrom(s *Subtask, i int) *fusedRun {
 	p, started := s.opts.Plan, topology.Fuse(s.steps[i].operator)
 	if started == nil {
@@ -68,8 +70,7 @@ func leadsOnlyTo(targets []topology.Target, kind topology.TargetKind) bool {
 	return len(targets) == 1 && targets[0].Kind == kind
 }
 
-// process runs the first step of the fused run and what follows it. Records that have to wait at
-// the edge stay rows, because a checkpoint may store them as input of the encoder.
+// process passes b through the fused run and what follows it.
 func (run *fusedRun) process(s *Subtask, b *record.Batch) error {
 	s.stats.Steps[run.steps[0]].RecordsIn.Add(int64(len(b.Records)))
 	return run.complete(s, b, run.begin(s, b))
@@ -93,7 +94,9 @@ func (run *fusedRun) processPart(s *Subtask, b *record.Batch) (rest []record.Rec
 	return rest, run.complete(s, b, encode)
 }
 
-// begin starts a batch, and reports whether the run encodes it.
+// begin starts a batch, and reports whether the run encodes it. It does not if the records have to
+// wait at the edge before the encoder. They then stay rows, because a checkpoint may store them as
+// input of the encoder.
 func (run *fusedRun) begin(s *Subtask, b *record.Batch) (encode bool) {
 	encode = run.encoder >= 0 && (run.edge < 0 || s.edges[run.edge].direct())
 	run.Begin(b, encode)
@@ -123,6 +126,8 @@ func (run *fusedRun) complete(s *Subtask, b *record.Batch, encode bool) error {
 	return s.deliver(last.Chain, last.Out, b)
 }
 
+// encode sends the rows of other subtasks through the edge, if there is one. It then completes the
+// encoder's step for the remaining records, and passes them on.
 func (run *fusedRun) encode(s *Subtask, b *record.Batch) error {
 	if run.edge >= 0 {
 		run.Split(&run.others)

@@ -77,7 +77,8 @@ func (c gatedClock) CaughtUp(at record.SourcePartition) time.Time {
 	return c.ClockedSource.CaughtUp(at)
 }
 
-// Blocked implements sourceclock.Transactions.
+// Blocked implements sourceclock.Transactions. As CaughtUp does, it returns the zero time for the
+// partition of a held batch. It also does so if the source does not implement that interface.
 func (c gatedClock) Blocked(at record.SourcePartition) time.Time {
 	source, ok := c.ClockedSource.(sourceclock.Transactions)
 	if !ok || c.gate.holds() && c.gate.held.At == at {

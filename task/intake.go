@@ -25,10 +25,11 @@ type pacedStep interface {
 type intake struct {
 	source limitedSource
 	queues []callQueue
-	// size is the limit of the last batch, and room was the result of leastRoom before that batch.
+	// size is the limit of the last batch, in records. room is how many more records the busiest
+	// service would have finished soon, as of just before that batch.
 	size, room int
-	// stride is the limit of a batch if the room is less. It grows while few records reach a service,
-	// as downstream of a filter or a window.
+	// stride is the limit of a batch if it is greater than room. It grows while few of the records
+	// that are read reach a service, as when a filter or a window comes before the service.
 	stride int
 }
 
@@ -38,7 +39,7 @@ type callQueue struct {
 	chain *chain
 }
 
-// newIntake returns nil if the source has no limit.
+// newIntake returns nil if the source cannot limit the size of its batches.
 func newIntake(s *Subtask) *intake {
 	var queues []callQueue
 	for _, c := range s.chains {
@@ -72,7 +73,8 @@ func (in *intake) leastRoom() int {
 	return room
 }
 
-// admit reports whether the source may be polled, and limits its next batch to most records or fewer.
+// admit reports whether the source may be polled, which it may unless a service has no room. It
+// limits the next batch by that room, and to no more records than the parameter most.
 func (in *intake) admit(most int) bool {
 	if in == nil {
 		return true

@@ -2,6 +2,10 @@ package task
 
 import "time"
 
+// A batch for another subtask is open while it still collects records. A busy subtask lets such a
+// batch linger for a moment, which makes for fewer and larger messages. This file decides when to
+// send it.
+
 // maxLinger is the age at which a busy subtask sends an open batch. It is checked after each turn
 // and each received message.
 const maxLinger = 10 * time.Millisecond
@@ -16,6 +20,7 @@ func (d *edge) send(now func() time.Time) {
 	}
 	open := false
 	for _, ch := range d.out {
+		// Linger sends a batch that is large enough, and reports whether one is still open.
 		open = ch != nil && ch.Linger() || open
 	}
 	if open && !d.open {

@@ -40,6 +40,9 @@ type lookups struct {
 	joins []*watermarkNode
 }
 
+// newLookups finds the sources that feed the table of a lookup, and those that feed only its
+// stream, and makes the latter wait. It returns nil if there are none, or if the source cannot hold
+// records back.
 func newLookups(s *Subtask) *lookups {
 	source, holds := s.opts.Source.(holdingSource)
 	if !holds || planted.Is(planted.OvertakeTable) {
@@ -66,8 +69,9 @@ func leadsToLookup(p *topology.Plan, part topology.LookupPart, targets ...topolo
 	return slices.ContainsFunc(p.Downstream(targets...), func(step int) bool { return p.Steps[step].Lookup == part })
 }
 
-// connect finds the nodes that the rounds pass. Downstream of the last step of a table, those are
-// only edges.
+// connect marks the watermark nodes that the rounds pass, and collects the nodes of the lookups. A
+// step passes rounds if it is part of a lookup's table or leads to one. An edge does if it leads to
+// a lookup.
 func (l *lookups) connect(p *topology.Plan, nodes map[topology.Target]*watermarkNode) {
 	for t, n := range nodes {
 		if t.Kind == topology.ToEdge {
@@ -81,7 +85,8 @@ func (l *lookups) connect(p *topology.Plan, nodes map[topology.Target]*watermark
 	}
 }
 
-// update takes the due steps of the rounds, and reports whether there were any.
+// update gives package rounds the state of this subtask and of the others, and reports whether a
+// round has made progress.
 func (l *lookups) update(s *Subtask) (moved bool) {
 	w := s.time
 	local := rounds.Local{Passed: allRounds, Undelivered: s.gate.holds()}
@@ -92,7 +97,8 @@ func (l *lookups) update(s *Subtask) (moved bool) {
 	return l.member.Update(local, w.others, w.now)
 }
 
-// roundOf returns the round for the watermark of a source.
+// roundOf returns the round for the watermark of a source. Only the sources of tables hold a round
+// back.
 func (l *lookups) roundOf(source int) int64 {
 	if l.tables[source] {
 		return l.member.Read()
@@ -117,14 +123,17 @@ func (l *lookups) roundBehind(s *Subtask, n *watermarkNode) int64 {
 	return n.round
 }
 
-// wait counts the time for which the streams have waited. The subtask must be ready to read.
+// wait counts the time for which the streams have waited towards rounds.Patience, and sets an alarm
+// for its next call. The subtask must be ready to read. It does nothing while the sink applies
+// backpressure.
 func (l *lookups) wait(s *Subtask) {
 	if l != nil && !s.opts.Sink.Full() && l.member.Wait(s.time.now) {
 		s.time.wakeAt(s.time.now.Add(rounds.Tick))
 	}
 }
 
-// noteRead reports the records of b if they should have waited.
+// noteRead counts a notice for the records of b if they belong to a stream that has stopped waiting
+// for its tables after rounds.Patience.
 func (l *lookups) noteRead(s *Subtask, b *record.Batch) {
 	if l != nil && l.member.TimedOut() && l.streams[b.At.Source] {
 		name := s.opts.Plan.Sources[b.At.Source].Name
@@ -132,8 +141,10 @@ func (l *lookups) noteRead(s *Subtask, b *record.Batch) {
 	}
 }
 
-// awaits returns a function that reports whether streams wait for further records of a partition. A
-// stream that feeds a table may have any backlog, so it reads ahead of the others only for a time.
+// awaits returns a function that reports whether streams wait for further records of a partition.
+// The source clock then lets that partition read ahead of the others. For a table source that holds
+// for the whole round. A stream source from which a table is computed may have any backlog, so for
+// its partitions it holds only until the round has taken rounds.Patience.
 func (l *lookups) awaits(s *Subtask) func(record.SourcePartition) bool {
 	if l == nil {
 		return nil

@@ -14,15 +14,18 @@ import (
 // from its consumers. It holds the rows until a settled barrier (see doc.go), and writes only the
 // last one of each key.
 
-// maxNettedBytes is the memory for the rows of all netted outputs of a subtask. Rows that reach it are
-// written at once, unless half of them are replaced by later ones.
+// maxNettedBytes is the memory for the rows of all netted outputs of a subtask, in equal shares. An
+// output that exceeds its share drops the rows that later ones replace. If it still uses more than
+// half of its share, it writes all rows at once.
 const maxNettedBytes = 8 << 20
 
 // nettedOutput holds the rows that one chain has for a netted output, until a settled barrier has passed
 // that chain. The rows are encoded, so a checkpoint stores them as in-flight records for their topic.
 type nettedOutput struct {
 	chain, output int
-	// shared is true if another chain writes the output too. A held row could then replace a newer one.
+	// shared is true if the output holds no rows and writes them at once. That is so if another
+	// chain writes the output too, because a held row could then replace a newer one. It is also so
+	// in chain 0, which cannot take in-flight records after a restore.
 	shared bool
 	rows   record.Batch
 	// unsettled is true if rows from an unsettled barrier may be held, or may still arrive.
@@ -60,7 +63,8 @@ func addNetted(s *Subtask, c *chain, output int) {
 	c.netted, s.netted = append(c.netted, n), append(s.netted, n)
 }
 
-// add holds rows, or writes them if there is no memory. A record without a key is no row, and never waits.
+// add holds rows, or writes them if there is no memory. Once it has had to write, it writes all
+// further rows until the next barrier. A record without a key is no row, and never waits.
 func (n *nettedOutput) add(s *Subtask, records []record.Record) error {
 	if n.shared || n.overflow > 0 {
 		n.overflow += int64(len(records))
@@ -87,7 +91,8 @@ func (n *nettedOutput) add(s *Subtask, records []record.Record) error {
 	return n.flush(s)
 }
 
-// dropReplaced keeps only the last row of each key. The rows of one barrier are netted already.
+// dropReplaced keeps only the last row of each key. The rows that arrive for one barrier have at
+// most one for each key, so there is something to drop only after an unsettled barrier.
 func (n *nettedOutput) dropReplaced(groups int) {
 	if !n.unsettled {
 		return
@@ -119,6 +124,8 @@ func (n *nettedOutput) flush(s *Subtask) error {
 // pass writes the rows if the barrier of cp is settled. Otherwise they stay, and cp stores a copy.
 func (n *nettedOutput) pass(s *Subtask, cp *checkpoint, unsettled bool) error {
 	n.dropReplaced(s.opts.Plan.Groups)
+	// Rows that could not be held may be intermediate results only if this barrier or the previous
+	// one is unsettled.
 	if n.overflow > 0 && (unsettled || n.unsettled) {
 		countAtOutput(s, n.output, notice.UnsettledWritten, n.overflow)
 		cp.asksToSettle = cp.asksToSettle || unsettled
@@ -130,6 +137,8 @@ func (n *nettedOutput) pass(s *Subtask, cp *checkpoint, unsettled bool) error {
 		return n.flush(s)
 	}
 
+	// One unsettled barrier is normal. Count a notice only if the coordinator had asked for a
+	// settled one, or if the previous barrier has left rows here too.
 	if cp.patient || wasStored {
 		countAtOutput(s, n.output, notice.UnsettledHeld, int64(len(n.rows.Records)))
 	}
@@ -144,7 +153,8 @@ func countAtOutput(s *Subtask, output int, as notice.Cause, rows int64) {
 	s.stats.Notices.Of(s.opts.Plan.Outputs[output].Name).Add(as, rows)
 }
 
-// hold stores records that wait at their target. They are older than its other in-flight records.
+// hold adds records that wait at a target to the checkpoint, as in-flight records. They are older
+// than the other in-flight records for that target, so they go first.
 func (c *checkpoint) hold(subtask int, at topology.Target, records []record.Record) {
 	held := Overtaken{NoEdge, subtask, subtask, []topology.Target{at}, records}
 	if planted.Is(planted.StoreHeldLast) {

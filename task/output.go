@@ -10,7 +10,10 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
-// write hands the results of a chain to an output, unless a repair holds them back.
+// This file writes results to the sink, and deals with the records that a topic refuses.
+
+// write hands the results of a chain to an output, unless a repair holds them back. It first gives
+// their headers and timestamps the form that consumers should see.
 func (s *Subtask) write(chain, output int, records []record.Record) (err error) {
 	// A refused record causes a nested call for its dead letter, which must not reuse the buffer.
 	buffer := s.visible
@@ -85,7 +88,8 @@ func (s *Subtask) toSink(output int, records []record.Record, omitsKeys bool) er
 	return s.opts.Sink.Write(output, s.keyless)
 }
 
-// refused deals with one record that an output does not take.
+// refused applies on_error to one record that an output does not take. If the record is itself a
+// dead letter, it is changed to fit instead.
 func (s *Subtask) refused(chain, output int, r *record.Record, cause *record.RefusedError) error {
 	if s.opts.Plan.Chains[chain].DeadLetters {
 		return s.writeFitted(output, *r, cause)

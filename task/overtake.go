@@ -10,13 +10,18 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
+// This file has the unaligned barriers: their timeout, their way past queued records, and the
+// collection of those in-flight records (see doc.go). It also replays the queue of a chain, and has
+// the pause of the sources that follows a restore of such records.
+
 // leaving is a channel to a subtask of another instance.
 type leaving struct {
 	*exchange.Channel
 	edge, to int
 }
 
-// await starts the alignment timeout of barrier b, which has passed chain 0.
+// await starts the alignment timeout of barrier b, which has passed chain 0. The final barrier has
+// none, because it stays aligned. A barrier that should settle gets at least Options.SettleTimeout.
 func (s *Subtask) await(b record.Barrier) {
 	if s.opts.Alignment.never() || b.Final {
 		return
@@ -53,6 +58,7 @@ func (s *Subtask) hurry(overdue record.CheckpointID) error {
 		if i < 0 {
 			break
 		}
+		// A barrier must not overtake records that wait on disk (replay_spill.go).
 		if slices.ContainsFunc(s.chains, (*chain).hasSpilled) {
 			s.commands.expire(overdue) // a later turn tries again
 			break
@@ -140,6 +146,7 @@ func (s *Subtask) collect(c *chain, i int) error {
 	return nil
 }
 
+// overtake adds in-flight records to the checkpoint, after those that it has.
 func (c *checkpoint) overtake(o Overtaken) {
 	if len(o.Records) > 0 {
 		c.overtaken = append(c.overtaken, o)
@@ -182,6 +189,8 @@ func (s *Subtask) replay(c *chain) (worked bool, err error) {
 	return true, s.replayFirst(c)
 }
 
+// replayFirst removes the first entry from the replay queue of c, and delivers its records without
+// a check for backpressure.
 func (s *Subtask) replayFirst(c *chain) error {
 	r := c.ahead[0]
 	c.ahead[0] = Restored{}
@@ -200,6 +209,7 @@ func (s *Subtask) replayFirst(c *chain) error {
 // pause stops reading from the sources until all subtasks have processed their restored in-flight
 // records, or until no results wait for a settled barrier.
 type pause struct {
+	// lasts is true while the sources must not be read. Subtask.Resume clears it.
 	lasts atomic.Bool
 	// untold is true until this subtask has reported the end of its replay. replayed carries that
 	// report to the snapshot goroutine.

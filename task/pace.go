@@ -31,7 +31,8 @@ type pace struct {
 	parts int
 	// fitting is the number of records whose results are expected to fit into batchParts.
 	fitting int
-	// ahead is nil unless chain 0 can make many results of one record.
+	// ahead shows the records that the source will deliver next. It is nil unless chain 0 can make
+	// many results of one record, and the source can look ahead.
 	ahead sourceclock.Lookahead
 }
 
@@ -52,9 +53,11 @@ func (p *pace) limit() int {
 	return max(1, safeToUnnest(p.ahead.Following(), most))
 }
 
-// safeToUnnest returns how many of the first most records fit into mostUnnested. Earlier batches cannot
-// tell that, because large records may follow small ones.
+// safeToUnnest returns how many of the next records, up to the limit most, can be unnested within
+// mostUnnested bytes in the worst case. Earlier batches cannot tell that, because large records may
+// follow small ones.
 func safeToUnnest(records iter.Seq[*record.Record], most int) (n int) {
+	// The size that is assumed for one element of an array.
 	const elementBytes = 4
 
 	var bytes int64
@@ -76,7 +79,8 @@ func (p *pace) begin(records int) {
 	p.read.Add(p.now(), int64(records))
 }
 
-// end follows the processing of a batch.
+// end follows the processing of a batch. If its results needed several parts, the next batch is
+// scaled to need about batchParts. Otherwise the next batch may be twice as large.
 func (p *pace) end(records int) {
 	if p.parts > 0 {
 		p.fitting = max(1, records*batchParts/(p.parts+1))

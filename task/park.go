@@ -29,6 +29,9 @@ func limitStop(s *Subtask, cp *checkpoint) {
 }
 
 // mustPark reports whether the final barrier has waited long enough for the asynchronous step of c.
+// That is so once Options.StopPatience has passed, or sooner if the service is down. The step must
+// be what holds the barrier up: it is full, or the barrier waits for its replies. A chain with
+// records on disk does not park, because no checkpoint stores those (replay_spill.go).
 func mustPark(s *Subtask, c *chain) bool {
 	switch cp := c.final; {
 	case cp.parkAt.IsZero(), c.parked, c.ended, c.hasSpilled():

@@ -35,6 +35,7 @@ func (s *Subtask) processParts(i int, b *record.Batch) error {
 		}
 		clear(b.Records[:cap(b.Records)]) // rest shares this array and would retain all that it refers to
 		mayWait := c.index > 0 && !c.flushing() && !c.scanning
+		// A longer queue means that a later step has had to queue the results of this part.
 		if mayWait && (len(c.ahead) > waiting || !c.hasCapacity()) {
 			s.stats.Steps[i].RecordsIn.Add(-int64(len(rest))) // they come again
 			entry := s.replayEntry(i, rest)

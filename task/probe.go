@@ -34,7 +34,7 @@ const (
 // Probe shows what a subtask is doing, so that another goroutine can sample it. The subtask reads
 // no clock for this. A subtask that has not started is Sleeping.
 type Probe struct {
-	// activity is counted from Sleeping.
+	// activity is the result of Activity minus Sleeping, so that its zero value means Sleeping.
 	activity  atomic.Int32
 	obstacles []atomic.Int32
 	// obstructed is true while a chain has an obstacle. The subtask's goroutine owns it.
@@ -90,8 +90,9 @@ func (c *chain) obstacle() Obstacle {
 	return NoObstacle
 }
 
-// sourceObstacle covers the cases in which the sources wait for a later chain although their own
-// channels have room.
+// sourceObstacle covers the cases in which the sources wait although their own channels have room:
+// a step waits for a retry, a later chain cannot take records, a state is at its dirty limit,
+// results are due, or a service is behind. All are shown as FullChannel.
 func sourceObstacle(s *Subtask) Obstacle {
 	if s.paused > 0 || s.wouldQueue() || s.keyed.full() || s.time.behind() || s.intake.waitsFor(nil) {
 		return FullChannel

@@ -9,7 +9,12 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
-// process runs one operator and what follows it.
+// This file moves records through a subtask: it takes messages from the inputs of a chain, calls
+// the operators, and delivers their results to steps, edges and outputs.
+
+// process passes b through step i and all that follows it. A fused run (fused.go) processes several
+// steps at once. A step that waits for a retry only holds the records. A step or run with chunked
+// output goes through processParts.
 func (s *Subtask) process(i int, b *record.Batch) error {
 	if run := s.steps[i].fused; run != nil && run.parted == nil {
 		return run.process(s, b)
@@ -37,7 +42,8 @@ func (s *Subtask) emit(i int, b *record.Batch) error {
 	return s.passResults(i, b)
 }
 
-// passResults gives b to the targets of step i.
+// passResults gives b to the targets of step i. During a backfill, the rows that the step has just
+// scanned go first, because b may have later changes of the same rows.
 func (s *Subtask) passResults(i int, b *record.Batch) error {
 	if scan := s.steps[i].scan; scan != nil {
 		if err := scan.flush(); err != nil {
@@ -49,8 +55,10 @@ func (s *Subtask) passResults(i int, b *record.Batch) error {
 	return s.deliver(st.Chain, st.Out, b)
 }
 
-// drain takes one message from each input of c that may deliver. Timed operators do a part of their
-// work after each batch, so that they keep pace with the input, and once more at the end.
+// drain does one turn's work of a chain other than chain 0. A passing barrier comes first, then the
+// replay queue. Without either, it takes one message from each input of c that may deliver. Timed
+// operators do a part of their work after each batch, so that they keep pace with the input, and
+// once more at the end.
 func (s *Subtask) drain(c *chain) (worked bool, err error) {
 	if c.final != nil && mustPark(s, c) {
 		park(c, s.opts.Index)
@@ -65,6 +73,8 @@ func (s *Subtask) drain(c *chain) (worked bool, err error) {
 		if c.inputs[i].channel.Empty() || c.aligner.Held(i) { // first, because ready looks at every outgoing channel
 			continue
 		}
+		// The previous message may have left records in the replay queue, which go first. A parked
+		// chain only stores its input in the final checkpoint, so it need not be ready.
 		if len(c.ahead) > 0 || !c.parked && !c.ready() {
 			return worked, nil
 		}
@@ -119,15 +129,17 @@ func (s *Subtask) receive(c *chain, input int, m exchange.Message) error {
 	return s.pass(c, m.Barrier)
 }
 
-// arrive gives a barrier to the aligner, which requires it to be the same on all inputs.
+// arrive gives a barrier to the aligner. The aligner requires a barrier to be the same on all
+// inputs, so arrive clears Unsettled, which each sender sets for itself.
 func (c *chain) arrive(input int, b record.Barrier) (aligned bool, err error) {
 	b.Unsettled = false
 	return c.aligner.Arrive(input, b)
 }
 
-// deliverReceived is deliver for a batch from a channel. The targets get its records in a slice of
-// the subtask, because an operator may keep the slice of its input and return another. The short
-// slice of a frame would then reach the source, which would have to allocate a long one again.
+// deliverReceived is deliver for a batch from a channel. It first copies the records into a slice
+// that the subtask owns, because an operator may keep the slice of its input and return another.
+// The short slice of a received batch could otherwise end up in a batch of the source, which would
+// have to allocate a long one again.
 func (s *Subtask) deliverReceived(chain int, targets []topology.Target, b *record.Batch) error {
 	s.received.Records = append(s.received.Records, b.Records...)
 	s.received.Bytes = b.Bytes
@@ -162,6 +174,8 @@ func (s *Subtask) deliver(chain int, targets []topology.Target, b *record.Batch)
 	return nil
 }
 
+// deliverTo passes b to one target. An output may hold rows (netted.go) or tombstones
+// (tombstones.go) back until a settled barrier. Otherwise they go to the sink.
 func (s *Subtask) deliverTo(chain int, t topology.Target, b *record.Batch) error {
 	switch t.Kind {
 	case topology.ToStep:

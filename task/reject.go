@@ -11,6 +11,8 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
+// This file applies on_error and on_late to the records that a step or an output rejects.
+
 // reject deals with a record that step i cannot process, by the policy of the source that it comes
 // from. That is on_late for a late record, and on_error for any other. A scanned row that the step
 // has rejected before is ignored (step.repeats).
@@ -24,6 +26,7 @@ func (s *Subtask) reject(i int, r *record.Record, cause error) error {
 		rejection, counter, count = st.Late(r.Source), &s.stats.Steps[i].Late, countLate
 	}
 	rejected := rejectedRecord{s.opts.Plan, st.Name, r, cause}
+	// The plan runs this step twice, and the other copy applies the policy to the record.
 	if rejection.LeftToCopy {
 		countRejected(s.steps[i].notices, notice.FailedInCopy, rejected)
 		return nil
@@ -31,6 +34,7 @@ func (s *Subtask) reject(i int, r *record.Record, cause error) error {
 
 	counter.Add(1)
 	count(s.steps[i].notices, rejection.Policy, rejected)
+	// The decoder has skipped fields that no step needs, but a dead letter must have them all.
 	if st.Partial && rejection.Policy == topology.DeadLetter {
 		r = s.gate.behind(r.Source).Complete(r)
 	}
@@ -62,6 +66,8 @@ func countError(to *notice.Counters, policy topology.Policy, r rejectedRecord) {
 	}
 }
 
+// countRejected counts r under the given cause, and keeps it as an example if the counters ask for
+// one.
 func countRejected(to *notice.Counters, as notice.Cause, r rejectedRecord) {
 	if !to.Count(as) {
 		return
@@ -87,6 +93,8 @@ func (s *Subtask) applyPolicy(
 		dead := record.Batch{Records: []record.Record{s.opts.Plan.DeadLetter(name, r, cause)}}
 		return s.deliver(chain, rejection.To, &dead)
 	}
+	// The policy is to fail. But if an administrator has skipped the input record, failing again
+	// would leave no way past it. Source is negative for a result of several records.
 	if r.Source >= 0 && s.opts.Skipped != nil && s.opts.Skipped(r) {
 		s.stats.Dropped.Add(1)
 		s.opts.Logger.Warn("dropping a failed record because of --seek", "operator", name,

@@ -36,7 +36,8 @@ func SharedTables(plan *topology.Plan) []string { return sourceclock.SharedTable
 type correction struct {
 	Corrector
 	subtask *Subtask
-	// stores are steps without an operator.
+	// stores has the states of the Corrector. Each is wrapped in a step without an operator, so
+	// that the subtask maintains it like any keyed state.
 	stores []*step
 }
 
@@ -59,7 +60,9 @@ func newCorrection(s *Subtask) *correction {
 	return r
 }
 
-// advance does one step if the sink and the state have capacity. r may be nil.
+// advance lets the Corrector do one step if the sink and the state have capacity. It does nothing
+// while a barrier is passing a chain with a sink, or once the final barrier is triggered. r may be
+// nil.
 func (r *correction) advance() (worked bool, err error) {
 	if r == nil {
 		return false, nil
@@ -103,6 +106,7 @@ func (w *watermarks) appliedAtCut(c *chain) bool {
 	if w == nil || !w.hasCut {
 		return true
 	}
+	// Until the sources have reached the cut, further watermarks are to come.
 	if c.index == 0 && w.clock != nil && !w.clock.AtCut() {
 		return false
 	}

@@ -15,14 +15,16 @@ import (
 type Replay struct {
 	plan *topology.Plan
 	runs func(subtask int) bool
-	// own and others are by subtask. What a subtask had received comes before what other instances
-	// still had for it.
+	// own and others have the records for each subtask. own has those that their receiver had
+	// stored in the checkpoint. others has those that no subtask had received yet, such as records
+	// on their way to another instance. The records in own are older, and come first.
 	own, others map[int][]Restored
 	// rereads are by subtask. skips caches Plan.RereadSkips, and route is that of the last reread record.
 	rereads map[int][]Reread
 	skips   map[rereadRoute]map[topology.Target]bool
 	route   rereadRoute
-	// forwardedBytes is the size of the forwarded records so far, and disk has those that are spilled.
+	// forwardedBytes is the size so far of the records that an edit has taken out of the state of a
+	// step (replay_spill.go). disk has those that do not stay in memory.
 	forwardedBytes int
 	disk           spill.File
 }
@@ -44,7 +46,8 @@ func NewReplay(plan *topology.Plan, runs func(subtask int) bool) *Replay {
 // maxRestored bounds the records that are processed at once.
 const maxRestored = 1000
 
-// Add takes records of channel c of the file h. Their Source refers to the plan.
+// Add takes records of channel c of the file h. Their Source must be an index into the sources of
+// r's plan. Records for a destination that the plan lacks are left out.
 func (r *Replay) Add(h *record.InFlight, c record.Channel, records []record.Record) {
 	if topology.IsReread(c.Into) {
 		for i := range records {
@@ -68,7 +71,9 @@ func (r *Replay) place(h *record.InFlight, c record.Channel, d *topology.Destina
 	}
 	for i := range records {
 		subtask, sure := d.Subtask(&records[i])
-		// In chain 0 a record must go to the reader of its partition, which may be another subtask now.
+		// If any subtask may take the record and the parallelism is the same, it stays with its
+		// original receiver. Not so in chain 0: there it must go to the reader of its partition,
+		// which may be another subtask than before.
 		if !sure && d.Chain > 0 && h.Subtasks == r.plan.Subtasks {
 			subtask = c.To
 		}
@@ -76,6 +81,7 @@ func (r *Replay) place(h *record.InFlight, c record.Channel, d *topology.Destina
 			continue
 		}
 		list := to[subtask]
+		// Consecutive records with the same target and sender share an entry, up to maxRestored.
 		if last := len(list) - 1; i > 0 && last >= 0 && list[last].Target == d.Target && list[last].From == c.From &&
 			len(list[last].Records) < maxRestored {
 			list[last].Records = append(list[last].Records, records[i])

@@ -21,6 +21,7 @@ const maxForwardedInMemory = 4 << 20
 // AddOrSpill takes records of channel c of the file h. If the restore has forwarded them from the
 // state of another step, it may keep them in a temporary file in dir.
 func (r *Replay) AddOrSpill(h *record.InFlight, c record.Channel, records []record.Record, dir string) error {
+	// Forwarded records have had no receiver, so the To of their channel is negative.
 	if c.To >= 0 || topology.IsReread(c.Into) {
 		r.Add(h, c, records)
 		return nil
@@ -40,7 +41,8 @@ func (r *Replay) AddOrSpill(h *record.InFlight, c record.Channel, records []reco
 	return nil
 }
 
-// spill moves the records of an entry to disk, unless they may stay in memory.
+// spill moves the records of an entry to disk. They stay in memory if the forwarded records so far
+// fit into maxForwardedInMemory, unless they are for an output that the edit has removed.
 func (r *Replay) spill(entry *Restored) error {
 	content, err := exchange.AppendRecords(nil, 0, entry.Records)
 	r.forwardedBytes += len(content)

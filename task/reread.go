@@ -51,6 +51,8 @@ func connectClock(s *Subtask, ctx *topology.OperatorContext) {
 		return
 	}
 
+	// A reread record needs its stamp only if it has an event time before its former due time.
+	// Otherwise that due time becomes its timestamp.
 	ctx.Stamp = func(r *record.Record, hasTime bool) {
 		if s.rereads.current == nil {
 			clock.Stamp(r, hasTime)

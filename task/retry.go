@@ -14,6 +14,9 @@ import (
 	stepping "github.com/weirstream/weir/topology/step"
 )
 
+// A user's function can ask for a retry, for example because a service that it needs is down. This
+// file pauses its step, holds the records that reach it, and tries again. See "Retries" in doc.go.
+
 // The pause before a step tries again doubles from minRetryPause to maxRetryPause.
 const minRetryPause, maxRetryPause = 100 * time.Millisecond, 5 * time.Second
 
@@ -53,7 +56,8 @@ func attachRetrier(s *Subtask, i int) *retrier {
 	return r
 }
 
-// Pause implements verb.Retrier.
+// Pause implements verb.Retrier. It pauses the step, and wakes the subtask when the next try is
+// due. With Options.NoRetries it returns an error that stops the job instead.
 func (r *retrier) Pause(cause error) error {
 	o := &r.subtask.opts
 	if o.NoRetries {
@@ -111,6 +115,8 @@ func (s *Subtask) retry() (worked bool, err error) {
 			continue
 		}
 		c := r.chain
+		// After the final barrier no transaction takes results. Otherwise the retry waits for the
+		// replay queue, and until the chain may process records.
 		if c.ended || len(c.ahead) > 0 || !c.mayReplay(topology.Target{Kind: topology.ToStep, Index: i}) {
 			continue
 		}
@@ -129,6 +135,9 @@ func (s *Subtask) retry() (worked bool, err error) {
 
 // awaitsRetry reports whether a paused step keeps c from taking records. While a barrier is on its
 // way to c, the chain takes the records before that barrier, and the step holds them.
+//
+// No barrier is on its way if the last triggered one has passed c. The chain also stops at
+// maxHeldBytes, unless the barrier is the final one.
 func (c *chain) awaitsRetry() bool {
 	if c.paused == 0 {
 		return false

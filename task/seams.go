@@ -20,6 +20,9 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
+// This file has what a subtask exchanges with the rest of Weir: the interfaces of its source, sink
+// and state, its options, its reports to the coordinator, and its errors.
+
 // Source supplies the fetched batches of one subtask. The subtask's goroutine calls its methods.
 type Source interface {
 	// Poll returns the next batch, whose records are from one partition. If none is ready, it
@@ -118,12 +121,13 @@ type RecordError struct {
 	// Location has the view, the column and the line of the error. It is zero outside a SQL script.
 	Location scriptnames.Location
 
-	// ofStep has the Place and the Cause for InSteps. It is nil without a Location.
+	// ofStep has the Place and the Cause in terms of the plan's step rather than the SQL script,
+	// for InSteps. It is nil without a Location.
 	ofStep *RecordError
 }
 
-// InSteps returns the error with the name of its step, and without the Location. The releases have
-// printed that text, and the key fails of a test may quote it.
+// InSteps returns the message in the form that earlier releases printed: with the name of the step,
+// and without the Location. The `fails` key of a user's test may still quote that form.
 func (e *RecordError) InSteps() string {
 	plain := *e
 	if e.ofStep != nil {
@@ -144,6 +148,8 @@ func (e *RecordError) Error() string {
 // Redacted returns the message of the error without its cause, which may quote the record.
 func (e *RecordError) Redacted() string { return e.text(redact.Mark) }
 
+// text builds the message around cause. Its advice names the setting that decides about this kind
+// of error: in SQL terms if the error has a Place in a script, and else in YAML terms.
 func (e *RecordError) text(cause string) string {
 	where, policy := "a record", ""
 	if e.Source != "" {
@@ -155,7 +161,7 @@ func (e *RecordError) text(cause string) string {
 	}
 	fix := fmt.Sprintf("the policy%s is to fail: fix the pipeline, or set on_error to dead_letter or drop", policy)
 	fix += e.whichSources()
-	topic := "" // it ends the text, because the key fails of a test may quote the other parts
+	topic := "" // it comes last, because the `fails` key of a user's test may quote the other parts
 	switch late := errors.As(e.Cause, new(deadletter.LateError)); {
 	case errors.Is(e.Cause, errDeadLetterRefused):
 		fix = "fix the dead-letter topic, or name another one"
@@ -235,8 +241,8 @@ type Report struct {
 	// Idle is true if the subtask has read no record since the previous barrier. It then sends a
 	// report with Awoke before it processes its next record. See Options.ReportIdle.
 	Idle bool `json:",omitempty"`
-	// Awoke makes it no acknowledgement but the notice that an idle subtask reads records again,
-	// after the barrier of Checkpoint.
+	// Awoke marks a notice that an idle subtask reads records again, after the barrier of
+	// Checkpoint. Such a report is not an acknowledgement.
 	Awoke bool `json:",omitempty"`
 	// Settled is true if the checkpoint holds no unfinished work of the subtask: without further
 	// input, only the wall clock can cause a result. See Options.Finite.
@@ -304,6 +310,7 @@ func (a Alignment) never() bool { return !a.Unaligned && a.Timeout <= 0 }
 
 // Options are what a subtask is built from.
 type Options struct {
+	// Index is the number of this subtask in the plan.
 	Index   int
 	Plan    *topology.Plan
 	Attempt record.Attempt
@@ -353,8 +360,9 @@ type Options struct {
 	// Cutoffs tells where the input of each operator with windows is incomplete; see
 	// topology.Graph.Cutoffs. It may be nil.
 	Cutoffs cutoff.ByOperator
-	// Skipped, unless it is nil, reports whether an administrator has given up the input record of r.
-	// Source omits such a record, but state may hold it already. It is dropped where it would end the job.
+	// Skipped, unless it is nil, reports whether an administrator has skipped the input record of r
+	// with --seek. Source omits such a record, but state may hold it already. The record is then
+	// dropped if its error would end the job.
 	Skipped func(r *record.Record) bool
 	// ReadAhead is the number of bytes that a partition may read beyond the job's lowest watermark.
 	ReadAhead int64
@@ -367,8 +375,9 @@ type Options struct {
 	// committed. All windows then close at the end of the input, and the subtask sets
 	// Report.Settled and Report.Results.
 	Finite bool
-	// Cut is nil unless Source ends at these positions for a repair. Each watermark then ends at that of its
-	// position, and the subtask sets Report.Settled.
+	// Cut is nil outside a repair. It has the positions at which Source ends the replay of the
+	// input (repair.go). The watermark of each partition ends at the one stored in its position,
+	// and the subtask sets Report.Settled.
 	Cut []record.Position
 	// ActiveAtCut is the part of Cut whose partitions do not count as quiet. Records may then wait for them in a
 	// settled checkpoint.

@@ -18,8 +18,9 @@ import (
 // time.
 const DefaultSettleTimeout = 3 * time.Second
 
-// While a state is at its dirty limit, a barrier waits for only so many further parts, and bytes of
-// their results. Later steps may store those results, and only the barrier can free that memory.
+// While a state is at its dirty limit, a barrier waits for at most partsBeyondLimit further parts
+// of due work, and bytesBeyondLimit of their results. Later steps may store those results, and only
+// the barrier can free that memory.
 const partsBeyondLimit, bytesBeyondLimit = 16, 4 << 20
 
 // overdraft is the due work that a barrier has waited for while a state was at its dirty limit.
@@ -43,7 +44,9 @@ func payloadBytes(records []record.Record) (n int) {
 	return n
 }
 
-// markSettling sets chain.settles. An edge leads from a chain to a later one.
+// markSettling sets chain.settles in each chain that leads to an output which holds all rows or all
+// tombstones. An edge always leads to a later chain, so one pass from the last chain backward is
+// enough.
 func markSettling(s *Subtask) {
 	for _, c := range slices.Backward(s.chains) {
 		c.settles = len(c.netted) > 0 || slices.ContainsFunc(c.tombstones, (*heldTombstones).holdsAll)
@@ -53,13 +56,16 @@ func markSettling(s *Subtask) {
 	}
 }
 
-// catchesUpAtStop reports whether the operator cannot be edited from a checkpoint with due work.
+// catchesUpAtStop reports whether the final barrier must wait for the due work of the operator.
+// Such an operator cannot be edited if the checkpoint has due work left.
 func (st *step) catchesUpAtStop() bool {
 	o, ok := st.timed.(interface{ CatchesUpAtStop() bool })
 	return ok && o.CatchesUpAtStop()
 }
 
-// settlesAllChains reports whether barrier b waits for due work even where no netted output follows.
+// settlesAllChains reports whether barrier b waits for due work even where no netted output
+// follows. It does if it is the final barrier and an operator needs that, if the coordinator has
+// asked for it, or if errors of rows wait for a settled barrier.
 func settlesAllChains(s *Subtask, b record.Barrier) bool {
 	for i := range s.steps {
 		if b.Final && s.steps[i].catchesUpAtStop() {
@@ -70,6 +76,8 @@ func settlesAllChains(s *Subtask, b record.Barrier) bool {
 }
 
 // awaitsDueWork reports whether the barrier that is passing c waits for a further part of due work.
+// It never waits in chain 0, which it passes at once. Elsewhere it stops waiting at
+// Options.SettleTimeout, or when its overdraft is used up.
 func awaitsDueWork(s *Subtask, c *chain) bool {
 	cp := c.passing
 	return c.index > 0 && (c.settles || cp.settlesAll) && !cp.overdraft.exhausted() && s.opts.Now().Before(cp.settleBy)
@@ -95,11 +103,15 @@ func anyUnfrozen(s *Subtask, cp *checkpoint, test func(State) bool) bool {
 func catchUp(s *Subtask, c *chain, i int) (done bool, err error) {
 	st, cp := &s.steps[i], c.passing
 	n := s.time.nodeOf(c, i)
+	// There is nothing to wait for if the step takes no watermark, or has finished the work of its
+	// newest watermark and has had no record since. A barrier never waits for a backfill.
 	if n == nil || st.scan != nil || n.isCurrent() && (st.timed == nil || st.advanced) {
 		return true, nil
 	}
 
-	// A step that may well have no work gets one call in any case, unless that could start calls of a service.
+	// Even a barrier that does not wait gives the step one call, because the step may turn out to
+	// have no work. It does not if the step is known to have more, or if the call could start calls
+	// of a service.
 	waits := awaitsDueWork(s, c)
 	if !c.mayCatchUp() || !waits && (n.more || s.opts.Plan.Steps[i].Async) {
 		c.unsettled = true

@@ -7,8 +7,13 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
-// noteWaitingForTTL reports the records that a barrier leaves in step i because of a TTL. They may
-// need further input, so no output can wait for them.
+// An output that waits for settled barriers should show all results of an input record together.
+// Records that wait to be sorted for a TTL can split those results over several checkpoints. This
+// file counts that as a notice.
+
+// noteWaitingForTTL counts the records that a barrier leaves in step i because of a TTL, for each
+// output downstream that waits for settled barriers. Those records may need further input, so no
+// output can wait for them.
 func noteWaitingForTTL(s *Subtask, c *chain, i int) {
 	waiting := s.stats.Steps[i].WaitingForTTL.Load()
 	if waiting == 0 || !c.settles {

@@ -16,8 +16,8 @@ import (
 
 // step is the runtime of one operator.
 type step struct {
-	// settled is true if a timed operator has fired all that is due at the last watermark, and has
-	// had no record or reply since.
+	// settled is true if a timed operator has fired all that is due at the end of its input, and
+	// has had no record or reply since. See fire for what counts as the end.
 	settled bool
 	// advanced is true if a timed operator has had no record since its last call of Advance.
 	// awaitsTTL and awaitsLoad are true if that call has left records that wait for a TTL or a loading table.
@@ -28,8 +28,9 @@ type step struct {
 	failing  *failing.Rows
 	name     string
 	operator topology.Operator
-	// merges is the result of topology.Merges. merger is nil unless the subtask merges for the
-	// operator; see merge.go.
+	// merges is true if the step holds its results until the barrier, and passes on only the last
+	// one of each key (merge.go). merger does that for the operator. It is nil if the step does not
+	// merge, or if the operator does so itself.
 	merges bool
 	merger topology.Operator
 	// probe is told the index of the step at each call.
@@ -45,21 +46,24 @@ type step struct {
 	// fused is nil unless the step is the first of several that process each record together, on a
 	// fast path.
 	fused *fusedRun
-	// timed is the operator, if it is given watermarks. watermark is the last one behind the step.
+	// timed is the operator, if it is given watermarks. watermark is the last one that the step has
+	// passed downstream.
 	timed     topology.Timed
 	watermark int64
 	// retrier is nil unless the operator can ask for a retry.
 	retrier *retrier
 	// keyRetries tells whether keys wait for a retry in the state.
 	keyRetries *keyretry.Monitor
-	// scan is nil unless the step is a table with an unfinished backfill. repeats is true while the
-	// step has scanned rows to which it has applied on_error before.
+	// scan is nil unless the step is a table with an unfinished backfill (backfill.go). repeats is
+	// true while the step processes scanned rows that it has had before. It has applied on_error to
+	// those already, so their errors are ignored.
 	scan    *tableScan
 	repeats bool
 	// state is nil for an operator without keyed state.
 	state State
-	// owed holds what the operator emits at a barrier or a watermark. part holds the current chunk
-	// of results of an operator with chunked output (parts.go).
+	// owed is the buffer for what the operator emits at a barrier, at a watermark or after the
+	// replies of a service. part holds the current chunk of results of an operator with chunked
+	// output (parts.go).
 	owed, part record.Batch
 }
 

@@ -14,11 +14,12 @@ import (
 
 // Subtask is one parallel instance of a job's plan. It runs in one goroutine.
 type Subtask struct {
-	opts      Options
-	chains    []*chain
-	edges     []edge
-	steps     []step
-	keyed     keyedSteps
+	opts   Options
+	chains []*chain
+	edges  []edge
+	steps  []step
+	keyed  keyedSteps
+	// scans lets the steps that read the same source scan each JSON value only once.
 	scans     topology.SharedScans
 	positions map[record.SourcePartition]record.Position
 	// sinks counts the chains that write to outputs. sunk counts those that have passed the current
@@ -33,11 +34,13 @@ type Subtask struct {
 	received record.Batch
 	// leaving are the channels to other instances.
 	leaving []leaving
-	// owed is true if an input may have a barrier outstanding.
+	// owed is true if an unaligned barrier has passed a chain, and an input of that chain may have
+	// yet to deliver it (see collect).
 	owed bool
 	// open lists the checkpoints that are triggered and not yet handed to the snapshot goroutine,
 	// oldest first.
-	open     []*checkpoint
+	open []*checkpoint
+	// started is true once Begin has taken effect, and final once the final barrier was triggered.
 	started  bool
 	final    bool
 	reporter *reporter
@@ -69,6 +72,7 @@ type Subtask struct {
 // commands are what other goroutines have asked of a subtask since its last turn.
 type commands struct {
 	sync.Mutex
+	// begin is the argument of Begin, until the subtask has applied it.
 	begin    *record.Identity
 	triggers []record.Barrier
 	// overdue is the newest barrier that is to go on unaligned.
@@ -141,6 +145,8 @@ func (s *Subtask) Run(ctx context.Context) error {
 	if err != nil {
 		cancel()
 	}
+	// If the snapshot goroutine fails first, it cancels ctx, and the loop only sees that. The
+	// goroutine's error is then the cause.
 	if saveErr := <-saved; saveErr != nil && (err == nil || over) {
 		err = saveErr
 	}
@@ -229,7 +235,9 @@ func (s *Subtask) turn() (worked bool, err error) {
 	return worked || fed, err
 }
 
-// feed does one piece of the work that begins in chain 0 or at a paused step.
+// feed does one piece of the work that begins in chain 0 or at a paused step. Input that must be
+// reread comes first, then the retries of paused steps. Otherwise it reads a batch, lets a repair
+// make corrections, and advances the watermarks of chain 0.
 func (s *Subtask) feed() (worked bool, err error) {
 	if len(s.rereads.left) > 0 {
 		return s.rereads.next(s)
@@ -284,6 +292,7 @@ func (s *Subtask) obey() (bool, error) {
 		if err := s.pass(s.chains[0], b); err != nil {
 			return false, err
 		}
+		// An unaligned barrier is unsettled, so one that should settle gets a timeout first.
 		if s.opts.Alignment.Unaligned && !b.Settle {
 			overdue = b.Checkpoint
 		} else {
@@ -339,9 +348,10 @@ func (s *Subtask) read() (bool, error) {
 	return true, err
 }
 
-// urge requests an early checkpoint if a state has reached its soft limit. At the dirty limit, the
-// subtask would pause until the next interval. No request is sent while a barrier is still passing
-// the chains, because that barrier may be enough.
+// urge requests an early checkpoint if a state has reached its soft limit, or if held tombstones
+// take much memory. At the dirty limit, the subtask would pause until the next interval. It sends
+// at most one request between two barriers. It sends none while a barrier is still passing the
+// chains, because that barrier may be enough.
 func (s *Subtask) urge() {
 	passing := slices.ContainsFunc(s.open, func(cp *checkpoint) bool { return cp.left > 0 })
 	if s.urged || passing || !s.keyed.filling() && !s.tombstones.filling() {

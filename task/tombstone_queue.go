@@ -25,6 +25,8 @@ type tombstoneQueue struct {
 	bytes int
 }
 
+// queuedSize estimates the memory of a queued tombstone. The key counts twice, because byRow has a
+// copy.
 func queuedSize(r *record.Record) int {
 	size := queuedBytes + record.Overhead(1, len(r.Headers)) + 2*len(r.Key)
 	for _, h := range r.Headers {

@@ -54,7 +54,8 @@ func (all tombstoneHolders) bytes() (n int) {
 	return n
 }
 
-// filling reports whether an early checkpoint would free much memory.
+// filling reports whether an early checkpoint would free much memory. An output does not count if
+// the last barrier could not release its tombstones.
 func (all tombstoneHolders) filling() bool {
 	return slices.ContainsFunc(all, func(h *heldTombstones) bool { return h.queue.bytes > h.limit/4 && !h.stored })
 }
@@ -83,8 +84,9 @@ func addHeldTombstones(s *Subtask, c *chain, output int) {
 	}
 }
 
-// makePlain removes the headers of package deletion that results have inherited from an input
-// topic with the name of their output.
+// makePlain turns provisional and repeated tombstones (package deletion) into ordinary ones. A
+// result can inherit such a mark in its headers if the job reads a topic with the name of the
+// output.
 func makePlain(s *Subtask, output int, records []record.Record) {
 	for i := range records {
 		if r := &records[i]; r.Value == nil && len(r.Headers) > 0 {
@@ -96,6 +98,8 @@ func makePlain(s *Subtask, output int, records []record.Record) {
 // holdsAll reports whether the query can take any row away for a moment.
 func (h *heldTombstones) holdsAll() bool { return h.hold == deletion.HoldAll }
 
+// selects reports whether r is a tombstone that must wait. Unless the output holds all of them,
+// those are the tombstones of rows on which an expression has failed.
 func (h *heldTombstones) selects(r *record.Record) bool {
 	return r.Value == nil && r.Key != nil && (h.holdsAll() || deletion.IsFailed(r))
 }
@@ -110,7 +114,10 @@ func (h *heldTombstones) isUnaffectedBy(records []record.Record) bool {
 	return h.writers.bytes() == 0
 }
 
-// add writes records, except for the tombstones that wait.
+// add writes records, except for the tombstones that wait. Any record cancels an earlier tombstone
+// of its row, in every chain that writes the output. If the output announces deletions, a waiting
+// tombstone is also written at once, marked as provisional. Beyond the memory limit, add writes the
+// oldest tombstones early.
 func (h *heldTombstones) add(s *Subtask, records []record.Record) error {
 	if h.isUnaffectedBy(records) {
 		return s.write(h.chain, h.output, records)
@@ -152,7 +159,8 @@ func (h *heldTombstones) writeEarly(s *Subtask, tombstones []record.Record) erro
 	return h.release(s, tombstones)
 }
 
-// release writes tombstones that have left the queue.
+// release writes tombstones that have left the queue. If they were announced as provisional, they
+// are marked as the confirmation of that.
 func (h *heldTombstones) release(s *Subtask, tombstones []record.Record) error {
 	if o := &s.opts.Plan.Outputs[h.output]; o.Announces {
 		for i := range tombstones {

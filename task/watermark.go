@@ -13,6 +13,10 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// This file carries watermarks from the sources through the steps and edges of a subtask, and lets
+// the timed steps do the work that becomes due. A watermark also carries the round of the lookups
+// (lookups.go).
+
 // ClockedSource is what a Source must also implement in a plan with event time or tables.
 type ClockedSource = sourceclock.Input
 
@@ -82,7 +86,7 @@ type watermarkNode struct {
 	// in points to the watermarks of the streams that lead here.
 	in  []*record.Watermark
 	out record.Watermark
-	// applied and round are the results of input at the last pass.
+	// applied and round are the watermark and the round that the node was last given (see input).
 	applied record.Watermark
 	round   int64
 	// passesRounds is true if the changes of a table may pass the node on their way to a lookup.
@@ -90,9 +94,11 @@ type watermarkNode struct {
 	// step is -1 for an edge, which has channels.
 	step     int
 	channels []*exchange.Channel
-	more     bool
-	// reader is set if the step is the input of a shared table to a join. buffersFor has the readers
-	// of the table whose changes the step buffers.
+	// more is true while the operator of the step has further results that are due.
+	more bool
+	// A join that reads a shared table by event time has a watermark of its own for that table,
+	// which a sourceclock.Reader computes. reader is set if the step is such a join's input for the
+	// table. buffersFor has the readers of the table whose changes the step buffers.
 	reader     *sourceclock.Reader
 	buffersFor []*sourceclock.Reader
 }
@@ -109,6 +115,7 @@ func (n *watermarkNode) input() (w record.Watermark, round int64) {
 	return w, round
 }
 
+// usesClock reports whether n exchanges watermarks with the source clock, besides its inputs.
 func (n *watermarkNode) usesClock() bool { return n.reader != nil || n.buffersFor != nil }
 
 // buildWatermarks returns nil for a plan without watermarks.
@@ -150,7 +157,9 @@ func buildWatermarks(s *Subtask) (*watermarks, error) {
 	for i, c := range s.chains {
 		c.rest.forbidden = i == 0 || slices.ContainsFunc(w.chains[i].nodes, (*watermarkNode).usesClock)
 	}
-	w.chains[0].more = s.opts.Feed == FeedFiles // the operators must know before the first record that it is live
+	// With files as input, the operators must learn before the first record that it is live and no
+	// backlog. Setting more keeps the sources waiting until the first watermark pass.
+	w.chains[0].more = s.opts.Feed == FeedFiles
 	return w, nil
 }
 
@@ -293,6 +302,8 @@ func (w *watermarks) advance(s *Subtask, c *chain) (worked bool, err error) {
 		w.wakeAt(c.rest.until)
 		return false, nil
 	}
+	// Due work emits results and changes state, so it waits while the chain could take no records,
+	// and while one of its states is at the dirty limit.
 	if c.paused > 0 || !c.ready() || slices.ContainsFunc(c.states, State.Full) {
 		return false, nil
 	}
@@ -336,6 +347,7 @@ func (w *watermarks) advanceNode(s *Subtask, n *watermarkNode) (worked bool, err
 		next, n.more, worked = p.Watermark, p.More, p.Fired > 0
 		w.wakeAt(p.Alarm)
 		s.steps[n.step].rest.endBy(p.Alarm)
+		// The joins that read this table learn that none of its changes wait in this step.
 		if p.Buffered == 0 {
 			for _, r := range n.buffersFor {
 				r.Emptied(next.Time)
@@ -376,6 +388,10 @@ func fire(s *Subtask, i int, w record.Watermark) (p verb.Progress, err error) {
 	}
 	s.stats.Steps[i].Buffered.Store(p.Buffered)
 	s.stats.Steps[i].WaitingForTTL.Store(p.WaitingForTTL)
+	// The input has ended if the watermark is infinite and no table is still loading. In a repair
+	// the watermark stops at the cut, so any watermark counts here, and appliedAtCut checks that it
+	// is the last one. Records that wait for a TTL then still count as work, unless
+	// Options.ActiveAtCut lets them wait.
 	isLast := w.Time > record.MaxTime && !w.Loading || s.time.hasCut && (p.WaitingForTTL == 0 || s.opts.ActiveAtCut != nil)
 	st.settled = isLast && !p.More
 	st.advanced = true
@@ -392,7 +408,8 @@ func fire(s *Subtask, i int, w record.Watermark) (p verb.Progress, err error) {
 	return p, err
 }
 
-// delay makes records that an operator emits at a barrier due no earlier than its watermark.
+// delay makes records that an operator emits at a barrier due no earlier than its watermark. The
+// infinite watermark at the end of the input is no valid due time, and delays nothing.
 func delay(records []record.Record, watermark int64) {
 	for i := range records {
 		if r := &records[i]; r.Due() < watermark && watermark <= record.MaxTime {

@@ -23,11 +23,11 @@ import (
 )
 
 const (
-	// Patience is the longest wait of a record.
+	// Patience is the longest time that a record of a stream waits for the tables.
 	Patience = 10 * time.Second
 	// Tick is the longest time between two calls of Wait, while the subtask can read.
 	Tick = 250 * time.Millisecond
-	// usualRound is the most that one round adds to Clock.
+	// usualRound is the most that one round adds to Member.Clock.
 	usualRound = 100 * time.Millisecond
 )
 
@@ -63,16 +63,18 @@ type Local struct {
 // Member takes part in the rounds for one subtask, and belongs to its goroutine.
 type Member struct {
 	input Input
-	own   record.Rounds
+	// own is this subtask's status for the others. own.Joined is the last round that it has begun.
+	own record.Rounds
 	// read is the last round whose tables the subtask has read, and ended the last one to pass all lookups.
 	read, ended int64
 	// loading is true while any subtask loads a table or is busy.
 	loading bool
-	// waited is the part of Patience that the oldest waiting record has used up to the time counted.
-	// unnotedWaited is the same for the records that need the next round too.
+	// waited is how much of Patience the oldest waiting record has used up. unnotedWaited is the
+	// same for the records that arrived after the round began, and so need the next round too.
+	// counted is the time up to which both are counted.
 	waited, unnotedWaited time.Duration
 	counted               time.Time
-	// clock is the result of Clock at changed, which is when a round last began or ended.
+	// changed is when a round last began or ended, and clock is what Clock returned at that time.
 	clock   time.Duration
 	changed time.Time
 }
@@ -80,8 +82,8 @@ type Member struct {
 // NewMember returns a member before the first round.
 func NewMember(input Input, now time.Time) *Member { return &Member{input: input, changed: now} }
 
-// Update takes the steps that are due, and reports whether there were any. others has what Status
-// last returned in each other subtask.
+// Update takes those steps of the protocol in the package comment that have become possible, and
+// reports whether there were any. others has what Status last returned in each other subtask.
 func (m *Member) Update(local Local, others []*record.Watermark, now time.Time) (moved bool) {
 	m.own.Passed, m.own.Loading = local.Passed, local.Loading || m.isBusy(now)
 	m.loading = m.own.Loading
@@ -92,15 +94,19 @@ func (m *Member) Update(local Local, others []*record.Watermark, now time.Time) 
 		m.loading = m.loading || other.Rounds.Loading
 	}
 
+	// Step 4: this subtask has read its tables, and the round has passed the lookups everywhere.
 	if m.inRound() && min(passed, m.read) >= m.own.Joined {
 		m.end(now)
 		moved = true
 	}
+	// Step 1: another subtask has begun a round, or records wait here.
 	if !m.inRound() && (newest > m.own.Joined || m.input.HoldsRecords()) {
 		m.join(now)
 		moved = true
 	}
 
+	// Steps 2 and 3. The tables do not count as read while their initial rows are loading, or while
+	// a batch has not reached the operators, because the round would overtake those rows.
 	mayRead := m.read < m.own.Joined && !local.Loading && !local.Undelivered
 	if mayRead && allJoined(others, m.own.Joined) && m.input.TablesRead(m.own.Joined) {
 		m.read = m.own.Joined
@@ -130,6 +136,7 @@ func allJoined(others []*record.Watermark, round int64) bool {
 
 func (m *Member) inRound() bool { return m.ended < m.own.Joined }
 
+// join begins the next round, for the stream records that are in Kafka at this moment.
 func (m *Member) join(now time.Time) {
 	m.clock, m.changed = m.Clock(now), now
 	m.input.NoteStreams()
@@ -137,6 +144,8 @@ func (m *Member) join(now time.Time) {
 	m.counted = now
 }
 
+// end releases the records of the round. Those that arrived during it become the oldest waiting
+// ones, and keep the time that they have waited.
 func (m *Member) end(now time.Time) {
 	m.clock, m.changed = m.Clock(now), now
 	m.input.ReleaseNoted()
