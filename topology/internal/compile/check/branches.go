@@ -80,6 +80,7 @@ func (c *compilation) requireReaders() {
 	}
 	var read []string
 	for i := range c.graph.Operators {
+		// The node of a branch has its operator as input, but does not read the main output.
 		if o := &c.graph.Operators[i]; !o.Branch {
 			read = append(read, o.Inputs()...)
 		}

@@ -185,6 +185,7 @@ func (c *compilation) policy(path, onError, topic string) *dag.ErrorPolicy {
 	case dag.Policy(i) != dag.DeadLetter && topic != "":
 		c.fault(path+".dead_letter", "has no effect without on_error: dead_letter")
 	}
+	// i is -1 only after one of the errors above. The policy is then Fail, which is 0.
 	return &dag.ErrorPolicy{Policy: dag.Policy(max(i, 0)), Topic: topic}
 }
 
@@ -239,7 +240,7 @@ func (c *compilation) eachInput(path string, from []string) (shapes []*format.Sh
 // an unknown name at path.
 func (c *compilation) input(path, name string) *format.Shape {
 	switch {
-	case slices.Contains(c.known, name), c.streams[name] != nil:
+	case slices.Contains(c.known, name), c.streams[name] != nil: // a source, an operator or a branch
 	case slices.Contains(c.known, stepname.Owner(name)):
 		c.unknownBranch(path, name)
 	default:

@@ -124,6 +124,7 @@ func (c *copiedTypes) resultType(o *dag.OperatorNode, path string) *schema.Type 
 	// The verb builds new rows. With map: {placed: order}, the path placed.at has the type of
 	// order.at.
 	i := slices.IndexFunc(o.Outputs, func(out dag.OutputField) bool { return out.Name == column })
+	// Only a column that copies the value of a single expression keeps a source type.
 	if i < 0 || len(o.Outputs[i].Programs) != 1 || !copies(o, o.Out.Made[column], o.Outputs[i].Programs[0]) {
 		return nil
 	}

@@ -6,9 +6,27 @@
 // A validation error is called a fault, and has a path into the file, such as
 // operators.large.filter.
 //
-// A verb is what an operator does, such as filter or join. The shape of a stream is what is known
-// about its records: their format, columns and key. ../doc.go defines the other terms, and the
-// flags that verbs declare.
+// These terms recur in the package:
+//
+//	spec       The pipeline as it is written, with names and texts; see package written.
+//	verb       What an operator does, such as filter or join. OperatorNode.Compiled has what the
+//	           verb has declared about itself, in the flags of package verb.
+//	shape      The format, columns and key of a stream. It is Timed if the records have event time.
+//	reader     An operator or a sink that takes a stream. "Behind" means downstream.
+//	stage      A step with state around a verb: Order sorts the input by time, and Rows stores the
+//	           results as a table.
+//	take back  To undo the effect of the old row when a row of a table changes.
+//	lookup     A join that adds the current row of a table to each record of a stream.
+//	top        The verb that keeps the first N rows of each key.
+//	meaning    An expression in terms of source fields, such as "n > 1 where n = a + b". The map
+//	           Made of a shape has the meanings of its computed names.
+//	attribute  A name that reads the Kafka record and not a field, such as key or offset.
+//	form       Of a SQL script: an alternative spec for it, such as one with reordered joins.
+//	blueprint  The description of a pipeline that a checkpoint stores. After an edit, which is a
+//	           restart with a changed pipeline, it is compared with that of the new pipeline.
+//	backfill   The scan of a stored table that computes a new or changed reader after an edit.
+//
+// ../doc.go defines the other terms, and the flags that verbs declare.
 //
 // Example:
 //

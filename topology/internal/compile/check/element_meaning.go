@@ -69,6 +69,7 @@ func TracedColumns(g *dag.Graph, o *dag.OperatorNode, side int) (columns needed.
 	if o.Compiled.Traits.Ranked.Rows {
 		return columns.Union(o.Demand.Columns)
 	}
+	// The top emits lists. If any reader does more than take one row out, all columns may matter.
 	for i := range g.Operators {
 		switch reader := &g.Operators[i]; {
 		case !slices.Contains(reader.Inputs(), o.Name):

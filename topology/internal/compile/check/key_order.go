@@ -41,6 +41,7 @@ func (c *compilation) offerKeyOrder() {
 	}
 
 	g.InKeyOrder = c.compileInKeyOrder(form)
+	// No instance chooses a declined form by itself, so it gets neither notes nor warnings.
 	if form.Declined {
 		return
 	}

@@ -59,6 +59,7 @@ func (c *compilation) previously(path string, o written.OperatorSpec) {
 	claims := slices.DeleteFunc(slices.Clone(c.spec.Operators), func(other written.OperatorSpec) bool {
 		return other.Previously != o.Previously
 	})
+	// The first operator that claims the name is valid, and each later one gets the error.
 	if claims[0].Name != o.Name {
 		c.fault(path+".previously", "%s already inherits the state of %s", claims[0].Name, o.Previously)
 	}
@@ -175,7 +176,8 @@ func (c *compilation) yields(
 // field that the key was set from.
 //
 // After key: shop and an aggregate, the rows have no column shop, but expressions can still read
-// that name.
+// that name. The column is empty if the key is not a single name. A key of unknown type is read as
+// a string.
 func (c *compilation) keyColumn(o written.OperatorSpec, node *dag.OperatorNode) row.Column {
 	if node.Key == nil {
 		return node.In.Key

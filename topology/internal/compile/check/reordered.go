@@ -65,6 +65,8 @@ func (c *compilation) offerReordered() {
 		for _, moved := range inAllOrders(other) {
 			moved.JoinOrder, moved.MovesOn = strconv.Itoa(i), form.MovesOn
 		}
+		// FactJoins is set if this order joins dimensions first, and names the last join of each
+		// fact table. AreFreeToRecompute tests the condition of dimensions.go for those joins.
 		other.Preferred = form.PreferredFor(c.spec) && !spec.NoRules && shortcut.AreFreeToRecompute(other, form.FactJoins)
 		g.Reordered = append(g.Reordered, other)
 		if other.Preferred && form.FactJoins != nil {

@@ -44,10 +44,12 @@ func (v *verbCompilation) resolveSides(left format.Shape, compiler *verb.Compile
 	}
 	section := v.args.Get(node.Verb)
 	with := section.Get(second.Name)
+	// The option is required, so args.Check has reported its absence.
 	if !with.Given() {
 		return false
 	}
 	right := v.input(with.Path, with.Text)
+	// One of the inputs is missing or has an error, which is reported already.
 	if right == nil || len(node.From) == 0 ||
 		slices.ContainsFunc(node.From, func(name string) bool { return v.streams[name] == nil }) {
 		return false
@@ -129,6 +131,7 @@ func (v *verbCompilation) completeSides(path string) {
 	for _, name := range v.graph.Merged(node.Sides[verb.Right].From).Tables {
 		s := v.graph.Source(name)
 		s.Awaited = s.Awaited || two.AwaitsTable
+		// Preloading concerns only a table with event time.
 		if two.Preload != nil && s.Time != nil && !onArrival {
 			v.preload(path+"."+node.Verb, s, *two.Preload)
 		}
@@ -177,6 +180,7 @@ func rekeyResults(node *dag.OperatorNode) {
 		Suffix: stepname.Merge, Role: dag.RoleMerge, Does: "merge the results of the old and the new foreign key of each row",
 		State: stage.NewState(stage.Merge, &in), In: in, Build: stage.NewMerge,
 	}
+	// Rows of the left table can become final, which needs a variant of the stage.
 	if left.Final {
 		node.Merge.Build = stage.NewFinalMerge
 	}

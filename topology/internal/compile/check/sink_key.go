@@ -32,6 +32,7 @@ func (c *compilation) sinkKey(
 	key := c.keyChange(path, "", s.Key, in)
 
 	switch {
+	// The records of a stream may share a key.
 	case !in.Table:
 	case sink.Encoding.OmitsKey:
 		c.fault(path+".omit_key", "the sink writes a table, whose rows need their keys; %s", asStream)

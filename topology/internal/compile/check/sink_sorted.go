@@ -47,6 +47,9 @@ func encodeBeforeSorting(g *dag.Graph) {
 //
 // It is false if o has any further task, such as dropping columns or validating JSON.
 func onlySorts(g *dag.Graph, o *dag.OperatorNode) bool {
+	// o must have the stage Order, keep its keys, and read a single stream that is no table. It
+	// must neither make a table (Rows), nor run twice for readers that need different orders
+	// (Copied).
 	if o.Order == nil || o.Key != nil || len(o.From) > 1 || o.In.Table || o.Rows != nil || o.Pace.Copied {
 		return false
 	}

@@ -124,6 +124,8 @@ func (c *compilation) sinkSchemas(path string, node *dag.SinkNode) {
 		values = append(values, sinkValueType(c.graph, in, from))
 	}
 	value := commonType(values)
+	// value is nil if the inputs differ. That matters only if the values have a schema, and schemas
+	// are being loaded (Active).
 	if value == nil && node.Encoding.ValueSchema() != "" && c.schemas.Active() {
 		c.fault(path+".from", "the streams have different fields, and a sink has one schema; align them with a map, "+
 			"or use a sink for each")

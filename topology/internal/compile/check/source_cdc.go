@@ -69,6 +69,7 @@ func (l *linter) lostDeletes(g *dag.Graph, s *dag.SourceNode) {
 				names = []string{o.Name}
 			}
 			switch {
+			// No delete of s arrives through this input, or o does not pass deletes on.
 			case !reached || !o.PassesTombstones():
 			// The deletes pass on. The warning is due at the first operator that stores a table.
 			case o.Rows == nil:

@@ -77,6 +77,7 @@ func (c *compilation) fileKey(key verb.Arg, file *filetable.Source) {
 		switch name := column.Text; {
 		case name == "" || slices.Contains(file.Key, name):
 			c.errorf(key, "%q is empty or listed twice, expected the names of columns", name)
+		// In a CSV file without a header, only the option fields gives the columns their names.
 		case file.CSV != nil && file.CSV.Header == "false" && (file.Types == nil || file.Types.Field(name) == nil):
 			c.errorf(key, "%s is not in fields, which must list all columns of a file without a header", name)
 		}

@@ -46,6 +46,7 @@ func (c *compilation) sourceTime(path string, given verb.Arg, node *dag.SourceNo
 	} else if unit.Given() {
 		errorf(unit, "has no effect without time.from, because Kafka timestamps are in milliseconds")
 	}
+	// Neither a boolean nor a list or a map (Composed) can be a time.
 	if p := node.Extraction.Program; p != nil && (p.Type() == row.Bool || p.Composed()) {
 		errorf(from, "the expression is not a time, expected a number or an RFC 3339 string")
 	}
@@ -93,6 +94,7 @@ func (c *compilation) latePolicy(path string, s written.SourceSpec) *dag.ErrorPo
 	case dag.Policy(i) == dag.DeadLetter:
 		return &dag.ErrorPolicy{Policy: dag.DeadLetter, Topic: topic}
 	}
+	// i is -1 for an invalid name, which is reported above. The policy is then Fail, which is 0.
 	return &dag.ErrorPolicy{Policy: dag.Policy(max(i, 0))}
 }
 

@@ -45,6 +45,8 @@ func (v *verbCompilation) addStages(o written.OperatorSpec) {
 		// The plan leaves the stage out if no later step sorts; see NeededSequence.
 		node.Sequence = dag.SequenceStage(node.Out)
 	}
+	// The stage Rows stores the results if the verb makes a table, or if table: true asks for one.
+	// A filter or a map over a table passes a table on already, and needs no such stage.
 	if compiled.MakesTable || o.Table == "true" && !node.Out.Table {
 		node.Rows, node.Out.Table = dag.RowsStage(node.Out, stage.NewRows), true
 	}

@@ -48,6 +48,7 @@ func timeMismatches(g *dag.Graph) iter.Seq2[verb.Arg, string] {
 // timestamp whose type comes only with the records is compared as text, which is right only for the
 // same zone and number of digits.
 func timeMismatch(c *copiedTypes, o *dag.OperatorNode, sides expression.Comparison) string {
+	// An operand that is known to be a time is compared as one, so only a constant can be wrong.
 	if o.Scope.IsTime(sides.Path) || o.Scope.IsTime(sides.OtherPath) {
 		return schemas.NotATime(sides.Path, c.inputType(o, sides.Path), sides.Constant)
 	}

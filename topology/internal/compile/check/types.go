@@ -40,7 +40,10 @@ func resultTypes(o *dag.OperatorNode) scalar.Record {
 	// These joins give each result the key of its left record.
 	case two != nil && (two.ByLeftKey || two.Broadcast):
 		types.Key = o.Sides[verb.Left].Shape.Types.Key
-	case two != nil && !scalar.IsTime(types.Key): // an outer join also has the keys of the right side
+	// The results of an outer join may also have keys of the right side, which the exact type of
+	// the left key need not describe. Unless the key is a time, only the type in which it is stored
+	// stays.
+	case two != nil && !scalar.IsTime(types.Key):
 		types.Key = scalar.OfStorage(scalar.Storage(types.Key))
 	}
 	// The verb passes values on (filter), edits single fields (set), makes rows (map), or makes

@@ -30,8 +30,9 @@ func (c *compilation) markUnreadColumns() {
 		for _, e := range evaluated(o) {
 			columns = columns.With(e.Names()...)
 		}
-		// The inputs of a union must keep equal columns, so none of them may be marked.
-		if len(o.From) > 1 || columns.Has(dag.WholeValue) { // merged rows must be alike
+		// The inputs of a union must keep equal columns, so none of them may be marked. An
+		// expression that reads the whole value needs all columns too.
+		if len(o.From) > 1 || columns.Has(dag.WholeValue) {
 			return needed.All()
 		}
 		return columns.Union(carried(o, results))

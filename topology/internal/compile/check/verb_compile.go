@@ -26,7 +26,8 @@ type verbCompilation struct {
 	*compilation
 	definition *verb.Verb
 	node       *dag.OperatorNode
-	args       verb.Arg
+	// args has the key of the verb and its options as Items, once args.Check has validated them.
+	args verb.Arg
 	// firstFault is the index of the operator's first entry in compilation.faults.
 	firstFault int
 }
@@ -117,6 +118,7 @@ func (c *compilation) verb(path string, o written.OperatorSpec, node *dag.Operat
 func (c *compilation) chooseVerb(path string, given []verb.Arg) *verb.Verb {
 	var names []string
 	for _, a := range given {
+		// A verb that takes a text, such as filter, does not count if that text is empty.
 		if v := c.graph.Verbs.Find(a.Name); v != nil && (v.Form != verb.String || a.Text != "") {
 			names = dag.AppendNew(names, a.Name)
 		}
@@ -143,6 +145,7 @@ func (c *compilation) dropForeignOptions(path string, v *verb.Verb, given []verb
 		if len(owners) == 0 || slices.Contains(owners, v.Name) {
 			return false
 		}
+		// An option without a value is dropped silently.
 		if a.Text != "" || a.Items != nil {
 			c.fault(path+"."+a.Name, "is not an option of %s, expected it beside %s", v.Name, strings.Join(owners, " or "))
 		}
@@ -165,6 +168,7 @@ func (v *verbCompilation) errorf(a verb.Arg, message string, values ...any) {
 // expression compiles an argument for the verb, and lists it in the node. It returns nil after an
 // error.
 func (v *verbCompilation) expression(a verb.Arg) verb.Expression {
+	// The argument is missing or invalid, and that is reported already.
 	if a.Text == "" && v.hasFault(a.Path) {
 		return nil
 	}
@@ -197,8 +201,12 @@ func (v *verbCompilation) complete(o written.OperatorSpec) error {
 		return fmt.Errorf("its %T has no New function", *compiled)
 	case compiled.PassesValues == (compiled.Output != nil):
 		return fmt.Errorf("its %T needs exactly one of PassesValues and Output", *compiled)
+	// A verb declares TwoInputs exactly if it has a second input. Such a verb must have state and
+	// make its own values.
 	case (node.Sides != nil) != (compiled.TwoInputs != nil), node.Sides != nil && (compiled.PassesValues || !node.Keyed):
 		return fmt.Errorf("its %T needs TwoInputs, with State and Output, exactly if the verb has a second input", *compiled)
+	// A verb that makes its own keys (KeyMeans) must make its own values too. A verb with two
+	// inputs can have neither such keys nor branches.
 	case compiled.KeyMeans != "" && compiled.PassesValues,
 		node.Sides != nil && (compiled.KeyMeans != "" || compiled.Branches != nil):
 		return fmt.Errorf("its %T needs Output for KeyMeans, and one input for KeyMeans and Branches", *compiled)
@@ -292,6 +300,7 @@ func (v *verbCompilation) edited(o written.OperatorSpec, edits []verb.Edit) {
 func (v *verbCompilation) objects(columns []verb.Column) map[string]row.Schema {
 	objects := map[string]row.Schema{}
 	for _, c := range columns {
+		// A column is a copy if it comes from one expression, and has the same meaning as that.
 		if o := c.Origin; o != nil && len(o.From) == 1 && dag.ProgramOf(o.From[0]) != nil && o.Means == v.meaning(o.From[0]) {
 			maps.Copy(objects, dag.ProgramOf(o.From[0]).Objects(c.Name))
 		}

@@ -158,6 +158,7 @@ func (l *linter) tableStart(s *dag.SourceNode) {
 // The trait Results identifies the verbs: Rankings a top, RunningRows a running aggregate, and
 // ProvisionalRows a window that emits rows before it closes.
 func (l *linter) rankedUpdates(graph *dag.Graph, spec written.Spec, node *dag.OperatorNode) {
+	// Only a top over a stream is affected. In a table, each update replaces the previous row.
 	if node.Compiled.Traits.Results != verb.Rankings || node.In.Table {
 		return
 	}
@@ -192,10 +193,13 @@ func (l *linter) operator(o *written.OperatorSpec, node *dag.OperatorNode) {
 	list := []written.NamedText{{Name: "operators." + o.Name + ".key", Text: o.Key}}
 	for _, e := range node.Expressions {
 		text := e.Arg.Text
-		if e.Arg.Offset > 0 { // parentheses mark a part of a value as not quoted
+		// The expression is only a part of the YAML value, as price is of sum(price). The
+		// parentheses tell linter.constant that quotes around that value do not concern it.
+		if e.Arg.Offset > 0 {
 			text = "(" + text + ")"
 		}
 		list = append(list, written.NamedText{Name: e.Arg.Path, Text: text})
+		// A verb such as set assigns a field called key.
 		if out := node.Compiled.Output; out != nil && len(out.Edits) > 0 && e.Arg.Name == "key" {
 			l.fieldCalledKey(e.Arg, &node.In, members)
 		}
@@ -276,6 +280,7 @@ func (l *linter) constant(path, source string, u expression.Usage) {
 // A name such as timestamp or offset reads the Kafka record, even if the value has such a field.
 // That is harmless if the column is a copy of that variable, as after map: {offset: offset}.
 func hidesField(in *format.Shape, name string) bool {
+	// After key: offset, the name stands for the key, and no longer for the Kafka record's offset.
 	readsColumn := name == in.Key.Name && name != dag.WholeValue
 	copied := in.Format == format.Row && in.Made[name] == name && name != dag.WholeValue
 	return in.Fields.Index(name) >= 0 && !readsColumn && !copied

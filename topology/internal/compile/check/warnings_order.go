@@ -22,6 +22,8 @@ import (
 // There is no warning if the user has chosen an order, or has not written the operator.
 func (l *linter) arrivalOrder(o *dag.OperatorNode) {
 	switch {
+	// The problem needs a stream without event time, a key change, and a verb that depends on
+	// order.
 	case o.In.Timed, o.In.Table, !o.Lineage.Rekeyed, !followsOrder(o):
 	case verb.Arg{Items: o.Spec.Args}.Get(ordering.Option).Given():
 	case l.options.Generated != nil && l.options.Generated(o.Name):

@@ -10,8 +10,9 @@ package dag
 // BacklogStep returns the step of o in which records wait only because of a TTL, or "" if it has none.
 // It names no step in which they always wait for the watermark.
 //
-// The result is total if the verb has a queue of its own, as a count with a TTL has. It is
-// total.order for a count without one, which sorts only because a reader has a TTL.
+// For an operator called total, the result is "total" if the verb has a queue of its own, as a
+// count with a TTL has. It is "total.order", the stage Order, for a count without a TTL, which
+// sorts only because a reader has one.
 func (g *Graph) BacklogStep(o *OperatorNode) string {
 	// needs is what the verb has declared about the order of its input, including its own TTL.
 	needs := o.Compiled.Traits.Pace
@@ -36,7 +37,8 @@ func (g *Graph) BacklogStep(o *OperatorNode) string {
 		return ""
 	case role == RoleOrder:
 		return o.Name + o.Order.Suffix
-	// These verbs do not sort a backlog themselves.
+	// A verb does not sort a backlog itself if it gets no watermarks, or if it computes and stores
+	// one result for each row of a table (StoresResults).
 	case !o.UsesWatermarks(), o.Compiled.Traits.StoresResults:
 		return ""
 	}

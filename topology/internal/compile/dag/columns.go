@@ -49,7 +49,9 @@ func (g *Graph) Needs(
 	return needs
 }
 
-// TakesWholeValues reports whether the verb may store, copy or read values apart from its expressions.
+// TakesWholeValues reports whether the verb may store, copy or read values apart from its
+// expressions. A join always may. Any other verb may unless it declares OnlyExpressions. A branch
+// has no verb, and only selects records.
 func (o *OperatorNode) TakesWholeValues() bool {
 	return !o.Compiled.OnlyExpressions && !o.Branch || o.Sides != nil
 }
@@ -87,6 +89,8 @@ func (o *OperatorNode) Copies() map[string]Field {
 			if side, _ := expression.SideOf(c.Name()); side >= 0 {
 				copies[out.Name] = Field{Input: side, Name: c.Path[1].Name}
 			}
+		// With one input, the expression must be a top-level field, and not an attribute such as
+		// offset.
 		case o.Sides == nil && len(c.Path) == 1 && c.Kind == scalar.Field:
 			copies[out.Name] = Field{Name: c.Name()}
 		}

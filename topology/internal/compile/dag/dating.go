@@ -28,6 +28,8 @@ func (g *Graph) datingOf(o *OperatorNode) latest.Dating {
 		return left
 	}
 
+	// Any other operator has such a function only if it is a regular join that makes a table. Only
+	// there does a key identify a pair of rows (ByPair).
 	state, joins := o.Compiled.State.(dater)
 	if !joins || o.Sides == nil || !o.Out.Table || !o.Compiled.TwoInputs.ByPair {
 		return nil

@@ -125,10 +125,11 @@ func (g *Graph) PassesEachChange(streams []string) bool {
 	return !slices.ContainsFunc(streams, func(name string) bool {
 		o := g.Operator(name)
 		switch {
-		case o == nil:
+		case o == nil: // a source
 			return false
 		case o.Sides != nil:
-			// The stage Merge can turn two changes of a row into one.
+			// Among joins, only a lookup (AwaitsTable) qualifies, and only without the stage Merge,
+			// which can turn two changes of a row into one.
 			return !o.Compiled.TwoInputs.AwaitsTable || o.Merge != nil || !g.PassesEachChange(o.Sides[verb.Left].From)
 		}
 		return !o.passesEachChange() || !g.PassesEachChange(o.From)
@@ -137,9 +138,15 @@ func (g *Graph) PassesEachChange(streams []string) bool {
 
 // passesEachChange reports whether each result of an operator with one input stands for exactly one
 // of its records.
+//
+// That holds for a verb that handles each record or row alone (rowByRow). It also holds for a top
+// that only gives rows a new key (OnlyRekeys), or in which each record replaces the row of its key
+// (Latest).
 func (o *OperatorNode) passesEachChange() bool {
 	traits := &o.Compiled.Traits
-	if traits.LatestWins { // a row can wait behind a later one with the same key
+	// last_row (LatestWins) hides a row while a later one has the same key. That cannot happen if
+	// all rows get different keys (UniqueKey).
+	if traits.LatestWins {
 		return traits.UniqueKey
 	}
 	rowByRow := o.Compiled.State == nil || o.PassesTable() || traits.Results == verb.OneAtMost || traits.StoresResults
@@ -236,13 +243,16 @@ func (o *OperatorNode) ReadColumns(side int, skip func(name string) bool) (colum
 		columns = columns.WithPaths(key.Program.Paths()...)
 	}
 	for _, e := range o.Expressions {
-		// A field of a join's select may have the name of its condition.
+		// skip gets only a name, and a result column of a join may have the same name as the join's
+		// condition. isCondition keeps the condition from being skipped with that column.
 		if skip == nil || o.isCondition(e.Program) || !skip(e.Arg.Name) {
 			columns = columns.WithPaths(o.pathsInto(side, e.Program)...)
 		}
 	}
 	for _, e := range o.Edits() {
-		if len(e.Path) > 1 && o.In.Format == format.Row { // the edit parses the column
+		// To set or drop a nested member of a row, such as address.zip, the verb must parse the
+		// column that contains it.
+		if len(e.Path) > 1 && o.In.Format == format.Row {
 			columns = columns.WithPaths(e.Path)
 		}
 	}
@@ -263,7 +273,7 @@ func (o *OperatorNode) pathsInto(side int, p *expression.Program) (paths [][]str
 		switch {
 		case o.Sides == nil || len(path) == 0:
 			paths = append(paths, path)
-		case path[0] != SideNames[side]:
+		case path[0] != SideNames[side]: // the path leads into the other side
 		case len(path) > 1 && path[1] == WholeValue:
 			paths = append(paths, nil)
 		default:

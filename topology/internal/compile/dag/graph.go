@@ -50,6 +50,7 @@ type Graph struct {
 	Operators []OperatorNode
 	Sinks     []SinkNode
 
+	// Verbs has the verbs, functions and destinations with which the graph was compiled.
 	Verbs *Registry
 	// Places and Names give messages the lines and the names of a SQL script. Upserts names the
 	// sinks with a PRIMARY KEY, and NullFilters the filters that enforce NOT NULL.
@@ -60,14 +61,15 @@ type Graph struct {
 	// EveryUpdate is true if no result may wait for a checkpoint, as with at_least_once. Only the
 	// layout of a plan depends on it.
 	EveryUpdate bool
-	// NetsCopies makes package netting ignore that a result only copies rows of a source's table. Such
-	// a result may then get net changes too; see topology.WithNettedCopies.
+	// NetsCopies lets package netting choose net changes even for a result that only copies the
+	// rows of a source's table; see topology.WithNettedCopies.
 	NetsCopies bool
 	// SQLRules is the version of the translation from SQL. It is only stored; decisions depend on
 	// Settings.
 	SQLRules int
 	Settings written.Settings
-	// Connectors lets a repair tell whether a source or a sink has other options.
+	// Connectors describes the options of each source and sink. A repair (a rebuild or a rollback)
+	// compares them to tell whether an edit has changed any.
 	Connectors written.Connectors
 	// Catalog provides the schemas of formats such as Avro. It is nil if the graph was compiled
 	// without schemas.
@@ -92,18 +94,21 @@ type Graph struct {
 	// JoinOrder identifies each of them, and is empty otherwise.
 	Reordered []*Graph
 	JoinOrder string
-	// Preferred is true in the one that a new job runs, and MovesOn in those that reorder a join with ON.
+	// Among the graphs of Reordered, Preferred is true in the one that a new job runs. MovesOn is
+	// true in each that moves a join with an ON clause.
 	Preferred, MovesOn bool
 	// InKeyOrder is an alternative graph whose lookups keep the order of each Kafka key, or nil;
 	// see check/key_order.go. In that graph, OrderedLookups names the lookups that differ, and
 	// Preferred is true if even a running job takes it.
 	InKeyOrder     *Graph
 	OrderedLookups []string
-	// Declined is true in an InKeyOrder that runs only if the coordinator has chosen it.
+	// Declined is true in the graph InKeyOrder if an instance never chooses that graph by itself,
+	// and runs it only if the coordinator has chosen it.
 	Declined bool
 	// Unordered is the graph whose InKeyOrder this one is, or nil.
 	Unordered *Graph
-	// Edited is true if a program has changed the Wiring, so that the specs no longer describe the nodes.
+	// Edited is true if a Go program has changed the compiled graph through its public fields; see
+	// wiring.go. OperatorNode.Spec may then no longer describe a node.
 	Edited bool
 }
 
@@ -136,7 +141,8 @@ type SourceNode struct {
 	Fill *fill.Input
 	// Rows is nil unless the source is a table.
 	Rows *StageNode
-	// PreloadSetBy is the first join that depends on Time.Preload; see check/sides.go.
+	// PreloadSetBy names the first join that needs Time.Preload to be true or to be false, and so
+	// has decided it; see check/sides.go.
 	PreloadSetBy string
 	// Awaited is true for a table that a lookup must have read to its end before it takes records.
 	Awaited bool
@@ -206,7 +212,8 @@ type OperatorNode struct {
 	Stored   StoredState
 	// Order is the stage before the verb and Rows the one after it. Either may be nil.
 	Order, Rows *StageNode
-	// Unpacks is true if the results are a table that the operators downstream see as a stream.
+	// Unpacks is true if the results are a table, but table: false gives the readers a stream of
+	// its new rows and tombstones.
 	Unpacks bool
 	// Branch is true for the node of a branch, which the pipeline file does not list.
 	Branch bool
@@ -216,7 +223,8 @@ type OperatorNode struct {
 	// stage between a foreign-key join and Rows.
 	Sides []SideNode
 	Merge *StageNode
-	// Sequence is the stage between the verb and Rows, for NeededSequence.
+	// Sequence is the stage between the verb and Rows that keeps the due times of each key
+	// ascending. It may be nil, and runs only if NeededSequence returns it.
 	Sequence *StageNode
 	// Pairing lets a join find its matches through an index. A shortcut may replace it. It may be nil.
 	Pairing *pairing.Plan

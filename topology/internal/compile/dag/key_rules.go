@@ -33,6 +33,7 @@ type KeyRules struct {
 // follows key form 0, if the keys of an operator with that form derive from p. Otherwise it is p
 // itself. A nil receiver stands for a new job, which needs no legacy programs.
 func (r *KeyRules) Program(p *expression.Program) *expression.Program {
+	// A basic plan in which no operator has form 1 runs every expression in its legacy version.
 	if r != nil && p != nil && (r.Basic && len(r.Canonical) == 0 || slices.Contains(r.legacy, p)) {
 		return p.Legacy()
 	}
@@ -49,8 +50,9 @@ func (r *KeyRules) Choose(wanted func(operator string) bool) {
 	sources := map[string][]*expression.Program{}
 	for i := range r.Graph.Operators {
 		o := &r.Graph.Operators[i]
-		// State with a StateSpec always records its form, so that a later change of its expressions
-		// does not take it for form 0.
+		// An operator whose state is described as JSON (Stored.Spec) always records its form, even
+		// if no expression depends on it yet. Otherwise, an edit that adds such an expression would
+		// take that state for form 0.
 		sources[o.Name] = r.Graph.KeySources(o)
 		if len(sources[o.Name]) > 0 || o.Stored.Spec != nil {
 			r.Canonical = append(r.Canonical, o.Name)

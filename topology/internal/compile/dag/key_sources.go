@@ -100,6 +100,8 @@ func (t *keyTrace) result(o *OperatorNode, name string) {
 	if o.KeepsFields() {
 		t.input(o, name)
 	}
+	// The whole value depends on all outputs of the verb. A single field depends on the output with
+	// its name, or on an output that computes the whole value.
 	field, isField := expression.FieldOf(name)
 	for _, out := range o.Outputs {
 		if name == WholeValue || isField && (out.Name == field || out.Name == WholeValue) {

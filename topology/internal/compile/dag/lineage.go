@@ -48,8 +48,8 @@ type Lineage struct {
 	Calm int64
 	// KeyParts has the types of the parts of the key. It is nil if their number is unknown.
 	KeyParts []*scalar.Type
-	// Stores names the stages that store the rows of a table. SinceStored describes what was done to
-	// the rows since, for TableArg.
+	// Stores names the nearest stages upstream that store the rows of a table. SinceStored
+	// describes what was done to the rows after those stages; see DescribeTables.
 	Stores, SinceStored []string
 	// Splitters names the operators with branches that the rows of a table have passed, nearest first.
 	Splitters []string
@@ -77,9 +77,9 @@ func (g *Graph) AddSource(s SourceNode) {
 	l.DeadLetters, l.LateLetters = s.OnError.writesTopic(), s.OnLate.writesTopic()
 	switch {
 	case s.File != nil: // it sends no records
-	case s.Rows == nil:
+	case s.Rows == nil: // a stream
 		l.Streams, l.Identity = l.Sources, Identity{Unique: true, topics: []string{s.Topic}}
-	default:
+	default: // a table
 		l.Tables = l.Sources
 		l.storedBy(s.Name)
 	}
@@ -210,7 +210,9 @@ func (o *OperatorNode) deadLetters(inherited bool) bool {
 	return inherited
 }
 
-// WritesRejected reports whether o may write an input record to a topic for dead letters or late records.
+// WritesRejected reports whether o may write an input record to a topic for dead letters or late
+// records. The topic may come from the on_error that applies to the stream, from that of o alone
+// (see StreamPolicy), or from on_late.
 func (o *OperatorNode) WritesRejected() bool {
 	return o.Lineage.DeadLetters || o.OnError.writesTopic() || o.Compiled.ReportsLate && o.Lineage.LateLetters
 }
@@ -242,7 +244,8 @@ func (l *Lineage) KeyPartsAfter(key *KeyChange, types scalar.Record) []*scalar.T
 func (id Identity) merged(other Identity) Identity {
 	topics := Union(id.topics, other.topics)
 	repeats := len(topics) < len(id.topics)+len(other.topics)
-	// The number of indexes must be the same for all records.
+	// All records of a stream must have the same number of indexes. So the union is not unique if
+	// either stream has passed a flat_map, which adds an index.
 	numbered := id.Numberers != nil || other.Numberers != nil
 	return Identity{Unique: id.Unique && other.Unique && !repeats && !numbered, topics: topics}
 }

@@ -19,10 +19,11 @@ import (
 // An edit of that map changes the keys, although the key expression stays the same. Stored state
 // is valid only for the same keys, so checkpoints store the meaning of each key.
 //
-// The printers of this file are frozen: checkpoints store their results, and instances of different
-// releases compare them. Equal meanings prove equal keys, and package provenance decides about the others.
-// The printers search the source text, so they also find names in string literals.
-// To learn what an expression reads, use scalar.Expr.Columns instead.
+// The wording of these texts must never change: checkpoints store them, and instances of different
+// releases compare them. Equal meanings prove equal keys. If two meanings differ, package
+// provenance decides whether the keys do. The functions here search the source text, so they also
+// find names in string literals. To learn what an expression reads, use scalar.Expr.Columns
+// instead.
 
 // Meaning returns what a field or the key of a stream stands for. Made has that text for the names
 // that operators have computed. If an operator has computed a whole JSON value, its field id means
@@ -31,13 +32,15 @@ func Meaning(in *format.Shape, name string) string {
 	if made, ok := in.Made[name]; ok {
 		return made
 	}
+	// An attribute, such as offset, belongs to the Kafka record and is no field of that value.
 	if whole := in.Made[WholeValue]; whole != "" && in.Format == format.JSON && !expression.Attribute(name) {
 		return name + " of " + whole
 	}
 	return name
 }
 
-// AllOfValue matches a use of value as a whole, as opposed to one of its members.
+// AllOfValue matches a use of value as a whole, as opposed to one of its members. It matches
+// string(value), but not value.id, value?.id or value["id"].
 var AllOfValue = regexp.MustCompile(`\bvalue\b\s*([^.\[?\s]|\?[^.]|$)`)
 
 // AsDecimal marks a meaning that involves decimals. The string "1.50" and the decimal 1.50 are

@@ -9,9 +9,10 @@ import "slices"
 //
 // ../doc.go defines "top".
 
-// findMoves marks each sink that must hold the deletion of a moving row, and the tops before it. A
-// table that sorts merges the two changes of a move itself. A shared topic is left out, because a
-// delayed tombstone could delete the row of another input.
+// findMoves marks each sink that must hold the deletion of a moving row, and the tops before it. It
+// skips a table that sorts its changes, because that table merges the two changes of a move itself.
+// It also skips a sink whose topic has other writers, because a delayed tombstone could delete the
+// row of another input.
 //
 // A sink holds deletions only if the rows get another key after the top, as in orders -> top 3 by
 // shop -> last_row by order ID -> sink. Without last_row, the deletion and the insertion would have

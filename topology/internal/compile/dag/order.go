@@ -115,6 +115,7 @@ func (o *OperatorNode) FollowsTime() bool { return o.waits() && !o.Pace.Immediat
 // That has three causes: a source has time.order: always, a reader needs the order, or the verb
 // does.
 func (o *OperatorNode) needsOrder(side int) bool {
+	// Without event time there is no such order. A lookup wants only the current rows of its table.
 	if !o.In.Timed || o.looksUp() && side == verb.Right {
 		return false
 	}
@@ -177,6 +178,8 @@ func (g *Graph) placeOrder() {
 // reader needs the order of time.
 func (o *OperatorNode) choosePace(inputsWaited, inOrder bool) {
 	p := &o.Pace
+	// The verb skips its sort if it accepts any order, no reader needs the order, and sorting would
+	// add a delay.
 	p.Immediate = o.waits() && o.AnyOrder() && !inputsWaited && !inOrder
 	p.Waited = inputsWaited || o.waits() && !p.Immediate
 
@@ -210,13 +213,18 @@ func (o *OperatorNode) chooseStages() {
 
 // IgnoresWatermarks reports whether neither the results of o nor the expiry of its state depend on
 // the watermark. Sources with time.order: on_demand do not hold each other back in such an operator.
+//
+// That requires on_demand in each source of o that has event time. Besides, the results must not
+// have waited for the watermark, and the verb must have no window (Closes) and no state that
+// expires.
 func (o *OperatorNode) IgnoresWatermarks() bool {
 	p := &o.Pace
 	return !p.Fixed && p.OnDemand && !p.Waited && !o.Closes() && !o.expires() && o.Compiled.Traits.Pace.TTL == 0
 }
 
 // RowsOnArrival reports whether the table of a source with event time does not sort its changes.
-// That includes a table whose readers need only its current rows, and no History.
+// That is so if placeOrder has made it immediate, or if its readers need only its current rows
+// (Demand.History is false).
 func (s *SourceNode) RowsOnArrival() bool { return !s.Demand.History || s.Pace.ImmediateRows }
 
 // VersionsOf returns the source whose table one side of o reads by event time. It returns "" unless

@@ -84,5 +84,6 @@ func verbOrdering(o *OperatorNode, inOrder bool) StepOrdering {
 	if c.MakesFinal { // timers add results between those of the records
 		keepsOrder = false
 	}
+	// The results are in order if the verb keeps an order that its input had or that it has made.
 	return StepOrdering{In: inOrder, Sorts: sorts, Out: o.Out.Timed && keepsOrder && (sorts || inOrder)}
 }

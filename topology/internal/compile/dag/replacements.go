@@ -29,7 +29,8 @@ func (g *Graph) findReplacements() {
 			for _, name := range upstream {
 				g.Operator(name).MarksMoves = true
 			}
-		// The search ends here. The cases below continue it through joins, filters and maps.
+		// No deletion is followed past a stream, or past a table with event time. The cases below
+		// follow deletions through joins, filters and maps.
 		case !o.Out.Table || o.Out.Timed:
 		case o.Op == Join && o.Compiled.TwoInputs != nil && o.Compiled.TwoInputs.ByPair:
 			joins[o.Name] = Union(upstream, []string{o.Name})
@@ -39,8 +40,9 @@ func (g *Graph) findReplacements() {
 	}
 }
 
-// urgentTables returns the tables whose changes must not wait for a barrier. A reader with state may depend
-// on their times. In a shared topic, a delayed tombstone could delete the row of another input.
+// urgentTables returns the tables whose changes must not wait for a barrier. There are two reasons.
+// A reader with state may depend on when the changes arrive. In a topic with several writers, a
+// delayed tombstone could delete the row of another input.
 //
 // So a table may wait only if nothing but steps such as filters and maps lie between it and its
 // sinks, and each sink has a topic of its own.

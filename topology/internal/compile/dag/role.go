@@ -29,13 +29,13 @@ const (
 	RoleDecode     Role = "decode"     // decodes the keys and values of a source
 	RoleTime       Role = "time"       // assigns event times
 	RoleValidate   Role = "validate"   // validates the JSON that sinks copy from a source
-	RoleInput      Role = "input"      // adds the name of an input to the origin of each record
+	RoleInput      Role = "input"      // prepares one input of an operator, as by adding its name to each origin
 	RoleKey        Role = "key"        // computes a new key
 	RoleSide       Role = "side"       // keys and marks one of the two inputs of a verb
 	RoleCombine    Role = "combine"    // pre-aggregates before the exchange
 	RoleOrder      Role = "order"      // sorts by event time
 	RoleVerb       Role = "verb"       // runs the operator's verb
-	RoleMain       Role = "main"       // selects the results without a branch
+	RoleMain       Role = "main"       // selects the results without a branch, or splits them as in excused.go
 	RoleBranch     Role = "branch"     // selects the results of one branch
 	RoleMerge      Role = "merge"      // merges the results of a foreign-key join
 	RoleNumber     Role = "number"     // numbers the results of each record
@@ -45,7 +45,7 @@ const (
 	RoleNet        Role = "net"        // holds the last change of each key for a sink
 	RoleChanges    Role = "changes"    // turns the changes of a table into rows and tombstones
 	RoleTopic      Role = "topic"      // chooses the topic of each record, or selects those of one
-	RoleAttributes Role = "attributes" // sets the headers, timestamp and partition for a sink
+	RoleAttributes Role = "attributes" // sets headers, timestamp and partition for a sink, or omits fields or keys
 	RoleEncode     Role = "encode"     // encodes the keys and values for a sink
 	RoleReject     Role = "reject"     // encodes a rejected row for its dead letter
 )

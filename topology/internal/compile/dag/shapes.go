@@ -51,6 +51,7 @@ func MergeShapes(a, b *format.Shape) *format.Shape {
 	if a.Format != b.Format {
 		return nil
 	}
+	// JSON keeps the fields that both streams declare with one type. Rows must have equal columns.
 	if a.Format == format.JSON {
 		both.Fields.Columns = slices.DeleteFunc(slices.Clone(a.Fields.Columns),
 			func(column row.Column) bool { return !slices.Contains(b.Fields.Columns, column) })

@@ -65,7 +65,8 @@ type Shortcut struct {
 	// Needs lists pairs of operators. The shortcut applies only if SameAs makes each pair run as
 	// one.
 	Needs [][2]string
-	// Off is true if no operator may start with the shortcut. A join that has it skips no more rows.
+	// Off is true if no operator may start with the shortcut. A join whose state was made with it
+	// keeps that state, but skips no further rows; see OfTable for the exception.
 	Off bool
 }
 
@@ -123,8 +124,9 @@ func (list Shortcuts) StarOf(step string) *Shortcut {
 	return nil
 }
 
-// Allow reports whether s can apply together with the list. A join that serves two queries omits nothing,
-// because their conditions and their columns may differ.
+// Allow reports whether s can apply together with the list. A join that serves two queries (SameAs)
+// must omit no rows or fields, because the conditions and the columns of those queries may differ.
+// Besides, each pair of operators in s.Needs must run as one.
 func (list Shortcuts) Allow(s *Shortcut) bool {
 	serves := func(other *Shortcut) bool { return other.SameAs == s.Operator }
 	omits := s.Skips != nil || s.Fields != nil
@@ -145,6 +147,8 @@ func (list Shortcuts) Skipping(join string, side int, build Builder) Builder {
 		}
 
 		for _, s := range slices.Backward(list) {
+			// A shortcut that is Off still tests the rows of a table; see OfTable. validateBefore
+			// only puts one operator in front of another, which here is the test.
 			if s.Operator == join && s.Side == side && s.Test != nil && (!s.Off || s.OfTable) && list.Allow(s) {
 				operator = validateBefore(operator, step.NewEach(s.Test.New(NewFrame(s.Scope, ctx)), ctx.Reject))
 			}
@@ -161,7 +165,9 @@ func (list Shortcuts) Pairing(o *OperatorNode, build Builder) Builder {
 		switch {
 		case s.Operator == o.Name && s.Pairing != nil:
 			plan = s.Pairing
-		case s.SameAs == o.Name && plan == o.Pairing: // the other query may have other filters
+		// o also runs for another query, which may have other filters, so the plan of o does not
+		// apply. A plan from a shortcut stays.
+		case s.SameAs == o.Name && plan == o.Pairing:
 			plan = nil
 		}
 	}

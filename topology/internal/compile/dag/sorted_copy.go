@@ -54,6 +54,8 @@ func (o *OperatorNode) mayRunTwice() bool {
 	if o.Pace.Fixed || o.Branch || len(o.Compiled.Branches) > 0 || o.Compiled.Async {
 		return false
 	}
+	// A verb that never waits for the watermark qualifies too, unless the compiler cannot see into
+	// its code (Extension).
 	return o.AnyOrder() || !o.waits() && o.Op != Extension
 }
 
@@ -64,6 +66,7 @@ func (g *Graph) paceOperator(o *OperatorNode) {
 	// they differ, both have readers, and running twice is harmless.
 	prompt := *o
 	prompt.choosePace(g.haveWaited(o.timeInputs(), false), false)
+	// Neither o nor a reader needs the order, so the prompt version suffices.
 	if !o.needsOrder(verb.Left) {
 		*o = prompt
 		return
@@ -134,8 +137,11 @@ func (g *Graph) OnlySorted(name string) bool {
 	return g.Stream(name).Pace.Waited
 }
 
-// LoadsOnArrival reports whether a lookup gets the rows of a table without a wait for the watermark,
-// whatever other readers the table has. g need not be complete.
+// LoadsOnArrival reports whether a lookup gets the rows of a table without a wait for the
+// watermark, whatever other readers the table has. g need not be complete.
+//
+// Each source upstream must have time.order: on_demand or no event time. Each operator upstream
+// must be able to run twice, in case another reader needs the order of time.
 func (g *Graph) LoadsOnArrival(table string) bool {
 	for name := range reachable(g.inputEdges(), []string{table}) {
 		if s := g.Source(name); s != nil && s.Time != nil && !s.OrderOnDemand {

@@ -97,7 +97,8 @@ type Timing struct {
 	// Estimated marks a source without event time. Its watermark is made from Kafka timestamps, and
 	// serves only to remove state.
 	Estimated bool
-	// FiresTimers is true if the estimate fires timers, which every estimate does.
+	// FiresTimers is true if the estimated watermark fires timers. Every estimate does, so the
+	// compiler always sets it together with Estimated.
 	FiresTimers bool
 	// KeepsInvalid is true for time.invalid: keep.
 	KeepsInvalid bool

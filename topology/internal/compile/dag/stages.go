@@ -93,6 +93,8 @@ func (s *StageNode) Operator(ctx OperatorContext) (Operator, error) {
 	if s.State.Borrowed {
 		stage.Borrow(o)
 	}
+	// In a star, several joins of one table share this stage Rows. The stage then also assembles
+	// each result from the answers of those joins; see package runtime/star.
 	if l := ctx.setup.Star; l != nil {
 		stage.Assemble(o, star.NewHome(l, ctx.Sources))
 	}

@@ -23,7 +23,8 @@ import (
 // not read the value leaves validation to the next step if that step reads it, and validates only
 // the records that it drops.
 //
-// ../doc.go defines "stamp".
+// The file also has StepSetup, which carries this choice and the planner's other decisions to a
+// step.
 
 // Validation says which records a step validates.
 type Validation uint8
@@ -51,13 +52,16 @@ func (g *Graph) placeValidation() {
 	unvalidated := func(stream string) bool { return g.Stream(stream).Unvalidated }
 	for i := range g.Operators {
 		switch o := &g.Operators[i]; {
-		case o.Sides != nil, !slices.ContainsFunc(o.From, unvalidated): // the step of each side validates
+		// A join validates in the step of each side. Any other operator has nothing to do if all
+		// its input is validated already.
+		case o.Sides != nil, !slices.ContainsFunc(o.From, unvalidated):
 		// The key change parses the value anyway, or no later step does.
 		case o.Key != nil && (o.Key.Scope.ReadsValue() || !o.verbLeadsToScan()):
 			o.KeyValidation = ValidateAll
 		// The verb does not parse the value, but its only reader leads to a step that does.
 		case !o.Scope.ReadsValue() && o.verbLeadsToScan():
 			o.KeyValidation, o.VerbValidation, o.Unvalidated = validateDropped, validateDropped, true
+		// The verb parses the value, or it cannot leave the validation to a later step.
 		default:
 			o.KeyValidation, o.VerbValidation = validateDropped, ValidateAll
 		}
@@ -73,7 +77,9 @@ func (o *OperatorNode) verbLeadsToScan() bool {
 	return o.Scope.ReadsValue() || defers && o.Demand.scanned
 }
 
-// scansForInput reports whether the operator before o can leave validation to o.
+// scansForInput reports whether the operator before o can leave validation to o. o must parse the
+// value or lead to a step that does. It must have one input, and no on_error of its own, under
+// which an invalid value would get another policy.
 func (o *OperatorNode) scansForInput() bool {
 	if o.Branch || o.OnError != nil || len(o.Inputs()) > 1 {
 		return false
@@ -112,12 +118,16 @@ type StepSetup struct {
 	// moves.go and replacements.go explain MarksMoves and AwaitsReplacements.
 	MarksMoves         bool
 	AwaitsReplacements bool
-	// IsDimension is true if the results of an aggregate reach the right side of a join.
+	// IsDimension is true if the results of an aggregate reach the right side of a join. The
+	// aggregate then emits the first result of each key at once, even if it holds later ones until
+	// the barrier.
 	IsDimension bool
 	// EachChange is true if each record that reaches a lookup stands for exactly one input record,
 	// and has its Kafka timestamp.
 	EachChange bool
-	// Star makes a stage Rows the home of a star, and Answer makes a join a part of one.
+	// A star is a group of foreign-key joins that store their common left table only once; see
+	// package runtime/star. Star is set for the stage Rows that assembles their results. Answer is
+	// set for each of the joins, and encodes the right row that the join sends to that stage.
 	Star   *star.Layout
 	Answer func(dst, owner, left, right []byte, refers bool) ([]byte, error)
 	// Lookup and LookupKeys give a join the rows and the keys of a file; see lower/file_table.go.

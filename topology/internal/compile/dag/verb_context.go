@@ -61,11 +61,14 @@ func (o *OperatorNode) Build(ctx OperatorContext) (Operator, error) {
 	case o.UsesWatermarks() && !timed:
 		return nil, fmt.Errorf("the verb %s has a defect: "+
 			"its Compiled.Time requires an operator that implements verb.Timed", o.Verb)
+	// An asynchronous verb must implement verb.Async, run the validator itself, have one input, and
+	// need no stage Order.
 	case o.Compiled.Async && (!async || !validates || o.Order != nil || o.Sides != nil):
 		return nil, fmt.Errorf("the verb %s has a defect: it does not meet the conditions of Compiled.Async", o.Verb)
 	case validates || ctx.setup.Validation == ValidateNone:
 		return operator, nil
 	}
+	// A separate validation cannot know which records the verb will drop, so it validates all.
 	ctx.setup.Validation = ValidateAll
 	return validateBefore(operator, ctx.each(step.Keep{}, NewFrame(expression.NewScope(o.In), ctx))), nil
 }
@@ -205,6 +208,7 @@ func (k *KeyChange) Build(ctx OperatorContext) (Operator, error) {
 // A frame is the working memory in which one goroutine evaluates expressions over a record.
 func NewFrame(scope *expression.Scope, ctx OperatorContext) *expression.Frame {
 	f := scope.Frame(func(source int32) string {
+		// A result that no single record has caused has the source -1, and so no topic.
 		if source < 0 {
 			return ""
 		}

@@ -33,7 +33,8 @@ type StoredState struct {
 	Args map[string]string
 }
 
-// DecodeState reads the stored description of a verb's state. It refuses unknown fields.
+// DecodeState reads the stored description of a verb's state. It refuses unknown fields. spec is
+// that JSON. kind selects one of v.StateKinds, and is empty for the default type of the verb.
 func DecodeState(v *verb.Verb, kind string, spec []byte) (verb.State, error) {
 	newState := v.NewState
 	if kind != "" {

@@ -107,13 +107,14 @@ var commonKeys = []string{"from", "previously", "key", "table", "on_error", "dea
 
 // Registry holds the verbs of a binary. A nil *Registry has the built-in verbs.
 type Registry struct {
+	// added and functions are the verbs and the functions that a Go program has registered.
 	added     []verb.Verb
 	functions []invoke.Function
 	// all is the read-only result of Verbs. It may be nil if there are no added verbs or functions.
 	all []verb.Verb
-	// destinations are those that a sink can select.
+	// destinations are those that a Go program has added.
 	destinations []custom.Kind
-	// kinds follow the built-in destinations.
+	// kinds are further built-in destinations, which only tests add; see RegistryWithKind.
 	kinds []kind.Kind
 }
 
@@ -155,7 +156,8 @@ func (r *Registry) Verbs() []verb.Verb {
 		return builtIn(nil)
 	}
 	all := builtIn(r.functions)
-	// Programs could add a verb with the key order before the built-in verbs had it. They keep it.
+	// A Go program could give its own verb an option called order before the built-in verbs had
+	// one. Such a program must keep working, so the built-in verbs then lose their option.
 	if slices.ContainsFunc(r.added, hasOwnOrder) {
 		for i := range all {
 			all[i].Options = slices.DeleteFunc(all[i].Options, func(p verb.Property) bool { return p.Name == ordering.Option })
@@ -173,8 +175,9 @@ func (r *Registry) readOnlyVerbs() []verb.Verb {
 	return r.all
 }
 
-// reservedVerbs are the verbs of release 049076b. The list must not grow, because programs could use
-// the name of any later verb before that verb existed.
+// reservedVerbs are the built-in verbs that no added verb can replace: those of release 049076b.
+// The list must not grow, because programs could use the name of any later verb before that verb
+// existed.
 var reservedVerbs = strings.Fields("filter map set flat_map route aggregate deduplicate join top process call")
 
 // Replaces reports whether an added verb displaces the built-in verb called name. It does so by

@@ -65,6 +65,8 @@ func (d Division) rekeysForKeptReaders(b *blueprint.Blueprint, o *dag.OperatorNo
 	tables := b.Operator(o.Name).Mirrors
 	isComputed := func(table string) bool { return b.Source(stepname.Owner(table)) == nil }
 	feedsSink := func(k blueprint.SinkBlueprint) bool { return slices.Contains(k.From, o.Name) }
+	// o must read only tables of sources, whose rows the replay does not change. No sink may read
+	// o, and below each reader must be a kept join.
 	if len(tables) == 0 || slices.ContainsFunc(tables, isComputed) || slices.ContainsFunc(b.Sinks, feedsSink) {
 		return false
 	}
@@ -92,6 +94,7 @@ func readsAny(b *blueprint.Blueprint, stream string, sources []string) bool {
 func (d Division) Uncovered(b *blueprint.Blueprint, incomplete []string) string {
 	others := d.feedingOthers(b)
 	for _, o := range b.Operators {
+		// The step feeds neither a kept topic, for which Divide would keep it, nor any other topic.
 		if o.HasState() && !d.Keeps(o.Name) && !others[stepname.Owner(o.Name)] && readsAny(b, o.Name, incomplete) {
 			return o.Name
 		}
@@ -162,6 +165,8 @@ func Continued(g *dag.Graph, d Division) *dag.Graph {
 
 	part := Replayed(g, d)
 	part.Shortcuts = slices.DeleteFunc(part.Shortcuts, func(s *dag.Shortcut) bool {
+		// Drop the shortcuts that involve an operator which is left out. SameAs names an equal
+		// operator that would run in place of s.Operator.
 		return unneeded(s.Operator) || s.SameAs != "" && unneeded(s.SameAs)
 	})
 	part.Operators = slices.DeleteFunc(slices.Clone(g.Operators), func(o dag.OperatorNode) bool {

@@ -27,6 +27,7 @@ func Options(g *dag.Graph, topic string, upstream map[string]bool) string {
 			parts = append(parts, g.Connectors.Sinks[k.Name])
 		}
 	}
+	// A name without an operator is a source. The options of a source include its on_error.
 	for name := range upstream {
 		if o := g.Operator(name); o == nil {
 			parts = append(parts, g.Connectors.Sources[name])

@@ -43,7 +43,8 @@ type query struct {
 // subject returns the name of a step for messages to the user.
 func (q *query) subject(step string) string { return blueprint.GraphOf(q.now).Names.Subject(step) }
 
-// otherInput finds a source that now delivers other records than the former state has seen.
+// otherInput finds a source whose records in the new pipeline differ from those that the former
+// state has seen.
 func (q *query) otherInput() string {
 	// The former job has cut timestamps to milliseconds (InMillis). Either field of g shows that
 	// the script has columns with more digits; see check/millis.go.
@@ -52,6 +53,7 @@ func (q *query) otherInput() string {
 	}
 	for _, is := range q.now.Sources {
 		was := q.before.Source(is.Name)
+		// Only the sources of this query count, and a file has no topics to compare.
 		if q.is[is.Name] && is.File == "" && (was == nil || was.Topic != is.Topic || was.TopicPattern != is.TopicPattern) {
 			return "source " + is.Name + " is new or has other topics"
 		}
@@ -70,6 +72,8 @@ func (q *query) lostState(list []migrate.Transition) string {
 			continue
 		}
 
+		// A loss matters only for a removed or a kept step. A step that is shared with another
+		// query gets its state from the replay.
 		if lost := append(t.Losses(), t.Nulls()...); len(lost) > 0 && (removed || q.Keeps(t.To)) {
 			return fmt.Sprintf("the edit would lose the state of %s: %s", q.subject(t.Name()), lost[0].Reason)
 		}
@@ -100,6 +104,7 @@ func (q *query) sharedTable() string {
 func (q *query) replayedView() string {
 	isReplayed := func(table string) bool { return !q.Keeps(table) && q.now.Source(stepname.Owner(table)) == nil }
 	for _, o := range q.now.Operators {
+		// o reads a replayed table, although it is kept and belongs to this query.
 		if i := slices.IndexFunc(o.Mirrors, isReplayed); i >= 0 && q.Keeps(o.Name) && q.is[stepname.Owner(o.Name)] {
 			return fmt.Sprintf("its results depend on %s, which would be computed again for another query",
 				q.subject(o.Mirrors[i]))

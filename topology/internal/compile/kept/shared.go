@@ -49,8 +49,9 @@ func (d Division) SharedTotals(b *blueprint.Blueprint, topic string) string {
 	return ""
 }
 
-// causesOf returns the operators whose results cause records in a topic. The table of a lookup causes
-// none.
+// causesOf returns the operators whose results cause records in a topic. In a lookup or an as-of
+// join (LooksUp), only the stream causes results, so the operators that make its table are left
+// out.
 func causesOf(g *dag.Graph, topic string) (causes []*dag.OperatorNode) {
 	var streams []string
 	for i := range g.Sinks {
@@ -98,9 +99,10 @@ func (d Division) SharedWait(b *blueprint.Blueprint, topic string) string {
 
 // canWait reports whether a source or an operator can hold records at a checkpoint.
 //
-// Records wait in a verb that sorts (FollowsTime), a stage Order, a sorted copy and an asynchronous
-// call. The table of a source with event time sorts too, unless it takes its changes on arrival
-// (ImmediateRows).
+// Records wait in a verb that sorts (FollowsTime), in the stage Order that sorts for a verb, and in
+// an asynchronous call. They also wait in a sorted copy (Copied), which is a second run of a step
+// for the readers that need the order of time. The table of a source with event time sorts too,
+// unless it takes its changes on arrival (ImmediateRows).
 func canWait(b *blueprint.Blueprint, name string) bool {
 	g := blueprint.GraphOf(b)
 	if o := g.Operator(name); o != nil {
@@ -156,9 +158,12 @@ func (d Division) MayNeed(b *blueprint.Blueprint, destination string) bool {
 	step, _, _ := strings.Cut(described, " ")
 	owner := stepname.Owner(step)
 	for _, k := range b.Sinks {
+		// The records are for the topic of k, or for a step of k. A sink may have the name of a
+		// source or an operator, so the step may also be one of a needed owner with that name.
 		if destination == physical.TopicPrefix+k.Topic || owner == k.Name {
 			return needed[owner] || slices.Contains(d.Topics, k.Topic)
 		}
 	}
+	// An owner that feeds no topic at all is not known to belong to another query.
 	return needed[owner] || !d.feedingOthers(b)[owner]
 }

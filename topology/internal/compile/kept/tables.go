@@ -71,6 +71,7 @@ func NeedsOnlyRows(now *blueprint.Blueprint, source string, list []migrate.Trans
 		if !followsFromRows(o, work) || !feedsSink(now, o.Name) {
 			return false
 		}
+		// The search goes on only through results that are a table.
 		scanned[o.Name] = o.Out.Table
 	}
 	return fillsSinks(g, scanned, work)

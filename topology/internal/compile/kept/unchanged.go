@@ -41,7 +41,8 @@ func sinksOf(b *blueprint.Blueprint, topic string) []blueprint.SinkBlueprint {
 // queries compares the streams of two pipelines.
 type queries struct {
 	before, now *blueprint.Blueprint
-	// known has the results of sameStream, because the number of paths can be exponential.
+	// known caches the results of sameStream, by the two streams and the fields that are read.
+	// Without it, the number of paths to compare could be exponential.
 	known map[[3]string]bool
 }
 

@@ -74,7 +74,8 @@ func (r keyReader) sql(n scalar.Node) string {
 	return ""
 }
 
-// keyFunctions has the SQL names of the calls of which keys are made.
+// keyFunctions has the SQL names of the calls of which keys are made. The keys of the map are the
+// names of those calls in the tree of an expression of a pipeline file.
 var keyFunctions = map[string]string{
 	"+": "CONCAT", "list": "ROW", "weir.sha256": "SHA256", "weir.uuid5": "uuid5", "weir.hmacSHA256": "hmacSHA256",
 	"weir.secretEnv": "secretEnv", "weir.secretFile": "secretFile",
@@ -110,6 +111,7 @@ func (r keyReader) call(name string, args []scalar.Node) string {
 func (r keyReader) object(pairs []scalar.Node) string {
 	members := map[string][]scalar.Node{}
 	for _, n := range pairs {
+		// Each member is a call whose two arguments are its name and its value.
 		pair, _ := n.(scalar.Call)
 		name, _ := pair.Args[0].(scalar.Const)
 		if name.Type != row.String || members[name.Text] != nil {

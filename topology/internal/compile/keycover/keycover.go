@@ -5,6 +5,11 @@
 // Take a table with the key [shop, day]. [LayoutOf] tells that this key has two parts, and [Reads]
 // tells which of them a new key keeps. ROW(KEY(2), KEY(1)) keeps both, so all rows stay apart.
 // KEY(1) merges the days of a shop.
+//
+// A key expression is written in SQL or in the language of pipeline files. In SQL, KEY(1) reads the
+// first part of the record's current key, and ROW(...) makes a key of several parts. A stored key
+// is the text of such an expression in a checkpoint. An expression keeps a part if different values
+// of that part always give different results.
 package keycover
 
 import (
@@ -70,6 +75,8 @@ func keepsWholeKey(n scalar.Node) bool {
 	case scalar.Opaque:
 		return keepsWholeKey(n.Syntax)
 	case scalar.Call:
+		// With a constant string as an operand, + is a concatenation, which keeps the other
+		// operand.
 		keeps := slices.Contains(keepingCalls, n.Fn) || n.Fn == "+" && slices.ContainsFunc(n.Args, isText)
 		return keeps && slices.ContainsFunc(n.Args, keepsWholeKey)
 	}

@@ -17,7 +17,7 @@ import (
 // keeps the rows of a table apart if it keeps all parts. The zero unique.Key is a key whose parts
 // are unknown.
 //
-// ../doc.go defines "top".
+// A top is the verb that keeps the first N rows of each key.
 
 // LayoutOf returns the layout of the keys of a source or an operator.
 func LayoutOf(g *dag.Graph, stream string) unique.Key {
@@ -44,6 +44,7 @@ func LayoutOf(g *dag.Graph, stream string) unique.Key {
 		return unique.Key{}
 	case o.Key != nil && !keepsLeftKey:
 		return ofProgram(o.Key.Program, o.In.Types)
+	// The results keep the keys of the only input, which for a join is its left side.
 	case len(o.From) == 1:
 		return LayoutOf(g, o.From[0])
 	}
@@ -57,6 +58,7 @@ func ofRankedRows(g *dag.Graph, o *dag.OperatorNode) unique.Key {
 	if o.Key != nil {
 		list = ofProgram(o.Key.Program, o.In.Types)
 	}
+	// Without a key of its own, a top over several inputs may get keys of different layouts.
 	if list.Parts == nil || o.Key == nil && len(o.From) > 1 {
 		return unique.Key{}
 	}

@@ -26,6 +26,8 @@ func (p *planner) mergeVerb(o *dag.OperatorNode) {
 		return
 	}
 
+	// A dimension is a table that leads to the right side of a join. The first row of each of its
+	// keys is not held back, because the left rows would be joined without it until the barrier.
 	st, isDimension := &p.plan.Steps[len(p.plan.Steps)-1], netting.Dimensions(p.graph)[o.Name]
 	st.New = dag.Configure(st.New, func(s *dag.StepSetup) { s.IsDimension = isDimension })
 	physical.AllowMerging(st, nil)
@@ -39,6 +41,8 @@ func (p *planner) keepCausesApart() {
 	mixed := map[int]bool{}
 	for _, r := range p.rejects {
 		for _, policy := range r.policies {
+			// The entry for NoSource serves as the reference: if any policy differs from it, the
+			// step has more than one.
 			if policy != r.policies[physical.NoSource] {
 				mixed[r.step] = true
 			}
@@ -80,7 +84,9 @@ func (p *planner) mergeRows(owner string) {
 	})
 }
 
-// keepsOneRecord reports whether o makes a table of one record for each key of a stream, such as the last.
+// keepsOneRecord reports whether o makes a table of one record for each key of a stream, such as
+// the last. That is a top that emits its rows as they are (Rows), and has only one for a key, so
+// that the key needs no number (Numbered).
 func keepsOneRecord(o *dag.OperatorNode) bool {
 	ranked := &o.Compiled.Traits.Ranked
 	return o.Op == dag.TopN && !o.In.Table && ranked.Rows && !ranked.Numbered

@@ -29,8 +29,9 @@ type rejecting struct {
 	late bool
 	// ofFunction is the policy for the errors of the step's function, if that has one of its own.
 	ofFunction *dag.ErrorPolicy
-	// leftToCopy is true in a sorted copy whose original rejects the same records. Only the
-	// original reports them, so that none becomes two dead letters.
+	// leftToCopy is true in a sorted copy, the second run of a step for readers that need the order
+	// of time, if the original step rejects the same records. Only the original reports them, so
+	// that none becomes two dead letters.
 	leftToCopy bool
 }
 
@@ -47,6 +48,8 @@ func (r *rejecting) describeVerb(o *dag.OperatorNode) {
 // refusing is a stream that reaches an output, with the policies for the records that the output's
 // topic refuses.
 type refusing struct {
+	// sink is the name of the sink. output and chain are indexes into the plan, and chain is the
+	// one in which the stream reaches the output. policies is indexed as in rejecting.
 	sink     string
 	output   int
 	chain    int
@@ -134,6 +137,7 @@ func (p *planner) dropOrFail(policy dag.Policy, source int, policies map[int32]d
 		return physical.Rejection{Policy: policy, Overridden: p.nodes[source].OnError.Policy != dag.Fail}
 	}
 
+	// List the sources whose own on_error is fail, and for whose records it still is at this step.
 	var failing []string
 	for upstream, here := range policies {
 		if upstream != physical.NoSource && here.Policy == dag.Fail && p.nodes[upstream].OnError.Policy == dag.Fail {

@@ -4,6 +4,28 @@
 // chain begins where records may move to another subtask, as after a new key. Every subtask runs
 // all chains. [NewPlan] is the entry point.
 //
+// These terms recur in the package:
+//
+//	edge        The channel from one chain to another. An exchange is an edge that sends each
+//	            record to the subtask of its key group.
+//	output      The writer of one topic.
+//	verb        What an operator does, such as filter or join. OperatorNode.Compiled has what the
+//	            verb has declared about itself, in the flags of package verb.
+//	stage       A step with state around a verb: Order sorts the input by time, and Rows stores
+//	            the results as a table.
+//	reader      A step that takes the results of another. "Behind" means downstream.
+//	change      A record of a table. It has the old and the new row of one key.
+//	lookup      A join that adds the current row of a table to each record of a stream.
+//	top         The verb that keeps the first N rows of each key.
+//	stamp       The time by which steps sort a record (its due time), and a tie-breaker (its origin).
+//	shortcut    An optimization that changes what an operator stores; see dag/shortcuts.go.
+//	backfill    The scan of a stored table that computes a new or changed reader after an edit.
+//	basic plan  The plan that release 3763dbf makes of the pipeline. Any other plan is full.
+//
+// Each physical.Step has two texts. Does describes its work, and Takes its input. Instances compare
+// both to tell whether they run the same plan, and checkpoints store in-flight records under Takes.
+// So their wording matters. ../doc.go defines the other terms.
+//
 // Example:
 //
 //	sources: {orders: {topic: orders, format: json, time: {from: at, disorder: 5s}}}

@@ -120,6 +120,8 @@ func layoutOf(graph *dag.Graph, partitions Partitions, subtasks, groups int) (la
 	if len(missing) > 0 {
 		return layout{}, fmt.Errorf("the partition count of topic %s is unknown", strings.Join(missing, ", "))
 	}
+	// A sink with a topic pattern may write topics that the graph does not name, so a new number of
+	// groups must fit those too; see sink_topics.go.
 	if groups == 0 {
 		l, err := newLayout(in, out, subtasks)
 		if err == nil && graph.HasSinkPatterns() {
@@ -142,6 +144,8 @@ func layoutOf(graph *dag.Graph, partitions Partitions, subtasks, groups int) (la
 
 // planner builds one plan.
 type planner struct {
+	// partitions has the partition count of each topic, and layout spreads the key groups over the
+	// subtasks. plan is the result so far.
 	graph      *dag.Graph
 	partitions Partitions
 	layout     layout
@@ -315,8 +319,9 @@ func (p *planner) operator(o *dag.OperatorNode) {
 		}
 	}
 	p.combine(o, in, verbValidation)
-	// A verb that computes a result for each row of a table needs a step where a backfill can
-	// enter. Edits are the fields that the verb sets or drops in its input rows.
+	// A verb that computes a result for each row of a table, as a call to a service does, needs a
+	// step where a backfill can enter. Such a verb either sets or drops fields of its input rows
+	// (Edits), or makes a table under the keys of those rows.
 	perRow := o.Compiled.Async || o.Compiled.Traits.StoresResults
 	if perRow && o.In.Table && (len(o.Edits()) > 0 || o.Compiled.MakesTable && o.Key == nil) {
 		in[0] = p.entrance(o, in[0])
@@ -475,7 +480,8 @@ func (p *planner) gather(name string, inputs []*stream, route int, ownChain bool
 	return union(moved, chain)
 }
 
-// union merges several streams of one chain.
+// union merges several streams of one chain. The result has the strictest policy of each source,
+// and a route only if all streams have the same.
 func union(inputs []*stream, chain int) *stream {
 	all := &stream{chain: chain, shape: inputs[0].shape, route: inputs[0].route, policies: map[int32]dag.ErrorPolicy{}}
 	for _, s := range inputs {

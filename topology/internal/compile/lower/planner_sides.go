@@ -36,6 +36,8 @@ func (p *planner) meet(o *dag.OperatorNode, left *stream) *stream {
 	// The optimizer may have given the join an index or a filter; see shortcut/pairs.go.
 	st.New = p.plan.Shortcuts().Pairing(o, st.New)
 	st.Lookup = p.lookupPart(o, physical.LookupJoin)
+	// A lookup can tell by Kafka timestamps whether a row has changed before or after a record, but
+	// only if each record that it gets stands for exactly one input record.
 	if st.Lookup != 0 && p.graph.PassesEachChange(o.Inputs()) {
 		st.New = dag.Configure(st.New, func(setup *dag.StepSetup) { setup.EachChange = true })
 	}

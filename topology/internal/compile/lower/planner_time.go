@@ -127,6 +127,9 @@ func (p *planner) unpack(name string, table *stream) *stream {
 // origin. With the names in front, the one from a always sorts first.
 func (p *planner) nameInput(o *dag.OperatorNode, from string, s *stream) *stream {
 	sources := !slices.ContainsFunc(o.From, func(name string) bool { return p.graph.Source(name) == nil })
+	// Names are needless with one input, or if all inputs are sources. They are also needless if
+	// nothing can sort the records, because there is no event time, or because neither o nor a
+	// later step has keyed state.
 	if len(o.From) == 1 || sources || !o.In.Timed || !o.ByKey() && !o.NeedsStamps() {
 		return s
 	}

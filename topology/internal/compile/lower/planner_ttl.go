@@ -39,9 +39,10 @@ func (p *planner) paceSteps() {
 		// have one due time.
 		paced.Merges = st.Owner.Kind == dag.OperatorOwner && merged[st.Owner.Name]
 		st.New = dag.Configure(st.New, func(s *dag.StepSetup) { s.Pace = paced })
-		// The front tells how far Kafka has been read. A step needs it to sort a backlog. If no
-		// record can be late for a step or downstream of it (Settles), the step also follows the
-		// front besides the watermark.
+		// The front tells how far Kafka has been read, and travels with the watermark; see
+		// record.Front. A step needs it to sort a backlog. If no record can be late for a step or
+		// downstream of it (Settles), the step also follows the front. It can then emit the last
+		// records of a quiet topic, which the watermark never passes.
 		physical.SetUsesFront(st, paced.TTL > 0 || paced.Settles && physical.NeedsWatermark(st) && p.hasEventTime(st))
 	}
 }
@@ -89,7 +90,10 @@ func (r *readers) target(t physical.Target) demand {
 // downstream.
 func (p *planner) paceOf(st *physical.Step, d demand) (pace.Step, demand) {
 	o := p.operatorOf(st)
-	if o != nil && st.Role == dag.RoleSide && st.Timed { // a lookup wants the current rows of its table
+	// Among the built-in joins, only the table side of a lookup has a step that gets watermarks
+	// (Timed). The lookup wants the current rows of that table, so the demands of its readers do
+	// not apply to the table.
+	if o != nil && st.Role == dag.RoleSide && st.Timed {
 		return pace.Step{}, demand{loads: true}
 	}
 	// Any other step than a verb or its sort has no needs of its own, and passes the demand on.

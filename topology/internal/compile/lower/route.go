@@ -19,6 +19,7 @@ import (
 type Partitions map[string]int
 
 const (
+	// The bounds for the number of key groups that the planner chooses.
 	minGroups = 128
 	maxGroups = 32768
 )
@@ -97,7 +98,7 @@ func list(counts []int) string {
 func (l layout) follows(n int) bool { return n%l.common == 0 }
 
 // owner returns the subtask of a key group, or of a partition of a topic that the main route
-// follows.
+// follows. Each subtask gets a contiguous range of the remainders modulo common.
 func (l layout) owner(group int) int32 { return int32(group % l.common * l.subtasks / l.common) }
 
 // main returns the route of keyed state, and of the outputs that it can follow.

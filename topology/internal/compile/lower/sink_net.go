@@ -9,10 +9,10 @@ import (
 )
 
 // With net changes, a sink writes only the last record of each key in a checkpoint: the counts 1,
-// 2, 3 become 3. The step sink.NAME.net holds those records. For a table, it has two possible
-// places. If the user asks for net changes, it sees the old rows, and drops a row that ends as it
-// began. If package netting chooses them, it comes later, and sees only new rows and tombstones. If
-// the user asks for them on a stream, planner_sinks.go or sink_sorted.go adds the step.
+// 2, 3 become 3. The step sink.NAME.net holds those records. For a table, the step has two possible
+// places. If the user asks for net changes, the step sees the old rows, and drops a row that ends
+// as it began. If package netting has chosen net changes by default, the step comes later, and sees
+// only new rows and tombstones. For a stream, planner_sinks.go or sink_sorted.go adds the step.
 //
 // A sink with AwaitsMoves also has a step that sees the old rows. A row that climbs from third to
 // second in a top is deleted and inserted again. If the sink's key is the ID of the row, the step

@@ -90,7 +90,7 @@ func (p *planner) chooseTopic(k *dag.SinkNode, from string, in *dag.SinkInput, s
 	// Instances compare their plans without the steps for the topics of a pattern. So this step
 	// must describe the encoding.
 	if k.CSV != nil {
-		does += fmt.Sprintf(", as %v %v", k.CSV, k.CSV.Columns) // a revision has no steps for the topics of a pattern
+		does += fmt.Sprintf(", as %v %v", k.CSV, k.CSV.Columns)
 	}
 	if f := k.Encoding.KeyFormat; f != "" {
 		does += ", keys as " + f

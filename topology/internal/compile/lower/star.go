@@ -25,9 +25,8 @@ import (
 // Each dimension enters its join through the usual step, such as a.right. Package runtime/star
 // explains the protocol.
 
-// inStar is appended to the descriptions of the input and the work of a star's steps with state.
-// Their in-flight records are stored under the first of those, and must not be given to a join that
-// runs outside a star.
+// inStar is appended to Takes and Does of a star's steps with state. Checkpoints store in-flight
+// records under Takes, so those of a star are never given to a join that runs outside one.
 const inStar = " in a star"
 
 // star adds the steps of all joins of a star. The steps of their inputs must have been added

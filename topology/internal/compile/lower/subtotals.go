@@ -12,8 +12,9 @@ import (
 // shortcut/subtotals.go. This file builds the step from the UNNEST and the combiner of the window
 // behind it.
 //
-// dag.Subtotals apply only with aligned checkpoints. Otherwise a checkpoint could hold partial results
-// and copies without numbers, which an edited window cannot use.
+// The rule also turns off the step that numbers the copies of each row. Both changes apply only
+// with aligned checkpoints. An unaligned checkpoint could store partial results and unnumbered
+// copies as in-flight records, which an edited window cannot use.
 //
 // ../doc.go defines "shortcut".
 

@@ -56,6 +56,7 @@ func (p *planner) sinkStream(k *dag.SinkNode, from string, key *dag.KeyChange) *
 	if v == dag.ValidateNone || !p.full {
 		return s
 	}
+	// The first sink of the stream adds the step, and later sinks find it in p.streams.
 	name = from + ".validate"
 	if p.streams[name] == nil {
 		scope := expression.NewScope(s.shape)
