@@ -27,12 +27,20 @@
 //	layout          The description of the state that a checkpoint stores; see [Layout].
 //	form            The version of the stored bytes. The operator writes form 3, and a restore
 //	                converts the forms 1 and 2 of earlier releases.
+//	Kept, Last      The two times in the header of an entry with a TTL (expiry.Use). Last is the
+//	                greatest time of the key's records, and decides whether the next record starts
+//	                the key again. The TTL for removing the entry runs from Kept, which may be later.
 //	horizon         A threshold for each key group. An entry that was last used before it counts
 //	                as absent, and the state store drops it later. This saves a timer for each key.
 //	mark            The stored time and horizon of one key group.
 //	undated         Without a time. A key is undated while none of its records has had a Kafka
 //	                timestamp, and does not expire in that time.
 //	pending row     With emit: on_checkpoint, a changed result that waits for the next barrier.
+//	held row        A result that is put off because nothing downstream needs each row of its key;
+//	                see merging.go.
+//	partial result  Several records of one key, combined before they reach the subtask of that key;
+//	                see combiner.go.
+//	edit            A change of the pipeline file, after which the job restores its stored state.
 //	final row       A result that can no longer change, because its key has expired. With final or
 //	                final_at, the operator tells its readers so, and they free their state too.
 package aggregate
@@ -62,7 +70,7 @@ type Table interface {
 	Changed(group record.KeyGroup, f func(key, value []byte) error) error
 }
 
-// Column is one result.
+// Column is one call of an aggregate function, and the name of its result.
 type Column struct {
 	Name     string
 	Function Function
@@ -152,7 +160,8 @@ type Operator struct {
 	expiring *expiring
 }
 
-// New returns the operator.
+// New returns the operator for one subtask without the compiler, so it supports neither formulas nor
+// final rows. A compiled pipeline builds its operator in compileVerb.
 func New(o Options) (*Operator, error) {
 	var columns accumulate.Columns
 	for _, c := range o.Columns {
@@ -186,8 +195,8 @@ func (o Operator) Process(b *record.Batch) error {
 	return err
 }
 
-// Part processes the first records of b, and returns the others. It is another name for
-// ProcessPart.
+// Part processes the first records of b, and returns the others. bytes is the approximate limit for
+// the size of the results. Part is another name for ProcessPart.
 func (o Operator) Part(b *record.Batch, bytes int) (rest []record.Record, err error) {
 	if o.expiring != nil {
 		return o.expiring.ProcessPart(b, bytes)
@@ -213,8 +222,10 @@ func (o *Operator) Advance(w record.Watermark, b *record.Batch) (verb.Progress, 
 	return verb.Progress{Watermark: w}, nil
 }
 
-// Barrier lets the store drop expired keys. It first emits the rows that have been put off: with
-// OnCheckpoint, those of all keys that changed since the last barrier.
+// Barrier emits the rows that have been put off: the held ones, and with OnCheckpoint those of all
+// keys that changed since the last barrier. It emits them in chunks, and must be called again while
+// more is true. After the last chunk, it advances the clock of a TTL by processing time, and lets
+// the store drop expired keys.
 func (o *Operator) Barrier(n record.CheckpointID, b *record.Batch) (more bool, err error) {
 	if o.expiring != nil {
 		return o.expiring.Barrier(n, b)

@@ -47,7 +47,9 @@ func (f *fold) Ahead(records []record.Record) int {
 }
 
 // fetchDistinct prefetches the entries of the values that count_distinct will see. Their arguments
-// are thus evaluated twice, which costs less than single lookups beyond the cache.
+// are thus evaluated twice, which costs less than single lookups beyond the cache. It skips the
+// records whose arguments Apply does not evaluate: those without a key, tombstones, and partial
+// results.
 func (f *fold) fetchDistinct(records []record.Record) {
 	for i := range records {
 		if r := &records[i]; r.Key != nil && r.Value != nil && r.Side != record.PartialSide {

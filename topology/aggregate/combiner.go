@@ -13,9 +13,12 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// This file has both ends of the option pre_aggregate: folder combines records of one key into a
+// partial result, and fold.merge adds that result to the state of the key.
+//
 // A sum refuses the value with which it would overflow, so the order of the values matters. A partial
-// result therefore lists the terms that can still change each column, and the aggregate adds them one
-// by one.
+// result therefore has no subtotal. It lists the terms of each column, which are the argument values
+// that can still change the column, and the aggregate adds them one by one.
 //
 // For each column, a partial result has a count (uvarint), the length of the terms (uvarint), and
 // the terms. Only a count column has a count above 0. A term is what row.Value.PutFixed writes,
@@ -71,7 +74,7 @@ type partialColumn struct {
 	function Function
 	count    uint64
 	terms    []byte
-	// best is the only term of min or max.
+	// best is the only term of min or max, and order compares new values with it.
 	best  row.Value
 	order accumulate.Order
 }
@@ -178,6 +181,7 @@ func (f *fold) addPartial(acc, partial []byte) (_ []byte, err error) {
 	for i := range f.layout.Fields {
 		count, n := binary.Uvarint(partial)
 		size, m := binary.Uvarint(partial[max(n, 0):])
+		// The count or the length is not a valid uvarint, or the terms would end beyond the data.
 		if n <= 0 || m <= 0 || size > uint64(len(partial)-n-m) {
 			return nil, errCorruptPartial
 		}

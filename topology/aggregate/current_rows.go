@@ -93,6 +93,7 @@ func (l *Layout) currentRows(
 				return nil
 			}
 			entry, exists, err := live.Value(e.Table, e.Group, e.Key, e.Value)
+			// Neither an expired key nor a mark or a queued item has a row.
 			if err != nil || !exists || e.Table != valuesTable {
 				return err
 			}

@@ -8,6 +8,9 @@ import (
 	"github.com/weirstream/weir/topology/step"
 )
 
+// With emit: on_checkpoint, a record only changes the entry of its key. This file emits the rows at
+// the barrier, one for each key that the state store lists as changed.
+
 // emitted and emittedBytes are the number of rows and the approximate size at which a chunk of a
 // barrier's output ends. A key group is never split.
 const emitted, emittedBytes = 2048, 1 << 20
@@ -65,7 +68,8 @@ func (f *fold) emitGroup(group record.KeyGroup, b *record.Batch) error {
 }
 
 // changedRow returns the result of a key for emit: on_checkpoint. It reports false if the row has
-// gone to on_error.
+// gone to on_error. The result does not come from one input record, so its offset, partition and
+// source are -1.
 func (f *fold) changedRow(
 	b *record.Batch, group record.KeyGroup, key, entry []byte,
 ) (r record.Record, ok bool, err error) {

@@ -21,6 +21,11 @@ import (
 //
 // The option final_at gives each key a fixed end instead, such as the end of its day. It uses the
 // same code: the TTL is one millisecond, and each record counts as if it came just before that end.
+//
+// An input without event time (ctx.Timed is false) has no watermark. Package keyed then estimates
+// one from the Kafka timestamps, and records can still arrive with times before that estimate.
+// A keyed.Call is the processing of one record or timer: it has the key and the time, and takes the
+// results.
 
 // expiring is the operator with a TTL by event time, or with final_at. The embedded keyed.Operator
 // orders the records and the timers, and calls Record and Timer for them.
@@ -69,7 +74,8 @@ func (e *expiring) Advance(w record.Watermark, b *record.Batch) (verb.Progress, 
 	return p, err
 }
 
-// Barrier implements verb.Operator. The store may drop a key only after its pending row is emitted.
+// Barrier implements verb.Operator. It emits the pending rows before it stores the horizon, because
+// the store may drop a key only after its pending row is emitted.
 func (e *expiring) Barrier(n record.CheckpointID, b *record.Batch) (more bool, err error) {
 	if more, err := e.fold.emitChanged(b); more || err != nil {
 		return more, err
@@ -115,7 +121,7 @@ func (e *expiring) Record(c *keyed.Call, r *record.Record) error {
 	if c.Time >= e.ended { // a delayed record must not find the distinct values of an earlier row
 		e.fold.horizon.Pass(e.ended)
 	}
-	c.NoteUse()
+	c.NoteUse() // lets the horizon wait for the partition whose event times lag most
 	e.fold.horizon.Begin(c)
 	entry, err := e.renew(c, at)
 	if err != nil {
@@ -173,14 +179,17 @@ func (e *expiring) renew(c *keyed.Call, at int64) ([]byte, error) {
 
 	was := expiry.ReadUse(entry)
 	expired := found && f.horizon.Expired(c.Group, was, at)
-	if found && !expired && was.Dated() {
+	if found && !expired && was.Dated() { // the key is alive, and its TTL is running already
 		f.horizon.NextUse(c, was, at).Put(entry)
 		return entry, nil
 	}
 
 	use := f.horizon.FirstUse(c, at)
 	switch {
-	case !found: // a key that was stored without a timer has left the store unannounced
+	case !found:
+		// The key is usually new. But it may have been stored without a timer, and dropped without
+		// the readers being told. If rows become final, any earlier row of the key is therefore
+		// declared final first.
 		err = e.end(c, nil)
 	case expired:
 		entry, err = e.restart(c, entry)
@@ -213,6 +222,7 @@ func (e *expiring) restart(c *keyed.Call, entry []byte) ([]byte, error) {
 // end emits the last results of a key: its pending row if it has one, and then, if rows become
 // final, the message that says so. entry is nil if the store no longer has the key.
 func (e *expiring) end(c *keyed.Call, entry []byte) error {
+	// The distinct values of the key must expire with it, even if the horizon lags; see expiring.ended.
 	if entry != nil && len(e.fold.seen) > 0 && e.ctx.Timed && e.CountsBothTimes() {
 		e.ended = max(e.ended, e.fold.ttl.Removal(expiry.ReadUse(entry).Kept)+1)
 	}
@@ -240,7 +250,7 @@ func (e *expiring) Timer(c *keyed.Call, tag []byte) error {
 	}
 
 	f := e.fold
-	if !f.layout.Final { // the timer is from before an edit
+	if !f.layout.Final { // an edit has removed final or final_at since the timer was set
 		return nil
 	}
 	entry, found, err := f.get(c.Group, c.Key)

@@ -23,6 +23,10 @@ const (
 // Fits tells whether the accumulator of the stored field f can continue as that of another field,
 // which is from the new pipeline. It compares their functions, types and parameters, but not their
 // arguments.
+//
+// Decimals (fitsDecimal) and functions such as percentile (fitsSummary) have rules of their own.
+// Otherwise, a count or an avg has the same accumulator for every type. The remaining functions
+// always fit a type that has all values of the stored one: any, or float after int.
 func (f Field) Fits(now Field) Fit {
 	function, known := Parse(f.Function)
 	if !known || f.Function != now.Function {

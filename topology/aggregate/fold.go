@@ -27,7 +27,8 @@ type fold struct {
 	arguments    *accumulate.Arguments
 	accumulators *accumulate.Accumulators
 	rows         rowMaker
-	// onlyCounts is true for a single count() with a row for every record.
+	// onlyCounts is true for a single count() without a formula and without emit: on_checkpoint.
+	// Such an aggregate evaluates no argument, and countOne makes its row.
 	onlyCounts bool
 	// horizon removes the keys whose TTL has ended, and is nil without a TTL. uptime advances it if
 	// the TTL counts processing time, and is nil otherwise.
@@ -52,7 +53,9 @@ type fold struct {
 	held *netchange.Batch
 	// emitting is the key group whose rows a barrier emits next.
 	emitting record.KeyGroup
-	scratch  struct {
+	// scratch is memory that is reused: for the key of a distinct value, for an entry whose size
+	// changes, and for the list of fields in addDistinct.
+	scratch struct {
 		key, entry []byte
 		fields     []int
 	}

@@ -127,6 +127,7 @@ func (f formerField) textSize(slot []byte) uint64 {
 func (f formerField) convert(acc, slot, text []byte) (_ []byte, err error) {
 	switch {
 	case f.function.counts(), f.function.isSummary() && len(text) == 0, f.function == Avg && readInt(slot) == 0:
+		// There is no value to copy: the field is only a count, or has not had a value yet.
 	case f.function.isSummary():
 		acc, err = f.to.Replace(acc, f.column, text)
 	case f.hasFloatTotal(slot) && len(text) == 0:

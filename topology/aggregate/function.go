@@ -8,7 +8,7 @@ import (
 // Function folds the values of a key into one.
 type Function uint8
 
-// The functions.
+// The functions. Package accumulate defines and computes them.
 const (
 	Count          = Function(accumulate.Count)
 	Sum            = Function(accumulate.Sum)
@@ -52,10 +52,12 @@ func (f Function) Accepts(t row.Type) (ok bool, want string) {
 	return accumulate.Function(f).Accepts(t)
 }
 
+// countSize is the number of bytes of a stored count.
 const countSize = 8
 
 // counts reports whether the accumulator is only a count.
 func (f Function) counts() bool { return f == Count || f == CountDistinct }
 
 // isSummary reports whether the accumulator is more than a count, a total or one of the arguments.
+// It relies on the order of the constants in package accumulate.
 func (f Function) isSummary() bool { return f >= ApproxDistinct }

@@ -7,6 +7,7 @@ import (
 	"github.com/weirstream/weir/topology/internal/runtime/expiry"
 )
 
+// timeSize is the number of bytes of a stored time, which is in Unix milliseconds and big endian.
 const timeSize = 8
 
 // header describes the bytes before the accumulators of an entry; see Layout.
@@ -41,7 +42,8 @@ func (l *Layout) header() header {
 	return h
 }
 
-// use returns the times of an entry with a TTL. The earlier forms have one time for both.
+// use returns the times of an entry with a TTL. Forms 1 and 2 store only one time, which then
+// serves as both Kept and Last.
 func (h *header) use(entry []byte) expiry.Use {
 	return expiry.Use{Kept: readInt(entry), Last: readInt(entry[h.useSize-timeSize:])}
 }

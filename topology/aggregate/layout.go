@@ -58,7 +58,8 @@ func (l *Layout) SecondForm() verb.State {
 	return &second
 }
 
-// SumsFloats reports whether a field may have a float as its total. l may be nil.
+// SumsFloats reports whether a field may have a float as its total. That holds for an avg of any type
+// but decimal, and for a sum of any type but decimal and int. l may be nil.
 func (l *Layout) SumsFloats() bool {
 	return l != nil && slices.ContainsFunc(l.Fields, func(f Field) bool {
 		return !f.isDecimal() && (f.Function == Avg.String() || f.Function == Sum.String() && f.Type != row.Int.String())
@@ -87,7 +88,8 @@ func (f Field) isDistinct() bool { return accumulate.Field(f).Distinct() }
 
 func (f Field) isDecimal() bool { return f.Type == row.Decimal.String() }
 
-// LayoutOf describes the state of columns.
+// LayoutOf describes the state of columns, in form 3. onCheckpoint stands for emit: on_checkpoint,
+// and life is nil without a TTL.
 func LayoutOf(columns []Column, onCheckpoint bool, life *Lifetime) *Layout {
 	l := &Layout{Form: thirdForm, Time: onCheckpoint, Life: life}
 	for _, c := range columns {

@@ -32,7 +32,8 @@ func (f *fold) addAndHold(b *record.Batch, group record.KeyGroup, r *record.Reco
 	return step.Fatal(f.held.Hold(r))
 }
 
-// release appends held results to b, until done reports true or they have the given size.
+// release appends held results to b, until done reports true, their values have the given size in
+// bytes, or their number reaches the constant emitted.
 func (f *fold) release(b *record.Batch, bytes int, done func() bool) error {
 	for count := 0; count < emitted && bytes > 0 && !done(); count++ {
 		if err := f.held.Release(b); err != nil {
@@ -72,8 +73,9 @@ func (f *fold) complete(b *record.Batch, r *record.Record) error {
 	return nil
 }
 
-// mergingPart is Operator.Part for an operator that merges. While results of earlier records exceed
-// the memory, it takes no further record, unless the caller needs all of them processed.
+// mergingPart is Operator.Part for an operator that holds results. While the held results exceed
+// their memory limit, it only releases some, and takes no further record. The exception is Process,
+// which passes math.MaxInt as bytes because it needs all records processed.
 func (o Operator) mergingPart(b *record.Batch, bytes int) (rest []record.Record, err error) {
 	held, room := o.fold.held, bytes
 	if held.IsFull() && bytes < math.MaxInt {

@@ -23,6 +23,7 @@ const valuesTable = "values"
 
 // Migration turns state of one layout into that of another. One goroutine uses it.
 type Migration struct {
+	// from is the stored layout, and to is that of the new pipeline.
 	from, to *Layout
 	// since is the time of last use for the entries whose stored time is missing or unusable: they
 	// gain a TTL, or it switches between event time and processing time.
@@ -87,6 +88,8 @@ func (m *Migration) Clock() (table string, value []byte) {
 // until the next call. A value that does not fit the new type of its field is an error. Entries
 // must arrive in table order, as from statestore.Walk, so that the clocks come first.
 func (m *Migration) Value(table string, group record.KeyGroup, key, value []byte) ([]byte, bool, error) {
+	// Timers and waiting records are kept only for a TTL by event time or final_at. A mark is kept
+	// only if the new TTL counts the same kind of time.
 	if table == queue.Name {
 		return value, m.to.Life.counts(EventTime), nil
 	}

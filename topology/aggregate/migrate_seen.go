@@ -19,7 +19,8 @@ type seenMigration struct {
 	// union is nil unless the tables of the fields become one.
 	union *union
 	// bits is the new value of the last entry, without its times, and tables has the tables that
-	// get it. key is scratch memory.
+	// get it. key is scratch memory for a key in the union: the key group (4 bytes, big endian), and
+	// then the key of the entry.
 	bits, key []byte
 	tables    []string
 }
@@ -66,7 +67,8 @@ func (m *seenMigration) entry(e verb.Entry) (bits []byte, keep bool, err error) 
 	return nil, false, m.union.add(unionEntry{m.key, m.bits})
 }
 
-// targets implements verb.Migration.Targets.
+// targets implements verb.Migration.Targets. It returns the tables that receive the distinct value
+// that entry has last migrated, or nil for any other entry, which stays in its table.
 func (m *seenMigration) targets(table string) []string {
 	if !isSeenTable(table) {
 		return nil

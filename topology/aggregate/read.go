@@ -5,6 +5,8 @@ import (
 	"time"
 )
 
+// The methods here read stored entries without a running operator, as "weir state" does.
+
 // ValuesTable is the table that has an entry for each key.
 const ValuesTable = valuesTable
 
@@ -45,8 +47,9 @@ func (l *Layout) Clock() string {
 	return clockTable
 }
 
-// Over reports whether value has expired. clock is its key group's entry in the table that Clock
-// names, and may be nil.
+// Over reports whether the entry value has expired by processing time. clock is its key group's
+// entry in the table that Clock names. It may be nil, and the result is then false. clock begins with
+// the time of the key group, and value with the time from which its TTL runs.
 func (l *Layout) Over(value, clock []byte) bool {
 	return len(clock) >= timeSize && len(value) >= timeSize && readInt(clock)-readInt(value) >= l.Life.TTL.Milliseconds()
 }

@@ -15,12 +15,16 @@ type rowMaker struct {
 	accumulators *accumulate.Accumulators
 	// formulas is nil if the results of the accumulators are the fields of schema.
 	formulas *accumulate.Evaluator
-	// wanted lists the results that are computed, and unread the fields that stay null.
+	// unread has the indexes of the fields in schema that nothing downstream reads, which stay null.
+	// wanted has the indexes of the accumulators whose results are computed. With formulas, those
+	// are all of them, because a formula may use any.
 	wanted, unread []int
-	results        []row.Value
-	buf            []byte
+	// results has one value for each accumulator. It and buf are reused for each row.
+	results []row.Value
+	buf     []byte
 }
 
+// newRowMaker returns a rowMaker for rows of schema. results is the number of calls in a.
 func newRowMaker(schema row.Schema, a *accumulate.Accumulators, results int, formulas *accumulate.Evaluator) rowMaker {
 	m := rowMaker{schema: schema, accumulators: a, formulas: formulas, results: make([]row.Value, results)}
 	for i, column := range schema.Columns {
@@ -36,7 +40,7 @@ func newRowMaker(schema row.Schema, a *accumulate.Accumulators, results int, for
 	return m
 }
 
-// row builds a row in the memory of b.
+// row builds the result row for the accumulator acc, in the memory of b.
 func (m *rowMaker) row(b *record.Batch, acc []byte) ([]byte, error) {
 	if err := m.accumulators.ResultsOf(acc, m.wanted, m.results); err != nil {
 		return nil, err

@@ -86,10 +86,12 @@ func (p *seenPlace) set(bits []byte) { bits[p.at] |= p.mask }
 // seenField is a distinct field of a running operator.
 type seenField struct {
 	seenPlace
-	store  verb.Table
+	store verb.Table
+	// column is the index of the field in Layout.Fields and in fold.args.
 	column int
-	// counts is true for count_distinct. canonical is true if the argument writes its values in
-	// canonical form. Two fields share the entry of a value only if they agree in that.
+	// counts is true for count_distinct. canonical is true if the argument follows the current key
+	// form, and false if it keeps that of an earlier release. The forms may encode a value
+	// differently, so two fields share a lookup only if they have the same one.
 	counts, canonical bool
 }
 
@@ -156,6 +158,7 @@ func (f *fold) addValue(fields []int, group record.KeyGroup, key, entry []byte) 
 	others = fields[:0]
 	for _, i := range fields {
 		s := &f.seen[i]
+		// A field needs a lookup of its own if it has another table, value or key form.
 		if s != first && (!f.layout.Shared || f.args[s.column] != v || s.canonical != first.canonical) {
 			others = append(others, i)
 			continue

@@ -10,6 +10,9 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// This file makes Layout a verb.State. It lists the tables of the state, shows their entries, and
+// tells whether stored state can continue after an edit.
+
 // queue describes the table of timers and waiting records. Only an aggregate with a TTL by event
 // time or with final_at stores any. Another one can get records there from a restore; see
 // draining.go.
@@ -29,6 +32,8 @@ func (l *Layout) Tables() []verb.TableSpec {
 		tables = append(tables, verb.TableSpec{Name: l.Life.table(), Keys: verb.GroupKey, Merge: Earlier, Unchecked: true})
 	}
 
+	// "weir state" shows the queue only with a TTL by event time or with final_at. Even then, the
+	// queue is usually empty (Occasional) unless each key has a timer.
 	waiting := queue
 	waiting.Hidden, waiting.Occasional = !l.Life.counts(EventTime), !l.Final
 	return append(tables, waiting)
@@ -76,7 +81,8 @@ func (l *Layout) Compare(stored verb.State) verb.Comparison {
 	return c
 }
 
-// start returns m in the form that a restore runs. Its arguments are those of Since.
+// start returns m as the callbacks that a restore runs. stored is when the state was stored, and the
+// second argument is the current time; see Since.
 func (m *Migration) start(stored, now time.Time) verb.Migration {
 	m.Since(stored, now)
 	started := verb.Migration{

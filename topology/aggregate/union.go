@@ -26,13 +26,18 @@ const (
 // union combines the bits of entries with equal keys. The entries may come in any order.
 type union struct {
 	// dir has the temporary files. It is empty for the system's directory.
-	dir          string
+	dir string
+	// bits has the entries in memory, by key, and bytes is their approximate size. It takes no new
+	// key once bytes has reached limit.
 	limit, bytes int
 	bits         map[string][]byte
-	seed         maphash.Seed
-	files        [unionFiles]*unionFile
+	// seed is for the hash that picks the file of a key. A file is nil until it gets an entry.
+	seed  maphash.Seed
+	files [unionFiles]*unionFile
 }
 
+// unionEntry is one distinct value. Bits has a bit for each distinct field, which is set if the field
+// has seen the value. The struct's fields are exported for gob.
 type unionEntry struct{ Key, Bits []byte }
 
 type unionFile struct {
@@ -45,7 +50,9 @@ func newUnion(dir string, limit int) *union {
 	return &union{dir: dir, limit: limit, bits: map[string][]byte{}, seed: maphash.MakeSeed()}
 }
 
-// add copies e. All entries have the same number of bits.
+// add combines e with the entry for its key in memory. A new key stays in memory while there is room,
+// and otherwise goes to a file. add keeps no reference to e. All entries must have the same number of
+// bits.
 func (u *union) add(e unionEntry) (err error) {
 	if bits, found := u.bits[string(e.Key)]; found {
 		for i := range bits {

@@ -14,8 +14,9 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// Verb returns the definition of the verb aggregate. Its keys are changeable because Layout.Compare
-// judges them.
+// Verb returns the definition of the verb aggregate. The compiler refuses an edit to an option of a
+// verb with state unless that option is marked Changeable. The options here can have that mark,
+// because Layout.Compare decides what such an edit does to the state.
 func Verb() verb.Verb {
 	return verb.Verb{
 		Property: verb.Property{
@@ -79,6 +80,7 @@ func compileVerb(c *verb.Compiler) verb.Compiled {
 	compiled.WithFormulas = withFormulas(layout, results)
 	// Each row replaces the previous one of its key (Supersedes).
 	compiled.Supersedes, compiled.Traits.Pace = true, paceOf(shared, layout)
+	// With Arrival, records with event time are processed as they come instead of being sorted.
 	compiled.Arrival = !ordering.OnDemand(c.Args.Items) && ordering.OnArrival(c)
 	if compiled.Arrival {
 		compiled.Does += ", on arrival"
@@ -98,7 +100,7 @@ func compileVerb(c *verb.Compiler) verb.Compiled {
 		if layout.Life.counts(EventTime) {
 			return newExpiring(f, ttl.Deadline(ctx))
 		}
-		if ctx.Merges {
+		if ctx.Merges { // nothing downstream needs each row of a key; see merging.go
 			f.held = netchange.NewBatch(ctx.Sources, tables.MergeLimit(f.table))
 		}
 		return withLeftovers(ctx, newOperator(f))
