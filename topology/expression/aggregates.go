@@ -17,9 +17,10 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
-// expr cannot parse sum(amount) / count(), because its own count needs a list. The calls of aggregate
-// functions are therefore found among the tokens, and replaced by names. The exported names of this
-// file are for Weir's compiler.
+// This file compiles formulas, which are expressions over the results of aggregate functions. expr
+// cannot parse sum(amount) / count(), because its own count needs a list. The calls of aggregate
+// functions are therefore found among the tokens, and replaced by the names _0, _1 and so on. The
+// exported names of this file are for Weir's compiler.
 
 // CallSite locates a call in a source text, in bytes.
 type CallSite struct {
@@ -41,11 +42,11 @@ func FindCalls(source string, wanted func(CallSite) bool) (calls []CallSite) {
 	if err != nil {
 		return nil
 	}
-	var offsets []int // of each character
+	var offsets []int // the byte offset of each character, since the lexer counts characters
 	for at := range source {
 		offsets = append(offsets, at)
 	}
-	var open []CallSite // a bracket that starts no call has no Name
+	var open []CallSite // the unclosed brackets; one that starts no call has no Name
 	for i, t := range tokens {
 		switch {
 		case t.Is(lexer.Bracket, "(") && endsWithCallee(tokens[:i]):
@@ -60,6 +61,7 @@ func FindCalls(source string, wanted func(CallSite) bool) (calls []CallSite) {
 			c := open[len(open)-1]
 			open, c.End = open[:len(open)-1], offsets[t.From]+1
 			if c.Name != "" && t.Value == ")" && wanted(c) {
+				// The calls that were found inside c have closed before it. c replaces them.
 				inner, _ := slices.BinarySearchFunc(calls, c, func(a, b CallSite) int { return a.Start - b.Start })
 				calls = append(calls[:inner], c)
 			}
@@ -114,13 +116,16 @@ func NewAggregateScope(columns row.Schema) *Scope {
 	s := NewScope(format.Shape{Format: format.Row, Fields: columns})
 	s.shape.Types.Value = scalar.OfColumns(columns.Columns, nil)
 	s.SkipSecrets()
-	s.CompareAsTimes(func(Comparison) bool { return true }) // no release has formulas
+	// The release that compares times as text had no formulas, so all times can be compared as
+	// times; see time_types.go.
+	s.CompareAsTimes(func(Comparison) bool { return true })
 	return s
 }
 
 // CompileOverAggregates compiles an expression that contains aggregate calls, such as sum(a) /
 // count(). s must come from NewAggregateScope. The program reads the result of each call from its
-// column. It may read the other columns, and nothing else.
+// column. It may read the other columns, and nothing else. Each call is replaced by the name of its
+// column and padded with spaces, so that an error has its position in source.
 func (s *Scope) CompileOverAggregates(source string, calls []AggregateCall) (*Program, error) {
 	var text []rune
 	replaced, from := map[int]bool{}, 0
@@ -157,8 +162,10 @@ func blank(text string) string {
 	}, text)
 }
 
-// outsideAggregates returns a function that tells what is wrong with a node around the calls. replaced
-// has the positions of the names that stand for the calls.
+// outsideAggregates returns a function that tells what is wrong with a node around the calls.
+// replaced has the positions of the names that stand for the calls. Any other name is an error,
+// unless it is a function, a variable of let, or one of the further columns of the scope. The
+// function returns "" for a valid node.
 func (s *Scope) outsideAggregates(root ast.Node, calls []AggregateCall, replaced map[int]bool) func(ast.Node) string {
 	callees, known := map[ast.Node]bool{}, map[string]bool{}
 	for _, c := range s.shape.Fields.Columns[len(calls):] {
@@ -182,6 +189,9 @@ func (s *Scope) outsideAggregates(root ast.Node, calls []AggregateCall, replaced
 	}
 }
 
+// variableInAggregate returns a message if n declares a variable whose name an aggregate call reads,
+// and otherwise "". The argument of that call is evaluated separately, where the variable does not
+// exist.
 func variableInAggregate(n ast.Node, calls []AggregateCall) string {
 	let, ok := n.(*ast.VariableDeclaratorNode)
 	if ok && slices.ContainsFunc(calls, func(c AggregateCall) bool { return slices.Contains(c.Reads, let.Name) }) {
@@ -191,6 +201,7 @@ func variableInAggregate(n ast.Node, calls []AggregateCall) string {
 	return ""
 }
 
+// impureCall returns a message if n calls now() or reads a secret, and otherwise "".
 func impureCall(n ast.Node) string {
 	if name, _ := callee(n); name == "now" || isSecret(name) {
 		return name + "() cannot be used outside an aggregate function; use it in a map after this operator"

@@ -53,10 +53,13 @@ func (s *Scope) setCode(p *Program, code *typed.Code) {
 	for _, c := range columns {
 		s.setReader(c, s.reader(c))
 	}
+	// The expression is only the name of a top-level field, so a step may copy that field unparsed.
 	if c, ok := code.Root.(scalar.Column); ok && !code.Machine && c.Kind == scalar.Field && len(c.Path) == 1 {
 		code.Copies = &c
 	}
 	p.code = code
+	// Only these programs get a number, and so make Eval try the instructions. For a simple constant
+	// or a top-level name, the general path returns the value directly.
 	if _, isCall := code.Root.(scalar.Call); isCall || code.Machine || slices.ContainsFunc(columns, isNested) {
 		s.programs++
 		p.number = s.programs
@@ -99,7 +102,9 @@ func patchedLeaf(n ast.Node) scalar.Node {
 	return nil
 }
 
-// generalOperation implements typed.Code.General.
+// generalOperation implements typed.Code.General. It returns the definition of the operator or
+// function fn with n arguments, or nil if there is none here. fn is a name from lower.go, where
+// "weir." marks a function of Weir and "expr." one of expr.
 func generalOperation(fn string, n int) typed.Operation {
 	switch name, isFunction := strings.CutPrefix(fn, "weir."); {
 	case isFunction:

@@ -10,10 +10,11 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
-// These functions work around three problems in expr. It infers int for min(1, x), and compares the
-// result as an int whatever its value. In a list of strings, it looks up a missing value as "", and
-// rejects a number.
+// These functions work around three problems in the comparisons of expr. It infers int for min(1, x),
+// and compares the result as an int whatever its value. For x in ["a", "b"], it looks up a missing x
+// as "". It also fails there if x is a number, although the result should be false.
 
+// These are the names under which the machine calls operate, among and within.
 const operateName, amongName, withinName = "$operate", "$among", "$within"
 
 // compareAll rewrites comparisons for expr's VM. It calls operate where a value may differ from its
@@ -53,7 +54,8 @@ func within(params ...any) (any, error) {
 	return v.Go(), err
 }
 
-// isWithin reports whether v is one of the ints of a range. Floats that are whole count as such.
+// isWithin reports whether v is one of the ints from least to most, both included. A float or a
+// decimal without a fraction counts as an int. Any other bound is an error.
 func isWithin(v, least, most row.Value) (row.Value, error) {
 	whole := func(v row.Value) bool {
 		if v.Kind() == row.IsDecimal {
@@ -96,7 +98,8 @@ func among(params ...any) (any, error) {
 	return false, nil
 }
 
-// plainly holds expr's own implementations of the operators that checked does not handle.
+// plainly holds expr's own implementations of the comparisons, / and %. The operators +, - and * go
+// through the function checked in overflow.go instead.
 var plainly = map[string]func(l, r any) any{
 	"==": func(l, r any) any { return runtime.Equal(l, r) },
 	"!=": func(l, r any) any { return !runtime.Equal(l, r) },
@@ -122,7 +125,8 @@ func operate(params ...any) (any, error) {
 	return plainly[operator](floats(l), floats(r)), nil
 }
 
-// operateOnValues applies the definition of an operator.
+// operateOnValues applies Weir's definition of an operator (operators.go) to two values of the
+// machine.
 func operateOnValues(operator string, l, r any) (any, error) {
 	x, err := row.FromGo(l)
 	if err != nil {

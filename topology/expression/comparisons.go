@@ -7,7 +7,9 @@ import (
 	"github.com/expr-lang/expr/parser"
 )
 
-// Comparison compares a field with a string constant or with another field.
+// Comparison describes a part of an expression that compares a field with a string constant or with
+// another field, such as day >= "2026-01-01". Scope.CompareAsTimes uses it to select the comparisons
+// that treat their operands as times.
 type Comparison struct {
 	// Path and OtherPath are names with dots between them. Either OtherPath or Constant is empty.
 	Path, OtherPath, Constant string

@@ -11,6 +11,12 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
+// This file has the arithmetic and the rounding of decimals at run time. A decimal is held as its
+// digits in text form, on which package decimal calculates. decimal_types.go decides at compile time
+// which parts of an expression are decimals.
+
+// These are the internal names of decimal(x), of the function exact, of round(x, places) and of
+// roundHalfEven(x, places).
 const decimalName, exactName, halfUpName, halfEvenName = "$decimal", "$exact", "$round", "$roundHalfEven"
 
 // valueFunctions are the functions that package typed and the virtual machine of the library expr
@@ -30,7 +36,7 @@ var valueFunctions = map[string]func(x, y row.Value) (row.Value, error){
 	timePrefix + "in": amongTimes(),
 }
 
-// rounding returns the function called name.
+// rounding returns a function that rounds in the given mode. Its errors begin with name.
 func rounding(name string, mode decimal.Rounding) func(x, places row.Value) (row.Value, error) {
 	return func(x, places row.Value) (row.Value, error) {
 		v, err := round(x, places, mode)
@@ -52,6 +58,7 @@ func exact(x, _ row.Value) (row.Value, error) {
 // boxed adapts one of valueFunctions to expr's virtual machine, which passes Go values.
 func boxed(name string) func(params ...any) (any, error) {
 	return func(params ...any) (any, error) {
+		// exact leaves anything but a number unchanged, so such a value needs no conversion.
 		if name == exactName && !isGoNumber(params[0]) {
 			return params[0], nil
 		}
@@ -154,7 +161,7 @@ func decimalFunction(name string, arguments []any) (row.Value, error) {
 		return slices.MaxFunc(numbers, row.Value.Order), nil
 	case "mean":
 		return mean(numbers)
-	case "median":
+	case "median": // the mean of the middle number, or of the middle two
 		slices.SortStableFunc(numbers, row.Value.Order)
 		return mean(numbers[(len(numbers)-1)/2 : len(numbers)/2+1])
 	case "**":
@@ -163,6 +170,8 @@ func decimalFunction(name string, arguments []any) (row.Value, error) {
 	return decimalUnary(name, numbers[0])
 }
 
+// decimalUnary applies a sign or a function of one argument to the decimal x. round rounds a half
+// away from zero, and int cuts off the fraction.
 func decimalUnary(name string, x row.Value) (row.Value, error) {
 	zero := row.OfInt(0)
 	switch name {

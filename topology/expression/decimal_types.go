@@ -20,8 +20,10 @@ type decimalTypes struct {
 	source string
 	// variables are the names that let binds to decimals.
 	variables []string
-	library   library
-	// times is set once the expression is checked, so that expr checks each comparison as written.
+	// library has the expression's calls of Weir's own functions; see library.go.
+	library library
+	// times has the comparisons to patch as comparisons of times. It is set only after expr has
+	// checked the expression, so that expr checks each comparison as written.
 	times timeComparisons
 }
 
@@ -104,7 +106,8 @@ func valueMember(n ast.Node) string {
 	return ""
 }
 
-// declared returns the type of the field, key or attribute that n names.
+// declared returns the declared type of the variable, attribute, member of a known object, named key
+// or field that n names. It returns row.Any if n is no name, or its type is unknown.
 func (d *decimalTypes) declared(n ast.Node) row.Type {
 	shape, name := &d.scope.shape, valueMember(n)
 	if id, ok := n.(*ast.IdentifierNode); ok {
@@ -132,7 +135,8 @@ func isArithmetic(operator string) bool {
 	return slices.Contains([]string{"+", "-", "*", "/", "%", "**", "^"}, operator)
 }
 
-// is reports whether n yields a decimal or null.
+// is reports whether n yields a decimal or null. One decimal operand makes arithmetic decimal, and
+// one decimal argument does so for functions such as abs and sum.
 func (d *decimalTypes) is(n ast.Node) bool {
 	switch n := n.(type) {
 	case *ast.BinaryNode:
@@ -164,7 +168,8 @@ func (d *decimalTypes) is(n ast.Node) bool {
 	return d.declared(n) == row.Decimal
 }
 
-// isOrLists reports whether n is a decimal, or a list with decimals.
+// isOrLists reports whether n is a decimal or a list with decimals. The list is a literal, or the
+// result of map with a decimal as its second argument.
 func (d *decimalTypes) isOrLists(n ast.Node) bool {
 	if list, ok := n.(*ast.ArrayNode); ok {
 		return slices.ContainsFunc(list.Nodes, d.is)
@@ -173,7 +178,8 @@ func (d *decimalTypes) isOrLists(n ast.Node) bool {
 	return d.is(n) || name == "map" && len(arguments) == 2 && d.is(arguments[1])
 }
 
-// either reports whether a choice between a and b yields a decimal.
+// either reports whether a choice between a and b, as in a ?? b, yields a decimal. That needs one
+// decimal, and another value that is sure to be a number or null, as in price ?? 0.
 func (d *decimalTypes) either(a, b ast.Node) bool {
 	if d.is(a) {
 		return d.is(b) || d.isNumber(b)
@@ -198,7 +204,9 @@ func (d *decimalTypes) isNumber(n ast.Node) bool {
 	return t == row.Int || t == row.Float || name == "int" || name == "float" || name == "len" || name == exactName
 }
 
-// resultType is the type of a checked expression.
+// resultType returns the type of a checked expression. expr's checker takes decimals for floats. So
+// if it infers float for an expression with a decimal part, the value may be either, and the type is
+// row.Any. That does not apply if the value is sure to be no decimal, as with float(x).
 func (d *decimalTypes) resultType(n ast.Node) row.Type {
 	t := resultType(n)
 	if d.is(n) {
@@ -217,7 +225,8 @@ func (d *decimalTypes) used(n ast.Node) bool { return ast.Find(n, d.is) != nil }
 // division and the addition are decimal too.
 type exactOperands struct {
 	*decimalTypes
-	// checking limits the change to %, which expr's checker refuses for floats.
+	// checking is true in the compilation that only checks types. The patch then changes only %,
+	// which expr's checker refuses for floats.
 	checking bool
 }
 
@@ -233,14 +242,16 @@ func (e exactOperands) Visit(node *ast.Node) {
 		}
 	case binary && (plainly[n.Operator] != nil || n.Operator == "in") && (e.is(n.Left) || e.is(n.Right)):
 		e.exact(&n.Left, &n.Right)
-	case !e.is(*node):
+	case !e.is(*node): // the remaining cases are for nodes that yield a decimal
 	case valueMember(*node) != "" && e.scope.shape.Format == format.JSON:
 		ast.Patch(node, call(decimalName, *node)) // the machine reads value without the declared types
 	case name == "min" || name == "max":
 		for i := range arguments {
 			e.exact(&arguments[i])
 		}
-	case (name == halfUpName || name == halfEvenName) && isField(arguments[0]): // rounding converts it, also if it is tiny
+	case (name == halfUpName || name == halfEvenName) && isField(arguments[0]):
+		// function.Round converts the field itself. Unlike the function exact, it also takes a float
+		// so small that it has more places than a decimal can have.
 	case valueFunctions[name] != nil:
 		e.exact(&arguments[0])
 	default:
@@ -254,7 +265,9 @@ func isField(n ast.Node) bool {
 	return isName || isMember
 }
 
-// exact makes nodes yield decimals where they would yield other numbers.
+// exact makes nodes yield decimals where they would yield other numbers. It descends through
+// arithmetic, choices and lists to the operands. A number literal becomes a decimal constant, and
+// any other operand is converted at run time, unless it is a decimal already.
 func (e exactOperands) exact(nodes ...*ast.Node) {
 	for _, node := range nodes {
 		switch n := (*node).(type) {

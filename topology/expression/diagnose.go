@@ -26,7 +26,8 @@ type site struct {
 
 const argumentName = "$argument"
 
-// sitesOf returns the calls in a checked expression by their places. options are those of its program.
+// sitesOf returns the calls of expr's functions in a checked expression, by their positions in
+// source. options are those with which its careful program was compiled.
 func sitesOf(source string, root ast.Node, options []expr.Option) map[file.Location]site {
 	sites := map[file.Location]site{}
 	ast.Find(root, func(n ast.Node) bool {
@@ -42,7 +43,9 @@ func sitesOf(source string, root ast.Node, options []expr.Option) map[file.Locat
 	return sites
 }
 
-// addElements adds the places of # in a call, where a loop over an object fails. Inner calls come first.
+// addElements registers each # in the predicate of b as a position of that call. If a function such
+// as map gets an object in place of a list, expr reports the error at the #. Inner calls are added
+// first, so a # that has a site already belongs to one of those.
 func addElements(sites map[file.Location]site, b *ast.BuiltinNode) {
 	ast.Find(b, func(n ast.Node) bool {
 		if _, isElement := n.(*ast.PointerNode); isElement && sites[n.Location()].name == "" && hasPredicate(b) {
@@ -116,7 +119,8 @@ func (c checkArguments) Visit(node *ast.Node) {
 // argumentError is an argument of the wrong type.
 type argumentError struct{ error }
 
-// checkArgument takes an argument, its number and the wanted types, and returns the argument.
+// checkArgument returns the argument params[0], or an argumentError if it has the wrong type.
+// params[1] is its position, counted from 1, and params[2] is its entry of wantedTypes.
 func checkArgument(params ...any) (any, error) {
 	found, wanted := typeName(fmt.Sprintf("%T", params[0])), params[2].(string)
 	if wanted == "" || slices.Contains(strings.Split(wanted, " or "), found) {
@@ -126,7 +130,8 @@ func checkArgument(params ...any) (any, error) {
 	return nil, argumentError{fmt.Errorf("argument %d is of type %s, want %s", params[1], found, wanted)}
 }
 
-// explain rewords an error of the machine, which has run p on the environment of f.
+// explain rewords an error of the machine, which has run p on the environment of f. If one of expr's
+// functions has failed, explain runs the record again with checks, to name the wrong argument.
 func (p *Program) explain(f *Frame, err error) error {
 	at, located := errors.AsType[*file.Error](err)
 	if !located {

@@ -16,7 +16,8 @@ import (
 // members lie. Steps that read the same record can share one.
 type fastPath struct {
 	frame *Frame
-	off   bool
+	// off is true after TurnOff.
+	off bool
 	// compiled has the instructions of each program that Eval has run, by Program.number.
 	compiled []*instructions
 	// scans and reader are nil unless the frame shares its scans.
@@ -26,7 +27,8 @@ type fastPath struct {
 	first *Frame
 }
 
-// instructions compute one program. result is nil if a part of it has no instruction.
+// instructions are the fast path of one program in one frame. Running block leaves the value in the
+// register result. result is nil if package typed cannot compile some part of the program.
 type instructions struct {
 	program *Program
 	builder typed.Builder
@@ -70,6 +72,8 @@ func (x *fastPath) eval(p *Program) (row.Value, bool) {
 		c.result = c.builder.Compile(p.code, x)
 		c.block, x.compiled[p.number] = c.builder.Take(), c
 	}
+	// The general path takes over if the cached instructions belong to another program with the same
+	// number, if p could not be compiled, or if the instructions give up on this record.
 	if c.program != p || c.result == nil || !c.block.Run() {
 		return row.Value{}, false
 	}
@@ -88,7 +92,8 @@ func (x *fastPath) Compile(b *typed.Builder, p *Program) *typed.Register {
 	return x.general(b, "", p.Eval)
 }
 
-// general adds an instruction that computes its register with e, on the general path.
+// general adds an instruction that computes its register with e, on the general path. Instructions
+// with the same name share one register, unless the name is empty.
 func (x *fastPath) general(b *typed.Builder, name string, e evaluator) *typed.Register {
 	return b.Emit(name, func(out *typed.Register) typed.Instruction {
 		return func() bool { return out.Set(e(x.frame)) }

@@ -21,7 +21,9 @@ func (x *fastPath) Behind(b *typed.Builder, first *Frame) any {
 	b.Emit("", func(*typed.Register) typed.Instruction {
 		return func() bool {
 			f.Load(first.record)
-			return len(f.unseen) == 0 || !isJSON || f.scan() == nil // only its own scan notes the fields as seen
+			// While f still watches for JSON fields that it has not seen (unseen.go), it must scan
+			// the record too, because only its own scan notes them as seen.
+			return len(f.unseen) == 0 || !isJSON || f.scan() == nil
 		}
 	})
 	return &fastPath{frame: f, first: first}
@@ -34,9 +36,13 @@ func (x *fastPath) Verbatim(b *typed.Builder, p *Program, t row.Type) *typed.Reg
 		return nil
 	}
 	c, l := p.code.Copies, typed.Load{Type: t}
+	// SQL (Foreign) can read a member without a declared type as an integer. If a record has
+	// something else than an int there, p itself converts the value.
 	if p.code.Foreign != nil && c.Type == row.Any && t == row.Int {
 		l.Convert = func() (row.Value, error) { return p.Eval(x.frame) }
 	}
+	// The text cannot be kept if the field is no JSON member, or if its declared type is not t and
+	// nothing converts it.
 	if !x.frame.hasMember(c.Name()) || c.Type != t && l.Convert == nil {
 		return nil
 	}
@@ -65,8 +71,9 @@ func (x *fastPath) Read(b *typed.Builder, c scalar.Column) *typed.Register {
 	return x.general(b, fmt.Sprintf("%p %s", x, readerName(c)), read)
 }
 
-// frameOf returns the frame whose value has the field that c starts with, and the name of that field.
-// The frame is nil if c may be something else.
+// frameOf returns the frame whose value has the field that c starts with, and the name of that
+// field. For left.total in a join, that is the frame of the left side, and the name total. The frame
+// is nil if c may be something other than a field, such as an attribute.
 func (x *fastPath) frameOf(c scalar.Column) (*Frame, string) {
 	f := x.frame
 	if c.Kind == scalar.Field && f.sides == nil {
@@ -99,7 +106,7 @@ func (f *Frame) loadColumn(b *typed.Builder, name string, l typed.Load) *typed.R
 // member. The register is null while the frame has no record.
 func (f *Frame) loadMember(b *typed.Builder, name, member string, l typed.Load) *typed.Register {
 	l.Index = slices.Index(f.scope.members, member)
-	if l.Index < 0 { // only a later step reads it
+	if l.Index < 0 { // only a step that shares this scan reads the member; see Behind
 		l.Index = f.AlsoFind([]string{member})[0]
 	}
 	return b.Load(name, l, f, func(all *typed.Loads) typed.Instruction {

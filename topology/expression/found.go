@@ -7,6 +7,9 @@ import (
 	"github.com/weirstream/weir/topology/internal/eval/scanshare"
 )
 
+// A step may need JSON members of a record that none of its expressions names. These methods let the
+// frame locate those in its own scan, which saves a second pass over the record.
+
 // AlsoFind makes the frame's scan find further top-level JSON members, and returns the index of each
 // in the result of Found. It must be called before the first record.
 func (f *Frame) AlsoFind(names []string) (indexes []int) {

@@ -32,9 +32,11 @@ type Frame struct {
 	// further are the members that AlsoFind has added to those of the scope.
 	further []string
 	// found has the text of the members of the loaded record, with nil for an absent one.
-	found   [][]byte
+	found [][]byte
+	// finder fills spans, and decoded caches the last result of decode.
 	finder  *lazyjson.Finder
 	decoded decodedMember
+	// scanned is true once the loaded record has been scanned, and fault is the error of that scan.
 	scanned bool
 	fault   error
 	// reuse is true between Scan and the next Load, which keeps the scan of the same record.
@@ -49,9 +51,10 @@ type Frame struct {
 	// nestedValues counts the objects and arrays that SQL has read. A valueWatch searches a sample of
 	// them for members that no record has.
 	nestedValues int64
-	machine      vm.VM
-	env          map[string]any
-	// general has the simple expressions that have taken the general path.
+	// machine is expr's machine, and env has the values of the names that its current program reads.
+	machine vm.VM
+	env     map[string]any
+	// general caches the evaluator of each simple expression that has taken the general path.
 	general map[*typed.Code]*typed.General
 	fast    fastPath
 	// sides are the frames of the two records of a join.
@@ -138,6 +141,8 @@ func (f *Frame) scan() error {
 	return f.scanRecord()
 }
 
+// scanRecord does the work of scan. A tombstone has no members. If another step has scanned the
+// record and shares the result, that is used instead of a new pass.
 func (f *Frame) scanRecord() error {
 	f.scanned, f.fault, f.decoded.member = true, nil, -1
 	if f.document = f.record.Value; f.document == nil {
@@ -201,6 +206,8 @@ func (s *Scope) bindings(p *Program) []binding {
 	return list
 }
 
+// loader returns the function that reads a name from the record as a Go value for the machine. box
+// converts a row.Value; see goValue. The headers and the whole value of a row become maps.
 func (s *Scope) loader(name string, box func(row.Value) (any, error)) func(*Frame) (any, error) {
 	switch {
 	case name == "headers":
@@ -254,7 +261,8 @@ func (s *Scope) name(name string) evaluator {
 	if side := slices.Index(sideNames[:], name); side >= 0 && s.sides != nil {
 		return ofSide(side, s.sides[side].wholeValue())
 	}
-	// What is emitted at a checkpoint has no topic, partition or offset.
+	// A named key hides an attribute of the same name, as after key: topic. A row that is emitted at
+	// a checkpoint has no topic, partition or offset, so only its key still has that value.
 	if name == s.shape.Key.Name && name != "value" && name != "" {
 		return s.field(name)
 	}
@@ -282,6 +290,8 @@ func text(b []byte) row.Value {
 	return row.OfText(b)
 }
 
+// value returns the evaluator for the record's whole value, which is null for a tombstone. It
+// returns nil for a row, which is no single row.Value; see Frame.columns and rowObject.
 func (s *Scope) value() evaluator {
 	switch s.shape.Format {
 	case format.JSON:
@@ -309,7 +319,9 @@ func jsonValue(f *Frame) (row.Value, error) {
 	return row.FromJSON(lazyjson.Trim(f.record.Value))
 }
 
-// field reads a column, the key under its name, or a member of a JSON object.
+// field returns the evaluator for a column of a row, the named key, or a member of a JSON object. A
+// column hides a key of the same name. With JSON values, the name always means a member, which is
+// converted to its declared type if it has one.
 func (s *Scope) field(name string) evaluator {
 	i := s.shape.Fields.Index(name)
 	switch {
@@ -336,6 +348,7 @@ func (s *Scope) field(name string) evaluator {
 		if err := f.scan(); err != nil {
 			return row.Value{}, err
 		}
+		// A string without escape sequences is the text between its quotes, and needs no copy.
 		if s := f.spans[at]; s.Form == lazyjson.PlainString && (want == row.String || want == row.Any) {
 			return row.OfText(f.document[s.Start+1 : s.End-1]), nil
 		}

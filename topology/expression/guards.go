@@ -72,6 +72,8 @@ func guardedArguments(source string, root ast.Node) (places []file.Location) {
 	}
 
 	tokens, _ := lexer.Lex(file.NewSource(source)) // the parser has accepted source
+	// The first argument begins two tokens after the name, past the opening parenthesis. An argument
+	// ends at a comma outside further brackets, or at the closing parenthesis.
 	first := 2 + slices.IndexFunc(tokens, func(t lexer.Token) bool { return t.From == root.Location().From })
 	for i, depth := first, 1; i < len(tokens) && depth > 0; i++ {
 		if tokens[i].Is(lexer.Bracket, "(", "[", "{") {
@@ -86,7 +88,7 @@ func guardedArguments(source string, root ast.Node) (places []file.Location) {
 		}
 	}
 
-	if len(places) != len(arguments) { // the operator | has supplied one
+	if len(places) != len(arguments) { // in x | guarded(a, b), the first argument is outside the parentheses
 		return nil
 	}
 	return places
@@ -98,6 +100,7 @@ func (s *Scope) compileGuarded(source string, arguments []file.Location) (*Progr
 	characters := []rune(source)
 	for i, at := range arguments {
 		p, err := s.Compile(string(characters[at.From:at.To]))
+		// Each argument after the first is a guard, whose type must be bool or unknown.
 		if err == nil && i > 0 && p.result != row.Bool && p.result != row.Any {
 			err = &CompileError{Line: 1, Column: 1, Message: notACondition}
 		}
@@ -164,7 +167,8 @@ func guarded(plain *Program, guards []*Program) evaluator {
 	}
 }
 
-// Excused returns p with a guard that excludes every record. It is for Weir's compiler.
+// Excused returns p with a guard that excludes every record, so that each error of p becomes null,
+// or false for a condition. It is for Weir's compiler.
 func (p *Program) Excused() *Program {
 	never := &Program{general: func(*Frame) (row.Value, error) { return row.OfBool(false), nil }}
 	excused := *p

@@ -15,8 +15,10 @@ import (
 // Elsewhere a missing header is "", which would give all records without it one key. In a key it is
 // null, as a missing field is. It stays "" if a condition of the expression reads it.
 //
-// A header that is an element of a list or an object becomes null only with nullParts. Where null is a
-// value like any other, it would merge the same records as "", and cut them off from their state.
+// A header that is an element of a list or an object, as in [shop, headers["id"]], becomes null only
+// with nullParts. That is for verbs that treat a null element specially, such as a join, where it
+// matches nothing. For other verbs, null would give the records without the header one key just as
+// "" does. But that key would have other bytes, so those records would lose their stored state.
 func (s *Scope) AsKey(p *Program, nullParts bool) *Program {
 	tree, err := parser.Parse(p.source)
 	if err != nil {
@@ -90,7 +92,9 @@ func isPart(n ast.Node, header string) bool {
 	return false
 }
 
-// untestedHeaders leaves out the headers whose absence the expression may handle itself.
+// untestedHeaders returns the headers that an expression reads, except those whose absence it may
+// handle itself. Such a header is read in the condition of a conditional, in the value of a let, or
+// by a binary operator other than + and ??, as in headers["id"] == "".
 func untestedHeaders(root ast.Node) headerNames {
 	var tested headerNames
 	ast.Find(root, func(n ast.Node) bool {
@@ -121,6 +125,7 @@ func (names headerNames) Visit(node *ast.Node) {
 // the headers, and p for any other.
 func (names headerNames) choose(p, nullable *Program) *Program {
 	key := *p
+	// The fast path would bypass the check below.
 	key.code, key.number = nil, 0
 	key.general = func(f *Frame) (row.Value, error) {
 		for _, name := range names {

@@ -46,7 +46,8 @@ func reader(legacy bool) func(params ...any) (any, error) {
 	return func(params ...any) (any, error) { return read(params[0], box) }
 }
 
-// read is the value of a JSON text, as that of a record.
+// read implements fromJSON. It parses the JSON text x as the value of a record is parsed, so that
+// numbers keep their digits. box converts the result for the machine.
 func read(x any, box func(row.Value) (any, error)) (any, error) {
 	text, ok := x.(string)
 	if !ok {
@@ -67,6 +68,7 @@ func read(x any, box func(row.Value) (any, error)) (any, error) {
 	return box(v)
 }
 
+// named gives the maps in params[0] string keys, so that toJSON can encode them.
 func named(params ...any) (any, error) { return row.Named(params[0]) }
 
 // list replaces the nil that concat returns for an empty list, which would become a tombstone.

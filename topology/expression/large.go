@@ -37,6 +37,8 @@ func isExact(x any) bool {
 	return false
 }
 
+// isLiteral reports whether x is a float that has kept the text that it was read from. In this file,
+// "literal" means such a float, and not a constant of the expression.
 func isLiteral(x any) bool { _, ok := x.(row.Literal); return ok }
 func isDecimal(x any) bool { _, ok := x.(row.DecimalNumber); return ok }
 
@@ -112,7 +114,8 @@ func rounded(x any) any {
 
 func isList(x any) any { return reflect.ValueOf(x).Kind() == reflect.Slice }
 
-// container returns x for get, which must not look for the fields of a number's struct.
+// container returns x as the first argument of expr's function get. A literal or a decimal is a Go
+// struct, whose fields get would look up, so it becomes a float.
 func container(x any) any {
 	if isLiteral(x) || isDecimal(x) {
 		return rounded(x)
@@ -148,7 +151,7 @@ func (c convertNumbers) Visit(node *ast.Node) {
 		switch name, _ := callee(n); name {
 		case "": // a method
 			wrapInFloats(n.Arguments)
-		case sliceName:
+		case sliceName: // x[from:to], whose bounds follow x
 			wrapInFloats(n.Arguments[1:])
 		}
 	case *ast.BuiltinNode:
@@ -158,6 +161,8 @@ func (c convertNumbers) Visit(node *ast.Node) {
 	}
 }
 
+// convertOperands rewrites a binary operator so that it takes the numbers that expr does not know.
+// It leaves out +, - and *, which checkInts has replaced already.
 func convertOperands(node *ast.Node, n *ast.BinaryNode) {
 	switch {
 	case plainly[n.Operator] != nil:
@@ -252,7 +257,8 @@ func callBuiltin(name string, arguments ...any) (any, error) {
 	return f.Func(arguments...)
 }
 
-// groupKey returns the value that all spellings of a literal or a decimal share.
+// groupKey returns the value that all spellings of a literal or a decimal share. 1.5 and 1.50 thus
+// fall into one group of groupBy.
 func groupKey(x any) any {
 	if !isLiteral(x) && !isDecimal(x) {
 		return x
@@ -273,6 +279,8 @@ func groupKey(x any) any {
 // uniq removes the elements of a list that equal an earlier one in canonical form.
 func uniq(params ...any) (any, error) {
 	list, ok := params[0].([]any)
+	// expr's own uniq is enough unless the list has numbers with several spellings, such as 1.5 and
+	// 1.50.
 	if !ok || !contains(list, isLiteral) && !contains(list, isDecimal) {
 		return callBuiltin("uniq", params...)
 	}

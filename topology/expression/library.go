@@ -16,6 +16,10 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
+// Package function implements the functions that Weir adds to the language, such as sha256. Each
+// call is bound separately at compile time, with its constant arguments and its secrets. It gets an
+// internal name with its position in the text, such as $sha256@12, under which expr calls it.
+
 // library holds the calls of package function in one expression, by their internal names. Only a
 // call is renamed, so a field may have the name of a function.
 type library map[string]*function.Call
@@ -44,6 +48,8 @@ func (s *Scope) bindLibrary(source string, root ast.Node) (l library, err error)
 	l = library{}
 	ast.Find(root, func(n ast.Node) bool {
 		name, arguments := callee(n)
+		// Only calls by name are bound, up to the first error. A secret is read by the call that has
+		// it as an argument, and the decimal functions are not in package function.
 		if err != nil || siteName(n) == "" || isSecret(name) || slices.Contains(decimalFunctions, name) {
 			return false
 		}
@@ -60,6 +66,8 @@ func (s *Scope) bindLibrary(source string, root ast.Node) (l library, err error)
 	return l, err
 }
 
+// operandsOf tells function.Bind which arguments are constants or secrets. After SkipSecrets, it
+// marks each secret to stay unread, and notes that in s.
 func (s *Scope) operandsOf(arguments []ast.Node) []function.Operand {
 	operands := make([]function.Operand, len(arguments))
 	for i, n := range arguments {
@@ -113,7 +121,8 @@ func callError(source string, n ast.Node, err error) error {
 	return (&file.Error{Location: n.Location(), Message: err.Error()}).Bind(file.NewSource(source))
 }
 
-// Visit implements ast.Visitor. It renames the calls, and removes the secrets, which they hold already.
+// Visit implements ast.Visitor. It gives the calls their internal names. It replaces each secret
+// argument by nil, because the bound call holds that secret already.
 func (l library) Visit(node *ast.Node) {
 	name := siteName(*node)
 	if l[name] == nil {
@@ -128,7 +137,9 @@ func (l library) Visit(node *ast.Node) {
 	ast.Patch(node, call(name, arguments...))
 }
 
-// options returns the calls for expr. Only the checker gets their types, because any result may be null.
+// options returns the patch and the functions that let expr run the calls. typed adds the types of
+// their results. Only the compilation that checks types asks for those, because any result may be
+// null at run time.
 func (l library) options(typed bool) []expr.Option {
 	options := []expr.Option{expr.Patch(l)}
 	for name, c := range l {
@@ -189,6 +200,7 @@ func (d *decimalTypes) checkArguments(root ast.Node) (err error) {
 		name, arguments := callee(n)
 		for i := 0; i < len(arguments) && d.library[name] != nil && err == nil; i++ {
 			kind, known := kinds[d.resultType(arguments[i])]
+			// resultType has no type for a list or a map. As a value, either is JSON.
 			if isComposed(arguments[i]) && !misjudged(arguments[i]) {
 				kind, known = row.IsJSON, true
 			}

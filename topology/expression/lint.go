@@ -48,8 +48,9 @@ func Lint(source string) Usage {
 
 // linter gathers the Usage of one expression.
 type linter struct {
-	source    []rune
-	usage     Usage
+	source []rune
+	usage  Usage
+	// variables has each place where an attribute such as topic is read.
 	variables []*ast.IdentifierNode
 }
 

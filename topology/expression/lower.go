@@ -47,7 +47,8 @@ type lowering struct {
 	source string
 	// variables are the names that let declares anywhere in the expression.
 	variables []string
-	done      map[ast.Node]scalar.Node
+	// done has the result for each node that has been lowered already.
+	done map[ast.Node]scalar.Node
 	// verbatim is true where synonyms, such as and and &&, must stay apart.
 	verbatim bool
 	// patched is true for a tree that expr has compiled.
@@ -81,6 +82,7 @@ func (p *Program) markOpaque() {
 	}
 }
 
+// node lowers n and all nodes below it. n is nil for an omitted part, such as a bound of a slice.
 func (l lowering) node(n ast.Node) scalar.Node {
 	if n == nil {
 		return scalar.Call{Fn: "omitted"}
@@ -98,7 +100,7 @@ func (l lowering) node(n ast.Node) scalar.Node {
 	return lowered
 }
 
-// leaf returns nil for a node with children.
+// leaf lowers a constant, a name or #. It returns nil for a node with children.
 func (l lowering) leaf(n ast.Node) scalar.Node {
 	if made := patchedLeaf(n); l.patched && made != nil {
 		return made
@@ -124,6 +126,9 @@ func (l lowering) leaf(n ast.Node) scalar.Node {
 	return nil
 }
 
+// composite lowers a node with children. Except for the member of a column, the result is a
+// scalar.Call that is named after the operator or the kind of node. The name of a function gets the
+// prefix "expr." if it is built into expr, and "weir." otherwise.
 func (l lowering) composite(n ast.Node) scalar.Node {
 	switch n := n.(type) {
 	case *ast.MemberNode:
@@ -180,7 +185,8 @@ func (l lowering) call(fn string, arguments ...ast.Node) scalar.Call {
 }
 
 // builtin lowers a function of expr. The optimizer merges all(list, p) && all(list, q) into one loop
-// only if both lists are spelled alike, and the merged loop may fail for other records.
+// only if both lists are spelled alike, and the merged loop may fail for other records. Synonyms in
+// the list argument of all, any and none therefore stay apart.
 func (l lowering) builtin(n *ast.BuiltinNode) scalar.Node {
 	c := scalar.Call{Fn: "expr." + n.Name}
 	for i, argument := range n.Arguments {
@@ -191,7 +197,8 @@ func (l lowering) builtin(n *ast.BuiltinNode) scalar.Node {
 	return c
 }
 
-// member extends the path of a column if the member has a constant name.
+// member lowers an access such as a.b or a[i]. If a is a column and the member has a constant name,
+// the result is that column with a longer path. Any other access, and a method, becomes a call.
 func (l lowering) member(n *ast.MemberNode) scalar.Node {
 	of := l.node(n.Node)
 	column, isColumn := of.(scalar.Column)
@@ -207,6 +214,8 @@ func (l lowering) member(n *ast.MemberNode) scalar.Node {
 		return scalar.Call{Fn: fn, Args: []scalar.Node{of, l.node(n.Property)}}
 	}
 	id, isName := n.Node.(*ast.IdentifierNode)
+	// value.NAME reads only the field NAME, and not the whole value. Unless the tree is patched,
+	// value[""] stays a path below the whole value.
 	if isName && id.Value == "value" && (name.Value != "" || l.patched) {
 		column = scalar.Column{Kind: scalar.Field, Type: l.fieldType(name.Value), ViaValue: true}
 	}

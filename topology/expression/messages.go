@@ -28,6 +28,8 @@ func reword(pattern string, with func(groups []string) string) rewording {
 
 func fixed(message string) func([]string) string { return func([]string) string { return message } }
 
+// rewordings are tried in order, and the first match applies. The last one keeps the wording of
+// expr, and only renames the types.
 var rewordings = []rewording{
 	reword(`interface conversion: interface \{\} is (TYPE), not (TYPE)`, func(g []string) string {
 		return "a value is of type " + typeName(g[1]) + ", want " + typeName(g[2])

@@ -9,8 +9,10 @@ import (
 	"github.com/weirstream/weir/internal/sql/syntax"
 )
 
-// The verb match replaces the parts of an expression that read records by the columns of a row. The
-// exported names of this file are for Weir's compiler.
+// The verb match detects patterns in a sequence of records, so its expressions read several records,
+// as in price > last(up.price). It rewrites their text: each part that reads a record becomes the name of
+// a column in one row. This file locates the names for that, and compiles the rewritten text. Its
+// exported names are for Weir's compiler.
 
 // NameSite locates a name that an expression reads, in bytes.
 type NameSite struct {
@@ -27,11 +29,13 @@ func FindNames(source string) (sites []NameSite) {
 	if err != nil {
 		return nil
 	}
-	var offsets []int // of each character, and of the end
+	var offsets []int // the byte offset of each character, and of the end
 	for at := range source + " " {
 		offsets = append(offsets, at)
 	}
 	tokens = slices.Concat([]lexer.Token{{}}, tokens, []lexer.Token{{}}) // each name has neighbours
+	// bound has the identifiers that do not read the record: the constants, and the variables so
+	// far.
 	bound := map[string]bool{"true": true, "false": true, "nil": true}
 	for i, t := range tokens {
 		if t.Is(lexer.Operator, "let") {
@@ -44,6 +48,7 @@ func FindNames(source string) (sites []NameSite) {
 		if startsMember(tokens[i+1:]) {
 			site.Member = offsets[tokens[i+2].From]
 		}
+		// Each member takes two tokens, a dot and a name. A name before a parenthesis is a method.
 		for startsMember(tokens[last+1:]) && !tokens[last+3].Is(lexer.Bracket, "(") {
 			last += 2
 		}
@@ -57,7 +62,8 @@ func startsMember(tokens []lexer.Token) bool {
 	return tokens[0].Is(lexer.Operator, ".", "?.") && tokens[1].Is(lexer.Identifier)
 }
 
-// readsName reports whether an identifier between two tokens stands for a value.
+// readsName reports whether an identifier between two tokens stands for a value. It does not if it
+// is a key as in {a: 1}, a member as in x.a, the name in #index, or a function.
 func readsName(before, after lexer.Token) bool {
 	isKey := after.Is(lexer.Operator, ":") && (before.Is(lexer.Bracket, "{") || before.Is(lexer.Operator, ","))
 	return !isKey && !before.Is(lexer.Operator, ".", "?.", "#") && !after.Is(lexer.Bracket, "(")

@@ -50,12 +50,15 @@ type qualify struct{ scope *Scope }
 // Visit implements ast.Visitor.
 func (q qualify) Visit(node *ast.Node) {
 	m, isMember := (*node).(*ast.MemberNode)
+	// Methods are not members of the data, and value.NAME is a field of the record itself.
 	if !isMember || !q.scope.hasObjects() || m.Method || valueMember(m) != "" {
 		return
 	}
 	object, isName := m.Node.(*ast.IdentifierNode)
 	if field, isText := m.Property.(*ast.StringNode); isName && isText && !Attribute(object.Value) {
 		if members, isObject := q.scope.shape.Objects[object.Value]; isObject {
+			// An object that lists no members may have any, so the name is declared at its first
+			// use.
 			if len(members.Columns) == 0 {
 				q.scope.declareMember(object.Value, field.Value, row.Any)
 			}
@@ -102,7 +105,9 @@ func (p *Program) Objects(column string) map[string]row.Schema {
 	return objects
 }
 
-// objectsAt returns the known objects in the result of an expression, by their paths below it.
+// objectsAt returns the known objects in the result of an expression that is only a name. For the
+// name order, the keys of the map are "" for that object itself, and ".customer" for the object
+// order.customer.
 func (s *Scope) objectsAt(root ast.Node) map[string]row.Schema {
 	name, isName := root.(*ast.IdentifierNode)
 	if !isName || Attribute(name.Value) {
@@ -110,7 +115,7 @@ func (s *Scope) objectsAt(root ast.Node) map[string]row.Schema {
 	}
 	if side := slices.Index(sideNames[:], name.Value); side >= 0 && s.sides != nil &&
 		s.shape.Fields.Columns[side].Type != row.Any {
-		return nil // a string or an int64
+		return nil // the value of that side is a string or an int64, and so no object
 	}
 	objects := map[string]row.Schema{}
 	for path, members := range s.shape.Objects {
@@ -121,8 +126,9 @@ func (s *Scope) objectsAt(root ast.Node) map[string]row.Schema {
 	return objects
 }
 
-// recordName returns the name of the record that a name of an expression reads: the column that holds
-// the object for a member. The fields of the sides of a join are names of their own.
+// recordName returns the field of the record that a name of an expression reads. For the member
+// order.total of a known object, that is the column order. In a join, a name such as left.total is
+// returned unchanged, as is any name that is no such member.
 func (s *Scope) recordName(name string) string {
 	m, isMember := s.qualified[name]
 	if !isMember || s.sides != nil && slices.Contains(sideNames[:], m.object) {

@@ -57,6 +57,8 @@ func FindReads(source string) (reads [][2]int) {
 			known[t.Value] = true
 		case startsRead(tokens[i-1], tokens[i+1]):
 			last := i
+			// Each member takes two tokens, a dot and a name. A name before a parenthesis is a
+			// method.
 			for tokens[last+1].Is(lexer.Operator, ".", "?.") && tokens[last+2].Is(lexer.Identifier) &&
 				!tokens[last+3].Is(lexer.Bracket, "(") {
 				last += 2

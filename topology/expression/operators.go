@@ -27,6 +27,7 @@ func negate(v row.Value) (row.Value, error) {
 	return row.Value{}, fmt.Errorf("a value of type %s cannot be negated", v.Kind())
 }
 
+// operation returns the definition of a binary operator, or nil if this file has none, as for **.
 func operation(operator string) func(l, r row.Value) (row.Value, error) {
 	switch operator {
 	case "==":
@@ -51,6 +52,9 @@ func operation(operator string) func(l, r row.Value) (row.Value, error) {
 	return arithmetic(operator)
 }
 
+// equal implements ==. Numbers are compared by value, whatever their kinds. If one is a float and
+// neither is a decimal, they are compared as floats. NaN equals nothing. Other values of different
+// kinds are unequal, and null equals null.
 func equal(l, r row.Value) bool {
 	switch {
 	case l.Kind() == row.IsInt && r.Kind() == row.IsInt:
@@ -87,7 +91,8 @@ func comparison(holds func(order int) bool) func(l, r row.Value) (row.Value, err
 
 func isNaN(v row.Value) bool { return v.Kind() == row.IsFloat && math.IsNaN(v.Float()) }
 
-// textual is false where a side is missing, as in expr.
+// textual returns an operator on two strings, such as contains. Its result is false if an operand is
+// null, as in expr.
 func textual(holds func(text, part []byte) bool) func(l, r row.Value) (row.Value, error) {
 	return func(l, r row.Value) (row.Value, error) {
 		switch {
@@ -102,8 +107,9 @@ func textual(holds func(text, part []byte) bool) func(l, r row.Value) (row.Value
 
 var errModuloZero = errors.New("remainder of a division by zero")
 
-// arithmetic computes with ints where both sides are, with decimals where one is, and else with
-// floats. A quotient of ints is a float, as in expr.
+// arithmetic returns the definition of +, -, *, / or %, and nil for any other operator. It computes
+// with ints if both operands are ints, with decimals if one is a decimal, and otherwise with floats.
+// A quotient of ints is a float, as in expr.
 func arithmetic(operator string) func(l, r row.Value) (row.Value, error) {
 	var ints func(a, b int64) (int64, error)
 	var floats func(a, b float64) row.Value
@@ -141,7 +147,8 @@ func noResult(operator string, l, r row.Value) error {
 	return fmt.Errorf("%s is not defined for values of type %s and %s", operator, l.Kind(), r.Kind())
 }
 
-// remainder takes ints, literals such as 200.0 that are whole, and decimals.
+// remainder implements %. It takes ints and decimals, and a float that was read from a record and is
+// whole, such as 200.0. A computed float and null are errors.
 func remainder(l, r row.Value) (row.Value, error) {
 	if l.Kind() == row.IsInt && r.Kind() == row.IsInt && r.Int() != 0 {
 		return row.OfInt(l.Int() % r.Int()), nil
@@ -160,6 +167,7 @@ func remainder(l, r row.Value) (row.Value, error) {
 	return row.OfInt(a.Int() % b.Int()), nil
 }
 
+// plus implements +, which adds numbers and joins strings. An overflow of ints is an error.
 func plus(l, r row.Value) (row.Value, error) {
 	switch {
 	case l.Kind() == row.IsInt && r.Kind() == row.IsInt:

@@ -62,10 +62,12 @@ func (checkInts) Visit(node *ast.Node) {
 			ast.Patch(node, call(checkedName, &ast.StringNode{Value: n.Operator}, n.Left, n.Right))
 		}
 	case *ast.UnaryNode:
+		// Negation overflows only for the smallest int, which no literal can be.
 		if n.Operator == "-" && !isNumberLiteral(n.Node) {
 			ast.Patch(node, call(numericName, &ast.StringNode{Value: n.Operator}, n.Node))
 		}
 	case *ast.BuiltinNode:
+		// int overflows for a large float, and abs for the smallest int; see checkRange.
 		if (n.Name == "int" || n.Name == "abs") && len(n.Arguments) == 1 {
 			ast.Patch(node, call(numericName, &ast.StringNode{Value: n.Name}, n.Arguments[0]))
 		}
@@ -73,6 +75,7 @@ func (checkInts) Visit(node *ast.Node) {
 			return
 		}
 		list := n.Arguments[0]
+		// sum(list, f) becomes the checked sum of map(list, f).
 		if len(n.Arguments) == 2 {
 			list = &ast.BuiltinNode{Name: "map", Arguments: n.Arguments}
 			list.SetLocation(n.Location())
@@ -105,7 +108,7 @@ func checkRange(name string, x any) error {
 	return nil
 }
 
-// call is a call of one of the functions that the machine is given beside its own.
+// call returns the syntax node for a call of an internal function, such as $checked.
 func call(function string, arguments ...ast.Node) *ast.CallNode {
 	return &ast.CallNode{Callee: &ast.IdentifierNode{Value: function}, Arguments: arguments}
 }

@@ -57,12 +57,16 @@ func followsRules(n ast.Node) bool {
 }
 
 // build compiles a checked expression for package typed and for the virtual machine of the library
-// expr, under both today's rules and the legacy ones. All names in env have the type any.
+// expr, under both today's rules and the legacy ones. All names in env have the type any. tree is
+// the lowered expression, and typed is its syntax tree with the types that expr has inferred.
 func (s *Scope) build(d *decimalTypes, tree scalar.Node, typed ast.Node, env expr.Option) (*Program, error) {
 	p := &Program{
 		source: d.source, tree: tree, result: d.resultType(typed), composed: isComposed(typed), decimals: d.used(typed),
 	}
 	p.static = s.shape.Types.TypeOf(p.Scalar())
+	// The first release had neither decimals nor the functions of package function, so no state has
+	// legacy keys from an expression that uses them. Any other expression counts as equal under both
+	// rules only if the type of its result is known, and no part of it depends on the rules.
 	isNew := p.decimals || len(d.library) > 0
 	p.sameAsLegacy = isNew || p.result != row.Any && ast.Find(typed, followsRules) == nil
 	p.inputs, p.objects = s.inputs(p.Scalar().Columns()), s.objectsAt(typed)
@@ -91,15 +95,21 @@ func (s *Scope) generate(p *Program, d *decimalTypes, typed ast.Node, env expr.O
 		return err
 	}
 	p.sites = sitesOf(p.source, typed, options)
-	if p.decimals || readsJSON(typed) || d.library.makesObjects() { // these make numbers that the record need not have
+	// run picks the careful program by the numbers in the record. These expressions can make such
+	// numbers themselves, so they always need it.
+	if p.decimals || readsJSON(typed) || d.library.makesObjects() {
 		p.machine = p.careful
 	}
-	// Package typed gets no types either: expr takes `n in 1..5` apart for an int, which nil is not.
+	// The tree for package typed is compiled without types too. If n were known as an int, expr
+	// would rewrite `n in 1..5` to two comparisons, although n may be nil.
 	plain, err := expr.Compile(p.source, common...)
 	if err != nil {
 		return err
 	}
 	code := s.newCode(p, d.library, plain.Node())
+	// If arithmetic on constants overflows, expr's optimizer has put the wrapped value into this
+	// tree. The machine then runs the expression and reports the overflow, except under the legacy
+	// rules.
 	p.simple = s.isSimple(d.library, code.Root) && (p.isLegacy || !constantsOverflow(p.source))
 	p.general = p.run
 	if p.simple {
@@ -108,7 +118,7 @@ func (s *Scope) generate(p *Program, d *decimalTypes, typed ast.Node, env expr.O
 	p.names = s.bindings(p)
 	p.literal, p.member = len(p.names) == 0, -1
 	switch {
-	case p.isLegacy:
+	case p.isLegacy: // a legacy program has no fast path
 	case p.simple:
 		p.member = s.copiedMember(plain.Node())
 		s.setCode(p, code)
@@ -122,7 +132,8 @@ func (s *Scope) generate(p *Program, d *decimalTypes, typed ast.Node, env expr.O
 	return nil
 }
 
-// copiedMember returns the index of the JSON member of type Any that n names, or -1.
+// copiedMember returns the index of the JSON member of type Any that n names, or -1. It is -1 for
+// each name in a scope with sides or known objects.
 func (s *Scope) copiedMember(n ast.Node) int {
 	id, ok := n.(*ast.IdentifierNode)
 	if !ok || s.shape.Format != format.JSON || s.sides != nil || s.hasObjects() || Attribute(id.Value) {
@@ -134,6 +145,9 @@ func (s *Scope) copiedMember(n ast.Node) int {
 	return s.member(id.Value)
 }
 
+// decimalOptions returns the functions and patches that every compilation needs, not only those for
+// decimals: Weir's own functions, the members of known objects, exact arithmetic, and the
+// comparisons of times.
 func decimalOptions(operands exactOperands) []expr.Option {
 	options := append(operands.library.options(operands.checking), expr.Patch(qualify{operands.scope}),
 		expr.Patch(decimalCalls{}), expr.Patch(operands))
@@ -144,6 +158,9 @@ func decimalOptions(operands exactOperands) []expr.Option {
 	return options
 }
 
+// machineOptions returns the functions and patches that correct expr's machine: overflow checks, a
+// fixed order of members, comparisons, and exact JSON. The legacy rules lack the corrections for
+// text.
 func machineOptions(legacy bool) []expr.Option {
 	options := []expr.Option{
 		expr.Function(checkedName, checked), expr.Function(sumName, sum), expr.Function(numericName, numeric),
@@ -161,6 +178,8 @@ func machineOptions(legacy bool) []expr.Option {
 		expr.Patch(textFunctions{}))
 }
 
+// carefulOptions returns what the careful program needs in addition; see large.go. If the expression
+// has decimals, it sorts numbers by their exact values, and otherwise as floats.
 func carefulOptions(decimals bool) []expr.Option {
 	patch := convertNumbers{sortBy: roundedName}
 	if decimals {
@@ -175,7 +194,8 @@ func carefulOptions(decimals bool) []expr.Option {
 	}
 }
 
-// goValue returns the conversion of values for the machine.
+// goValue returns the conversion of values for the machine. Under the legacy rules, it rounds
+// floats. Otherwise a number keeps its digits.
 func goValue(legacy bool) func(row.Value) (any, error) {
 	if !legacy {
 		return func(v row.Value) (any, error) { return v.Exact(), nil }

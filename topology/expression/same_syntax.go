@@ -18,6 +18,9 @@ import (
 	"github.com/weirstream/weir/topology/internal/eval/scalar"
 )
 
+// An edit that only respells an expression, as from a && b to a and b, must not count as a change.
+// This file compares texts by their syntax trees, without checking names or types.
+
 // SameSyntax returns a function that reports whether a text parses to the same tree as source. It needs
 // no scope, so it also compares formulas such as last(A.price) > 1. It is for Weir's compiler.
 func SameSyntax(source string) func(text string) bool {
@@ -42,7 +45,8 @@ func ParseFormula(source string) scalar.Node {
 		return nil
 	}
 
-	// The parser demands a predicate or a list from expr's own count and sum.
+	// The parser demands a predicate or a list from expr's own count and sum. With a $ before the
+	// name, an aggregate call parses as that of an ordinary function.
 	isAggregate := func(c CallSite) bool { return c.Commas == 0 && (c.Name == "count" || c.Name == "sum") }
 	for _, call := range slices.Backward(FindCalls(source, isAggregate)) {
 		source = source[:call.Start] + "$" + source[call.Start:]
@@ -56,7 +60,8 @@ func ParseFormula(source string) scalar.Node {
 	return NewScope(format.Shape{Format: format.JSON}).lower(source, tree.Node)
 }
 
-// canonicalSQL rewrites the arguments of sql("...") and of VARIABLE.sql("...").
+// canonicalSQL is a patch that replaces each SQL text in sql("...") and VARIABLE.sql("...") by its
+// canonical spelling. It leaves a text unchanged if TypedSQL refuses it.
 type canonicalSQL struct{}
 
 // Visit implements ast.Visitor.

@@ -10,8 +10,25 @@
 //	patch         a visitor that rewrites the syntax tree before expr compiles it
 //	fast path     instructions of package typed, which give up on an unusual value
 //	general path  the evaluation that has a result or an error for every record
+//	simple        of an expression: its general path is in package typed too; see simple.go
+//	careful       the slower program of the machine, for numbers that expr lacks; see large.go
+//	scope         the names that the expressions of one operator can read; see Scope
+//	frame         the memory in which one goroutine evaluates the programs of a scope; see Frame
+//	shape         what is known of a stream's records: format, fields and key; see format.Shape
+//	attribute     a name that every record has, such as key, value, headers or offset
 //	member        a field of a JSON object
+//	named key     a field by which the stream is keyed, and whose name reads the record's key
+//	known object  a column that holds an object with known members, such as left; see objects.go
+//	side          the left or the right record of a join
+//	scan          the one pass over a JSON record that validates it and locates the members read
+//	lower         to translate expr's syntax tree to a tree of package scalar; see lower.go
+//	column        in such a tree, any name that the expression reads, with the members after it
+//	guard         a condition that excuses an error of the expression; see guards.go
 //	legacy rules  the results of the first release, which old keys need; see Program.Legacy
+//
+// In expr's language, # is the current element in a predicate, as in any(prices, # > 10).
+//
+// "For Weir's compiler" marks a name that is exported only for Weir's own packages.
 //
 // A patch calls functions whose names begin with $, which an expression cannot call itself. An
 // expression of the form sql("...") is SQL instead, and package sqleval runs it.
@@ -25,7 +42,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
-	_ "time/tzdata" // for date and timezone, where the machine has none: the image is empty but for the binary
+	_ "time/tzdata" // for date and timezone, as the container image has no time zone database
 
 	"github.com/expr-lang/expr"
 	"github.com/expr-lang/expr/ast"
@@ -56,20 +73,24 @@ func (f *CompileError) Error() string { return f.Message }
 // value. Members of JSON values that any expression of the scope names are found in one pass over
 // the value.
 type Scope struct {
-	shape   format.Shape
+	shape format.Shape
+	// members names the top-level JSON members that a scan locates. Frame.spans has the same order.
 	members []string
 	// readsValue is true if an expression names the whole value.
 	readsValue bool
-	watched    fieldWatch
+	// watched notes which of the fields that the scope reads have occurred; see unseen.go.
+	watched fieldWatch
 	// sides are the scopes of the two records of a join, and nil otherwise.
 	sides []*Scope
 	// qualified holds the members of known objects by their names, such as left.total.
 	qualified map[string]objectMember
-	// skipsSecrets and lacksSecrets belong to SkipSecrets and LacksSecrets.
+	// skipsSecrets is true if Compile must not read secrets, and lacksSecrets once it has skipped
+	// one.
 	skipsSecrets, lacksSecrets bool
 	// asTimes is the argument of CompareAsTimes, or nil.
 	asTimes func(Comparison) bool
-	// readers has the columns of each Program.code by readerName, and programs is the last Program.number.
+	// readers has the evaluator of each column that the fast path may read, by readerName. programs
+	// is the last Program.number that was given out.
 	readers  map[string]evaluator
 	programs int
 }
@@ -83,6 +104,8 @@ func NewScope(shape format.Shape) *Scope {
 
 // Program is a compiled expression. It may be used by the frames of its scope, from several goroutines.
 type Program struct {
+	// source is the text of the expression, and tree is its lowered form. result is the type of its
+	// value. static is that type in more detail, such as that a string is a timestamp.
 	source string
 	tree   scalar.Node
 	result row.Type
@@ -93,18 +116,22 @@ type Program struct {
 	simple bool
 	// general has the result or the error for any record.
 	general evaluator
-	// code is the result of Code. number counts from 1 within the scope, and is 0 if Eval does not try
-	// typed instructions.
+	// code is the input from which package typed compiles the fast path, or nil. number is the index
+	// under which a frame caches those instructions. It counts from 1 within the scope, and is 0 if
+	// Eval does not try the fast path.
 	code   *typed.Code
 	number int
 	// member is the index of the JSON member that the expression only copies, or -1; see EvalAny.
-	member  int
+	member int
+	// machine is the program for expr's machine.
 	machine *vm.Program
-	// careful is the same for records with numbers that expr cannot calculate with. It takes longer.
+	// careful is the slower program for records with numbers that expr cannot calculate with.
 	careful *vm.Program
-	sites   map[file.Location]site
+	// sites has the calls of expr's functions, for error messages; see diagnose.go.
+	sites map[file.Location]site
 	// names are the names that the machine needs, with how each is had from a record.
-	names   []binding
+	names []binding
+	// literal is true if the expression reads nothing of the record.
 	literal bool
 	// inputs are the fields and attributes of the record that the expression reads.
 	inputs []string
@@ -199,6 +226,8 @@ func (s *Scope) environment() types.Map {
 	return env
 }
 
+// goType returns the type that expr's checker sees for t. A decimal passes as a float; see
+// decimal_types.go.
 func goType(t row.Type) types.Type {
 	switch t {
 	case row.Bool:
@@ -220,6 +249,10 @@ func (s *Scope) names() []string {
 }
 
 // Compile checks source and makes it ready to run. Its error is a *CompileError.
+//
+// The forms sql("...") and guarded(...) have compilers of their own. Any other expression is first
+// compiled by expr with the declared types, only to check it and to infer its type. build then makes
+// the programs that run.
 func (s *Scope) Compile(source string) (*Program, error) {
 	tree, err := parser.Parse(source)
 	if err != nil {
@@ -322,6 +355,8 @@ func firstProblem(source string, root ast.Node, problem func(ast.Node) string) e
 	return (&file.Error{Location: at.Location(), Message: problem(at)}).Bind(file.NewSource(source))
 }
 
+// resultType returns the type that expr's checker has inferred for n. It returns row.Any if that is
+// no scalar type, or may be wrong.
 func resultType(n ast.Node) row.Type {
 	t := n.Type()
 	if t == nil {
@@ -406,11 +441,15 @@ func unlike(parts ...ast.Node) bool {
 	})
 }
 
+// isComposed reports whether expr's checker has inferred a list or a map for n.
 func isComposed(n ast.Node) bool {
 	t := n.Type()
 	return t != nil && (t.Kind() == reflect.Slice || t.Kind() == reflect.Map)
 }
 
+// fault converts an error of expr to a *CompileError in the terms of a pipeline file. For an unknown
+// name, it suggests a similar one, or else lists all names. It never suggests left for left.totl,
+// because the mistake is then in the member.
 func (s *Scope) fault(err error) error {
 	var at *file.Error
 	if !errors.As(err, &at) {
@@ -427,7 +466,7 @@ func (s *Scope) fault(err error) error {
 	return &CompileError{Line: max(at.Line, 1), Column: at.Column + 1, Message: message}
 }
 
-// member returns the index of the JSON member called name among those looked for.
+// member returns the index of the JSON member called name in s.members, and adds it if it is new.
 func (s *Scope) member(name string) int {
 	if i := slices.Index(s.members, name); i >= 0 {
 		return i

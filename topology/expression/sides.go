@@ -13,6 +13,10 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
+// The expressions of a join read two records, called its sides. This file builds their scope, in
+// which left and right are known objects (objects.go). Each side also has a scope and a frame of its
+// own, which read its record.
+
 var sideNames = [2]string{"left", "right"}
 
 // NewJoinScope returns a scope with the names key, timestamp, left and right. left is the value of
@@ -47,6 +51,8 @@ func (s *Scope) declareSide(name string, side *Scope) {
 		s.shape.Objects[name+"."+path] = nested
 	}
 	s.declareObjects()
+	// A named key can be read as a member, as in left.shop. With JSON values, that name means a
+	// member of the value instead.
 	if shape.Key.Name != "" && shape.Format != format.JSON {
 		s.declareMember(name, shape.Key.Name, shape.Key.Type)
 		if shape.Fields.Index(shape.Key.Name) < 0 {
@@ -93,7 +99,9 @@ func ofSide(i int, read evaluator) evaluator {
 	}
 }
 
-// sideField reads a field of one side. A declared field hides the names key and value.
+// sideField returns the evaluator for left.NAME or right.NAME, where s is the scope of that side.
+// The names key and value mean the record's key and its whole value, unless a declared field hides
+// them. In JSON without declared fields, value is an ordinary member too.
 func (s *Scope) sideField(name string) evaluator {
 	switch declared := s.shape.Fields.Index(name) >= 0; {
 	case name == "key" && !declared:

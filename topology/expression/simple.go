@@ -88,6 +88,7 @@ func (s *Scope) simpleEvaluator(code *typed.Code) evaluator {
 	}
 }
 
+// roundedIf returns read, with its floats rounded if rounds is true, as the legacy rules demand.
 func roundedIf(rounds bool, read evaluator) evaluator {
 	if !rounds {
 		return read

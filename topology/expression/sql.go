@@ -20,8 +20,14 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
+// An expression of the form sql("...") is SQL, and is what the SQL front end generates. Package bind
+// checks it, and package sqleval evaluates it. This file gives them the fields of the scope, and
+// wraps the result in a Program. Here expr is Weir's package for checked SQL expressions, and not
+// the library. An expr.Part reads something of the record other than a field, such as its key.
+
 // sqlForm is the part of a Program that only the form sql("...") has.
 type sqlForm struct {
+	// checked is the SQL expression with its types.
 	checked *expr.Expr
 	// unguarded and written are set if the expression has guards; see guards.go.
 	unguarded *Program
@@ -49,6 +55,7 @@ func (s *Scope) compileSQL(source string, text *ast.StringNode) (*Program, error
 	}
 	if err != nil {
 		line, column := syntax.Source(text.Value).Position(err.Pos)
+		// The SQL text begins after sql(", which shifts the columns of its first line.
 		if line == 1 {
 			column += text.Location().From + 1
 		}
@@ -80,6 +87,8 @@ func (s *Scope) bindSQLNames(p *Program) {
 	}
 }
 
+// checkSQL parses the SQL text and checks it against the fields of s. It also refuses what s cannot
+// provide: anything but fields in a join, and the whole value of a row.
 func (s *Scope) checkSQL(text *ast.StringNode) (*expr.Expr, *syntax.Error) {
 	e, err := bind.Standalone(syntax.Source(text.Value), s.sqlField)
 	if err == nil && s.sides != nil && readsPart(e) {
@@ -101,7 +110,9 @@ var sqlKinds = map[row.Type]types.Kind{
 	row.Bool: types.Boolean, row.Int: types.BigInt, row.Float: types.Double, row.String: types.String,
 }
 
-// sqlField implements bind.Fields.
+// sqlField implements bind.Fields. It returns the SQL type of a named key or a field. Any name is a
+// field in JSON without declared fields. The type is zero unless the declared type determines one,
+// and the expression must then state it, as in price::DECIMAL(10, 2).
 func (s *Scope) sqlField(name string) (types.Type, error) {
 	if s.sides != nil {
 		return s.sqlSideField(name)
@@ -125,6 +136,8 @@ func (s *Scope) sqlColumn(name string) scalar.Column {
 	if name == s.shape.Key.Name && s.shape.Format != format.JSON && s.shape.Fields.Index(name) < 0 {
 		c.Kind, c.Type = scalar.NamedKey, s.shape.Key.Type
 	} else {
+		// Outside SQL, such a name would mean an attribute, a function or the member of an object.
+		// The column is therefore marked as if it were written value["NAME"].
 		c.ViaValue = Attribute(name) || isInternal(name) || strings.Contains(name, ".")
 	}
 	return c
@@ -133,6 +146,7 @@ func (s *Scope) sqlColumn(name string) scalar.Column {
 // attributeOf takes an expr.Part, which reads something of the record other than a field, such as
 // its key or its headers. It returns the name of that attribute, or expr.Tombstone.
 func attributeOf(e *expr.Expr) string {
+	// These calls have the name of the attribute as their first argument.
 	if e.Name == "METADATA" || expr.IsKafkaTimestamp(e) {
 		return e.Args[0].Name
 	}

@@ -24,6 +24,7 @@ func (s *Scope) setSQLCode(p *Program, e *expr.Expr) {
 	s.addSQLReaders(e, columns)
 	p.code = s.sqlCode(e, columns)
 	p.code.Unnest = s.unnestCode(e, columns)
+	// The expression only reads a field as an integer, so a step may copy that field unparsed.
 	if c, ok := columns[e]; ok && c.Kind == scalar.Field && e.Type.IsInteger() {
 		p.code.Copies = &c
 	}

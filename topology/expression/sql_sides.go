@@ -29,6 +29,8 @@ func (s *Scope) sqlSideColumn(name string) scalar.Column {
 	return c
 }
 
+// sqlSideInput returns the evaluator for a name such as left.total, and declares that name if it is
+// new.
 func (s *Scope) sqlSideInput(name string) evaluator {
 	side, field := SideOf(name)
 	s.declareMember(sideNames[side], field, row.Any)

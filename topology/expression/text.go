@@ -12,9 +12,6 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
-// expr writes floats with exponents and null as <nil>. It also slices strings by bytes, although
-// its len counts characters.
-
 // The library expr writes floats with exponents and null as <nil>. It also slices strings by bytes,
 // although its len counts characters. The functions with these names replace that behavior.
 const textName, sliceName, indexName = "$text", "$slice", "$index"
@@ -42,7 +39,8 @@ func (textFunctions) Visit(node *ast.Node) {
 	}
 }
 
-// toText is string(x).
+// toText implements string(x) for the machine. Null stays null. Numbers are written without an
+// exponent, also inside a list or an object.
 func toText(x any) any {
 	if x == nil {
 		return nil

@@ -9,9 +9,13 @@ import (
 	"github.com/weirstream/weir/topology/internal/eval/scalar"
 )
 
-// Release 049076b compares the times of a schema as text. A comparison that it accepts must keep its
-// result: instances of both releases run side by side, and a table retracts a row by evaluating it
-// again. Times are therefore compared as times only in expressions that no release has run:
+// A timestamp is a string in an expression, and two spellings of one instant differ as text. This
+// file decides which comparisons treat their operands as times, and times.go implements those.
+//
+// Release 0.2.0 (commit 049076b) compares the times of a schema as text. A comparison that it
+// accepts must keep its result: instances of both releases run side by side, and a table retracts a
+// row by evaluating it again. Times are therefore compared as times only in expressions that no
+// release has run, which is so in either of these cases:
 //
 //   - an operand comes from a field that a source declares as a time;
 //   - the function given to CompareAsTimes selects the comparison.
@@ -49,10 +53,10 @@ func (s *Scope) timeComparisons(source string, root ast.Node) (places timeCompar
 			right = o.elements
 		}
 		switch t := o.types.TimeAmong(append(o.values(n.Left), right(n.Right)...)...); {
-		case t == nil:
+		case t == nil: // no operand is a time
 		case len(t.Declared) > 0, s.asTimes != nil && s.asTimes(comparisonOf(n)):
 			places[n.Location()] = true
-		case t.Mixed:
+		case t.Mixed: // the comparison stays one of texts, although their forms may differ
 			asText = true
 		}
 		return false
@@ -64,7 +68,8 @@ func (s *Scope) timeComparisons(source string, root ast.Node) (places timeCompar
 type timeOperands struct {
 	scope  *Scope
 	source string
-	// types has the variables as fields, which is how a part of the expression is lowered.
+	// types has the types of the scope, and those of the variables of let as further fields. An
+	// operand is lowered without its let, so a variable looks like a field there.
 	types scalar.Record
 	// lists has the list that each # runs over.
 	lists map[ast.Node]ast.Node

@@ -53,7 +53,8 @@ func comparingTimes(operator string) func(l, r row.Value) (row.Value, error) {
 	}
 }
 
-// amongTimes returns the operator in for a time and a list, or the names of an object.
+// amongTimes returns the operator in for a time on its left. It compares that time with each element
+// of a list, or each member name of an object. The result is false if the right operand is null.
 func amongTimes() func(at, among row.Value) (row.Value, error) {
 	equals := comparingTimes("==")
 	return func(at, among row.Value) (found row.Value, err error) {
@@ -77,7 +78,9 @@ func amongTimes() func(at, among row.Value) (row.Value, error) {
 	}
 }
 
-// sortAsText reports whether two texts are dates, or times in UTC with the same number of digits.
+// sortAsText reports whether two texts are dates, or times in UTC with a fraction of the same number
+// of digits, such as 2026-01-02T03:04:05.678Z. Their order as text is then that of their times, so
+// they need no parsing.
 func sortAsText(a, b []byte) bool {
 	const separator, point = len(time.DateOnly), len(time.DateTime)
 	inUTC := func(text []byte) bool {
@@ -96,6 +99,7 @@ func instantOf(text []byte) (time.Time, bool) {
 	case logical.NegativeInfinity:
 		return time.Unix(math.MinInt64/2, 0), true
 	}
+	// If timetext cannot read the text, only one that begins with a sign is tried further.
 	if at, _, ok := timetext.Parse(string(text)); ok || len(text) == 0 || text[0] != '+' && text[0] != '-' {
 		return at, ok
 	}

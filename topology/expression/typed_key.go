@@ -13,6 +13,8 @@ func (p *Program) As(t row.Type) *Program {
 	typed := *p
 	typed.source, typed.result = p.source+" as "+t.String(), t
 	typed.tree = scalar.Call{Fn: "as " + t.String(), Args: []scalar.Node{p.tree}}
+	// The result has no legacy version. It also loses the shortcuts of p, which would skip the
+	// conversion: the copied member and the fast path.
 	typed.member, typed.legacy, typed.sameAsLegacy = -1, nil, true
 	typed.code, typed.number = nil, 0
 	typed.general = func(f *Frame) (row.Value, error) {
@@ -28,6 +30,8 @@ func (p *Program) As(t row.Type) *Program {
 	return &typed
 }
 
+// convertKey converts v to t. A string is parsed: as a bool if t is that, and otherwise as a
+// decimal, which is then converted to t.
 func convertKey(v row.Value, t row.Type) (_ row.Value, err error) {
 	switch {
 	case v.Kind() == row.IsString && t == row.Bool:

@@ -83,7 +83,8 @@ func (f *Frame) observe() {
 	countRecord(&watch.records, f.observed)
 }
 
-// countRecord adds the nth record of a frame to a shared count.
+// countRecord adds the nth record of a frame to a shared count. After the first countEvery records,
+// it adds them in blocks, so that frames seldom write to the shared count.
 func countRecord(records *atomic.Int64, nth int64) {
 	switch {
 	case nth <= countEvery:
@@ -93,6 +94,8 @@ func countRecord(records *atomic.Int64, nth int64) {
 	}
 }
 
+// memberNames returns a sample of the member names of a JSON object, within maxSampleNames and
+// maxSampleName.
 func memberNames(document []byte) *[]string {
 	var names []string
 	_ = lazyjson.Members(lazyjson.Trim(document), func(name, _ []byte) error { // only an object has names
@@ -129,6 +132,8 @@ func (s *Scope) UnseenFields() []UnseenField {
 	return slices.Concat(unseen, s.unseenPaths(), s.unseenMembers())
 }
 
+// advice returns the likely reason why no record has had the field name. members are the names in a
+// record that lacked it.
 func advice(name string, members []string) string {
 	if slices.Contains(members, "schema") && slices.Contains(members, "payload") {
 		return fmt.Sprintf("the records have schema and payload, like a Kafka Connect envelope: read payload.%s, "+

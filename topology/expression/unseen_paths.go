@@ -19,6 +19,7 @@ import (
 
 // watchedPath is a nested field that an operator expects in some record. All frames share it.
 type watchedPath struct {
+	// name is the path as messages show it, and path has its parts, such as user and email.
 	name string
 	path []string
 	// outer returns the JSON text of the top-level field, or nil.
@@ -66,6 +67,8 @@ func (s *Scope) textOf(name string) func(*Frame) []byte {
 // Observe looks for the expected fields in the loaded record, which is not a tombstone. It does
 // nothing once the frame has seen them all.
 func (f *Frame) Observe() {
+	// A JSON record is scanned first, which notes its top-level fields. An invalid one is not
+	// searched.
 	if len(f.unseen)+len(f.unseenPaths) == 0 || f.scope.shape.Format == format.JSON && f.scan() != nil {
 		return
 	}
@@ -88,6 +91,8 @@ func (w *watchedPath) search(object []byte) bool {
 			return false
 		}
 		if found[0] == nil {
+			// Keep the deepest object that lacks the next name. At the same depth, an object with
+			// members replaces an empty one, which has no name to suggest.
 			if old := w.gap.Load(); old == nil || old.depth < depth ||
 				old.depth == depth && len(old.members) == 0 && len(object) > len("{}") {
 				w.gap.CompareAndSwap(old, &gap{depth, *memberNames(object)})
@@ -99,8 +104,9 @@ func (w *watchedPath) search(object []byte) bool {
 	return true
 }
 
-// unseenPaths leaves out a path whose top-level field has never been an object, because no value
-// can have escaped its edit.
+// unseenPaths returns the watched paths that no record has had, each with advice. It leaves out a
+// path on which no object has lacked a name, as when the top-level field has never been an object.
+// No value can then have escaped the operator under another name.
 func (s *Scope) unseenPaths() (unseen []UnseenField) {
 	for _, w := range s.watched.paths {
 		g, records := w.gap.Load(), w.records.Load()

@@ -26,13 +26,16 @@ type valueWatch struct {
 	// has one watch for all its elements.
 	parts []*valueWatch
 
+	// seen is true once an object has had this member. hasSeconds is true once this timestamp has
+	// been a number that is a recent time if read as epoch seconds.
 	seen, hasSeconds atomic.Bool
 	// lacking counts the objects without this member, and siblings has the names in one of them.
 	lacking  atomic.Int64
 	siblings atomic.Pointer[[]string]
 }
 
-// After its first countEvery values, a reader searches one in searchEvery nested values.
+// searchEvery is the sampling interval for lists and objects. A reader searches all of its first
+// countEvery ones, and then one in searchEvery.
 const searchEvery = 251
 
 // watchValues adds the fields and the parts of fields that e reads.
@@ -46,7 +49,9 @@ func (s *Scope) watchValues(e *expr.Expr) {
 	}
 }
 
-// watchSelected returns the watch of the field or the part that e selects. It is nil for any other e.
+// watchSelected returns the watch of the field or the part that e selects, and adds it if it is new.
+// A part is selected by ITEM with a constant name or index, as in customer.city. The result is nil
+// for any other e, and for a field that is not JSON or needs no watch.
 func (s *Scope) watchSelected(e *expr.Expr) *valueWatch {
 	if e.Op == expr.Field {
 		if s.valueWatchOf(e) == nil && s.isJSONField(e.Name) && needsWatch(e.Type) {
@@ -64,6 +69,8 @@ func (s *Scope) watchSelected(e *expr.Expr) *valueWatch {
 	return nil
 }
 
+// needsWatch reports whether a value of type t can have one of the two mistakes: it is a ROW or a
+// timestamp, or a collection of those.
 func needsWatch(t types.Type) bool {
 	if t.Kind == types.Array || t.Kind == types.Map {
 		return needsWatch(t.Element())
@@ -102,6 +109,7 @@ func (w *valueWatch) part(name string, t types.Type) *valueWatch {
 	return w.parts[len(w.parts)-1]
 }
 
+// addAllParts watches everything below w, for an expression that uses the whole value.
 func (w *valueWatch) addAllParts() {
 	switch w.typ.Kind {
 	case types.Array, types.Map:
@@ -161,7 +169,9 @@ func (w *valueWatch) noteNumber(n int64) {
 	}
 }
 
-// search examines JSON that a scan has validated.
+// search examines the JSON text of the value that w watches, which a scan has validated. It checks a
+// timestamp that is a number, and descends into the elements or the watched members of anything
+// nested. It ignores a text that does not fit the type.
 func (w *valueWatch) search(text []byte) {
 	element := func(text []byte) error { //nolint:unparam // lazyjson.Elements needs this signature
 		w.parts[0].search(text)
@@ -169,7 +179,7 @@ func (w *valueWatch) search(text []byte) {
 	}
 
 	switch kind := w.typ.Kind; {
-	case w.typ.IsTimestamp() && text[0]-'0' <= 9:
+	case w.typ.IsTimestamp() && text[0]-'0' <= 9: // the text begins with a digit
 		n, _ := strconv.ParseInt(string(text), 10, 64) // the expression refuses other numbers
 		w.noteNumber(n)
 	case kind == types.Array && text[0] == '[':

@@ -15,16 +15,20 @@ import (
 var (
 	// variableReference matches ${NAME} and ${NAME:default}, and also their escaped form $${NAME}.
 	variableReference = regexp.MustCompile(`\$?\$\{(\w+)[^}]*\}`)
-	secretName        = regexp.MustCompile(`(?i)(KEY|SECRET|TOKEN|PASSWORD|SALT)S?([_\d]|$)`)
+	// secretName matches the names that suggest a secret, such as API_KEY or SALT2.
+	secretName = regexp.MustCompile(`(?i)(KEY|SECRET|TOKEN|PASSWORD|SALT)S?([_\d]|$)`)
 	// hashedArgument has the index of the argument that each hash function digests.
 	hashedArgument = map[string]int{"sha256": 0, "hmacSHA256": 0, "xxhash": 0, "hashBucket": 0, "uuid5": 1}
 )
 
 // SecretVariables returns the environment variables in an expression that are likely to hold
 // secrets: those that are hashed, and those with a name such as API_KEY. It takes the text before
-// the variables are replaced, so it never sees their values.
+// the variables are replaced, so it never sees their values. A variable in the argument of
+// secretFile is left out, because it holds only the path of a secret.
 func SecretVariables(written string) (secrets []string) {
 	var names []string
+	// Each reference is replaced by an identifier, so that the text parses and the variable can be
+	// found in the tree.
 	marker := func(i int) string { return "_variable" + strconv.Itoa(i) + "_" }
 	marked := variableReference.ReplaceAllStringFunc(written, func(ref string) string {
 		if strings.HasPrefix(ref, "$$") {
