@@ -59,6 +59,7 @@ func (c textCodec) encoder(e *Encoder) (convert, error) {
 	case from == Row:
 		return e.onlyColumn(c)
 	case c.format == Raw, from == Raw, from == String, from == JSON:
+		// A raw topic takes any bytes, and the other three formats are taken as text already.
 		return nil, nil
 	}
 	return e.transcode(c), nil

@@ -14,15 +14,16 @@ import (
 type Encoder struct {
 	shape Shape
 	// names are the quoted names of the columns with the punctuation around them, for JSON objects.
-	names  [][]byte
+	names [][]byte
+	// encode converts one value, and may use buf for its result.
 	encode convert
 	// lenient writes a string for a float that JSON cannot hold.
 	lenient bool
 	buf     []byte
 }
 
-// NewRejectEncoder returns an encoder from rows to JSON that takes every row. A float that JSON cannot
-// hold becomes the string Infinity, -Infinity or NaN.
+// NewRejectEncoder returns an encoder from rows to JSON that takes every row, as is needed for a
+// rejected record. A float that JSON cannot hold becomes the string Infinity, -Infinity or NaN.
 func NewRejectEncoder(from Shape) *Encoder {
 	e := &Encoder{shape: from, lenient: true}
 	e.nameColumns()
@@ -74,6 +75,8 @@ func (e *Encoder) through(decode func([]byte) (row.Value, error), to Codec) conv
 	}
 }
 
+// nameColumns fills e.names with the text before each value of a JSON object: {"a": for the first
+// column, and ,"b": for a further one.
 func (e *Encoder) nameColumns() {
 	for i, c := range e.shape.Fields.Columns {
 		lead := byte(',')
@@ -93,6 +96,8 @@ func (e *Encoder) Apply(b *record.Batch, r *record.Record) (keep bool, err error
 	if err != nil {
 		return false, err
 	}
+	// A result in e.buf would be overwritten by the next record, so it is copied. Any other result
+	// is empty, or a view into the record's value.
 	if len(value) > 0 && len(e.buf) > 0 && &value[0] == &e.buf[0] {
 		value = Copy(b, value)
 	}
@@ -121,8 +126,10 @@ func Copy(b *record.Batch, text []byte) []byte {
 	return c
 }
 
+// slot returns the stored bytes of the only column of a row. For an int, those are the format Int64.
 func (e *Encoder) slot(value []byte) ([]byte, error) { return e.shape.Fields.Slot(value, 0) }
 
+// object writes a row as a JSON object.
 func (e *Encoder) object(value []byte) ([]byte, error) {
 	var ok bool
 	if e.buf, ok = e.shape.Fields.AppendObject(e.buf[:0], value, e.names); ok {
@@ -131,7 +138,9 @@ func (e *Encoder) object(value []byte) ([]byte, error) {
 	return e.faultyObject(value)
 }
 
-// faultyObject names the column that cannot be written, or writes a string for it if e is lenient.
+// faultyObject writes a row column by column, after the faster AppendObject has failed. Its error
+// names the column that cannot be written. If e is lenient, it writes a string for such a float
+// instead.
 func (e *Encoder) faultyObject(value []byte) ([]byte, error) {
 	e.buf = e.buf[:0]
 	for i := range e.names {

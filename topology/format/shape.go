@@ -93,7 +93,7 @@ func (s *Shape) by() []string {
 	return s.By
 }
 
-// EitherBy are the expressions by which records of s or t are keyed.
+// EitherBy returns the value of By for a stream that has the records of both s and t.
 func (s *Shape) EitherBy(t *Shape) []string {
 	if slices.Equal(s.By, t.By) {
 		return s.By
@@ -115,7 +115,8 @@ func (s *Shape) String() string {
 	return "the fields " + strings.Join(columns, ", ")
 }
 
-// Same reports whether records of s can take the place of records of t.
+// Same reports whether records of s can take the place of records of t. It compares all fields but
+// Types and Final.
 func (s *Shape) Same(t *Shape) bool {
 	if !maps.EqualFunc(s.Objects, t.Objects, func(a, b row.Schema) bool { return slices.Equal(a.Columns, b.Columns) }) {
 		return false

@@ -33,8 +33,9 @@ import (
 // document lists all that is stored. Before a comparison, the restore adds facts that are not
 // stored, through the methods Note... and fields such as InFlight.
 //
-// Package topology exports the type. So many fields are unexported, and have functions in place of
-// methods, which keeps them out of the public API.
+// Package topology exports the type Blueprint, with all its exported fields and methods. To stay out
+// of the public API, many fields are therefore unexported, and are read by functions of this package
+// in place of methods.
 //
 // ../doc.go defines "lane", "shortcut", "backfill" and "sorted copy".
 
@@ -108,7 +109,7 @@ type Blueprint struct {
 	repeatable repeatable
 	// removed names the sources that are no longer in the pipeline, and whose offsets are stored.
 	removed []string
-	// loading names the sources for which Loading is true.
+	// loading names the sources with event time that have read only a part of their initial rows.
 	loading []string
 	// timed tells, for each source with a stored position, whether it had event time.
 	timed map[string]bool
@@ -442,6 +443,8 @@ func ParseCurrent(text []byte) (*Blueprint, error) {
 // NoteOffsets tells a stored blueprint that its checkpoint has offsets of a source. A checkpoint keeps
 // the offsets of a source that was removed earlier, and that source continues from them if it returns.
 func (b *Blueprint) NoteOffsets(source string) {
+	// A source that reads a file has no Kafka offsets, so those are from an earlier source of that
+	// name.
 	if s := b.Source(source); s == nil || s.File != "" {
 		b.removed = dag.AppendNew(b.removed, source)
 	}
@@ -485,7 +488,9 @@ func HadEventTime(b *Blueprint, source string) (timed, known bool) {
 // Loading reports whether a table with event time has read only a part of its initial rows.
 func Loading(b *Blueprint, source string) bool { return slices.Contains(b.loading, source) }
 
-// Resumes reports whether a source of a later pipeline continues from the offsets that are stored with b.
+// Resumes reports whether a source of a later pipeline continues from the offsets that are stored
+// with b. It does if b has a source of that name that reads Kafka, or if NoteOffsets has found the
+// offsets of a removed one.
 func Resumes(b *Blueprint, source string) bool {
 	s := b.Source(source)
 	return s != nil && s.File == "" || slices.Contains(b.removed, source)
@@ -519,7 +524,8 @@ func Skipping(b *Blueprint, streams []string, skip func(*OperatorBlueprint) bool
 // name is the name of the later operator, and previously is its former name, or "".
 func Predecessor(b *Blueprint, name, previously string) *OperatorBlueprint {
 	was := b.Operator(name)
-	// After the first checkpoint with the new name, the old name has no state.
+	// The former name counts if b lacks the new name, or if the former one has state. After the
+	// first checkpoint with the new name, the former name has no state.
 	if old := b.Operator(previously); old != nil && (was == nil || old.HasState()) {
 		return old
 	}
@@ -527,7 +533,7 @@ func Predecessor(b *Blueprint, name, previously string) *OperatorBlueprint {
 }
 
 // Operator returns the operator or stage with the given name, or nil. For a sorted copy, it returns
-// the original.
+// the original. The empty name matches nothing, so a caller may pass an unset Previously.
 func (b *Blueprint) Operator(name string) *OperatorBlueprint {
 	original := strings.TrimSuffix(name, stepname.Sorted)
 	for i := range b.Operators {
@@ -557,7 +563,7 @@ func (b *Blueprint) Source(name string) *SourceBlueprint {
 }
 
 // ofStage describes a stage as an element of Blueprint.Operators. previously is the former name of
-// its owner, or "".
+// its owner, or "". from names its inputs.
 func ofStage(s *dag.StageNode, owner, previously string, from []string) OperatorBlueprint {
 	spec, _ := json.Marshal(s.State) // these types always marshal
 	b := OperatorBlueprint{

@@ -3,7 +3,10 @@
 //
 // At a restart, the old pipeline file is gone. The blueprint is all that tells package migrate what
 // the stored state means. It lists each operator and each stage. For a key, it also notes the
-// source fields, so that a change of the map below counts as a change of the key.
+// source fields, so that a change of the map in the example counts as a change of the key.
+//
+// The comment of package compile (../doc.go) defines the terms that are used here, such as step,
+// stage, edit, meaning, top, star and shortcut. A stored blueprint is also called a plan.
 //
 // Example:
 //

@@ -32,6 +32,8 @@ type KeyForm struct {
 // the key type of its input.
 func KeyFormOf(g *dag.Graph, stored *OperatorBlueprint) KeyForm {
 	for _, o := range g.Operators {
+		// Look for the operator under its current or its former name. It must still have state, and
+		// be keyed by the same expression.
 		if o.Name != stored.Name && o.Previously != stored.Name || !o.Keyed || o.KeyedBy != stored.Key {
 			continue
 		}
@@ -63,6 +65,8 @@ func (k KeyForm) Parse(text string) ([][]byte, error) {
 	case k.Composed && !isComposed:
 		return nil, fmt.Errorf(`%q is not a list or map, expected JSON such as ["a","b"]`, text)
 	case k.Type == row.String || !isJSON || value[0] == '"':
+		// A string key is stored as it is, so the text is the only candidate. That includes a text
+		// with quotes, which count as a part of the string.
 		return [][]byte{literal}, nil
 	}
 	// The text itself comes first: in key form 0, each spelling of an object is a key of its own.
@@ -96,6 +100,8 @@ func (k KeyForm) AppendJSON(dst, key []byte) ([]byte, bool) {
 	}
 	if k.Type != row.Any && k.Type != row.String {
 		v, err := row.ParseText(key, k.Type)
+		// The key is written as a number or a bool only if it is the canonical text of one. Any
+		// other spelling becomes a string, so that different keys do not look the same.
 		if text, _ := v.AppendCanonical(nil); err == nil && bytes.Equal(text, key) {
 			return append(dst, key...), true
 		}
