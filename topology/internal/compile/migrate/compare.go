@@ -31,9 +31,10 @@ import (
 //
 // ../doc.go defines "transition".
 
-// Compare returns a Transition for each step of now, and then for each removed step. A sorted copy
-// with state follows its original. sameKeys reports whether the user has declared that an
-// operator's new key expression yields the same keys.
+// Compare returns a Transition for each step of the new plan (now), and then for each step that
+// only the stored plan (before) has. A sorted copy, which is a second run of a step for the readers
+// that need the order of time, follows its original if it has state. sameKeys reports whether the
+// user has declared that an operator's new key expression yields the same keys.
 func Compare(before, now *blueprint.Blueprint, sameKeys func(operator string) bool) (list []Transition) {
 	for _, t := range Decide(before, now, sameKeys) {
 		list = append(list, publish(&t))

@@ -31,13 +31,16 @@ type Transition struct {
 	Migration func() *aggregate.Migration
 	// Empty is true if none of the state can continue, and KeyChanged if the key is the reason.
 	Empty, KeyChanged bool
-	// Resuming is set for a table that starts empty although its input is not read again. It names the
-	// sources and the operators before the table that continue. Under new names, they rebuild the
-	// table.
+	// Resuming is set for a table that starts empty although its input is not read again. It names
+	// the sources and the operators upstream of the table that continue, and so do not send their
+	// earlier records again. Under new names, they would rebuild the table.
 	Resuming []string
 	// Remedy, if set, says how to avoid the losses of this operator.
 	Remedy string
 
+	// actions, checkpoint and droppedWith are the fields of decision.Transition with those names:
+	// the instructions for the restore, where it finds the stored entries, and the further names
+	// for which --drop-state covers the losses.
 	actions     action.List
 	checkpoint  decision.Checkpoint
 	droppedWith []string
@@ -92,8 +95,8 @@ func (t *Transition) MayRefuse() bool { return t.actions.MayRefuse() }
 // key groups stays the same.
 func (t *Transition) Rewrites() bool { return convert.Rewrites(Decision(t)) }
 
-// Converter returns the converter from state with from key groups to state with to key groups.
-// stored is when the state was stored.
+// Converter returns the converter of the operator's stored entries. from and to are the stored and
+// the new number of key groups. stored is the time of the checkpoint, and now is the current time.
 func (t *Transition) Converter(from, to int, stored, now time.Time) *convert.Converter {
 	return convert.New(Decision(t), from, to, stored, now)
 }

@@ -37,6 +37,8 @@ type ReaderKind uint8
 
 // The kinds of readers.
 const (
+	// NotRecomputable is an operator whose state does not follow from the current rows of tables.
+	// As the zero value, it also stands for a step without the action Recompute.
 	NotRecomputable ReaderKind = iota
 	// TableMaker reads only tables, and its results are a table.
 	TableMaker
@@ -73,7 +75,8 @@ func (InheritKeys) effects() effects { return none }
 type KeepFinalRows struct {
 	// Operator is the name in the pipeline. Step and Results are the stored step and its stage Rows.
 	Operator, Step, Results string
-	Carrier                 FinalCarrier
+	// Carrier converts each final row, and computes its result.
+	Carrier FinalCarrier
 	// Columns converts the stored rows to the new input columns. It is nil if they cannot be
 	// converted.
 	Columns *keyed.Reshaping
@@ -89,7 +92,8 @@ func (*KeepFinalRows) effects() effects { return none }
 // FinalCarrier is the part of the verb last_row that KeepFinalRows needs. Package latest implements
 // it.
 type FinalCarrier interface {
-	// CarryFinal converts a stored final row, and returns the result that it gives.
+	// CarryFinal gives a stored final row the new input columns, which in describes. converted is
+	// the row for the operator's state, and result is the row that the operator emits for it.
 	CarryFinal(in *keyed.Reshaping, stored []byte) (converted, result []byte, err error)
 }
 
@@ -115,9 +119,10 @@ func (*KeepStream) effects() effects { return none }
 // Rejoiner is the description of the state (verb.State) of a join that can match the stored rows of
 // a stream with a scanned table.
 type Rejoiner interface {
-	// RejoinedSide returns the side of the stream, and whether stored has all its rows.
+	// RejoinedSide returns the side of the stream. ok is true if the stored state has all records
+	// of that stream, in a form that the new join can use.
 	RejoinedSide(stored verb.State) (side int, ok bool)
-	// KeepStream is the verb.Migration.Value that drops all but those rows.
+	// KeepStream is the verb.Migration.Value that keeps only the stored records of the stream.
 	KeepStream(e verb.Entry) (value []byte, keep bool, err error)
 	// WakeUnmatched sets the timers that emit the results of rows without a match. It gets each entry.
 	WakeUnmatched(e verb.Entry, timers keyed.TimerWriter) error

@@ -39,8 +39,8 @@ type Migrate struct {
 
 func (Migrate) effects() effects { return rewrites }
 
-// After returns m with the migration of first in front, so that m gets the results of that one. m
-// may be the zero value.
+// After returns an action that passes each entry through the migration of first, and the result
+// through that of m. m may be the zero value.
 func (m Migrate) After(first func() verb.Migration) Migrate {
 	start := func(stored, now time.Time) verb.Migration {
 		if m.Start == nil {
@@ -92,8 +92,9 @@ type CopyEntries struct{}
 
 func (CopyEntries) effects() effects { return rewrites }
 
-// KeepBorrowing concerns a borrowed table, which reads its rows from the state of the top before
-// it. The stored table Step goes on that way. Without this action, it gets a copy of the rows.
+// KeepBorrowing concerns a borrowed table, which reads its rows from the state of the top upstream
+// and does not store them again. With this action, the stored table Step goes on borrowing. Without
+// it, the restore gives the table its own copy of the rows.
 type KeepBorrowing struct{ Step string }
 
 func (KeepBorrowing) effects() effects { return none }

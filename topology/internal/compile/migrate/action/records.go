@@ -57,8 +57,8 @@ type Forward struct {
 	Step, Topic string
 	// Upserts is true if the stored script has declared a primary key for the topic.
 	Upserts bool
-	// LosesSink is true if Changes[1] of the step's transition warns that the topic has no sink any
-	// more.
+	// LosesSink is true if the new pipeline has no sink for the topic. The step's transition then
+	// warns of that in Changes[1], to which explain.AdviseDrops adds a remedy.
 	LosesSink bool
 	// Former is set if the records go to a topic that the new plan no longer writes.
 	Former *FormerRows

@@ -52,9 +52,12 @@ type RememberNulls struct{ Columns []string }
 func (RememberNulls) effects() effects { return none }
 
 // RememberHiddenNulls makes later checkpoints list the Columns that the stored rows of a top lack.
-// It is for a top whose results do not pass the stage Rows. If the top never emits a stored row
-// again, an edit may leave Columns null in those rows without consent. A later edit that makes a
-// table of the rows would show the nulls.
+// It is for a top that has no stage Rows for its results.
+//
+// Suppose that a query for the last order of each shop gains the column note. Each new order
+// replaces the stored one, so no reader sees the null in a stored note, and the edit needs no
+// --accept-nulls. A later edit that makes a table of the stored rows would show the nulls, and
+// learns of them from that list.
 type RememberHiddenNulls struct{ Columns []string }
 
 func (RememberHiddenNulls) effects() effects { return none }

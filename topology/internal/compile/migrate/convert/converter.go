@@ -49,9 +49,10 @@ type Converter struct {
 	scratch string
 }
 
-// New returns the converter from state with from key groups to state with to key groups. stored is
-// when the state was stored. The actions of t set up the three stations. The Initial values of a
-// migration are for new tables that have one entry in each key group.
+// New returns the converter for the step of t, whose actions set up the three stations. from and to
+// are the stored and the new number of key groups. stored is the time of the checkpoint, and now is
+// the current time. The Initial values of a migration are for new tables that have one entry in
+// each key group.
 func New(t *decision.Transition, from, to int, stored, now time.Time) *Converter {
 	c := &Converter{
 		from: from, to: to, taken: stored, tables: action.Get[action.Regroup](t.Actions).Tables,
@@ -128,7 +129,9 @@ func (c *Converter) regroup(e verb.Entry, emit func(verb.Entry) error) error {
 	case table.Keys != verb.GroupKey:
 		e.Group = record.GroupOf(key, c.to)
 		return emit(e)
-	case c.to%c.from == 0: // the keys of a group spread over the groups that equal it modulo from
+	// The entry belongs to its whole group. The keys of that group spread over the new groups whose
+	// numbers equal the old number modulo c.from.
+	case c.to%c.from == 0:
 		return c.repeat(e, c.from, emit)
 	}
 	value := bytes.Clone(e.Value)

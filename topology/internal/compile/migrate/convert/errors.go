@@ -28,6 +28,8 @@ func (RegroupError) OperatorDecides() bool { return true }
 
 // PrematureError means that an edit needs a later checkpoint of the old pipeline.
 type PrematureError struct {
+	// Operator is the step whose stored entries do not allow the edit. It may be empty if Moment is
+	// set.
 	Operator string
 	// Moment tells what was going on at the checkpoint. If it is empty, records were waiting in
 	// Operator, and Obstacle may tell why they cannot continue.
@@ -36,6 +38,7 @@ type PrematureError struct {
 	Loss string
 	// Cause is the error of a waiting record, or nil.
 	Cause error
+	// words has the script's names for Operator. Worded sets it.
 	words scriptnames.StepWords
 }
 
@@ -78,6 +81,8 @@ func (PrematureError) NeedsGracefulStop() {}
 // backlogError means that an edit needs a checkpoint in which no record waits for a TTL. A graceful
 // stop alone does not give one.
 type backlogError struct {
+	// step has the waiting records, and obstacle tells why they cannot continue. words has the
+	// script's names for step.
 	step, obstacle string
 	words          scriptnames.StepWords
 }

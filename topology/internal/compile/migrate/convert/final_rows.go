@@ -72,11 +72,14 @@ func keepFinalRows(f *action.KeepFinalRows, c *Converter, walk Walk, emit func(v
 		if final.Alone || f.Columns != nil {
 			spared[digestOf(final.Key)] = true
 		}
+		// The row is not carried if it cannot be converted, or if no other row will compete with
+		// it.
 		if f.Columns == nil || final.Alone && !f.Unfinished {
 			return nil
 		}
 		return carry(f, final, c, emit)
 	})
+	// Without a marker, this is the run for the operator, which has no further queue to search.
 	if err != nil || c.marker == nil {
 		return spared, err
 	}

@@ -20,7 +20,8 @@ type Checkpoint struct {
 	Plan *blueprint.Blueprint
 	// Conversion reads the steps of an earlier release.
 	Conversion released.Conversion
-	Omitted    OmittedTables
+	// Omitted has the tables whose rows the restore makes from the state of their operators.
+	Omitted OmittedTables
 }
 
 // OmittedTable is a table that the old pipeline did not store, and whose rows the restore makes

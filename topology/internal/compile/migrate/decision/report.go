@@ -73,6 +73,7 @@ func (t *Transition) Nulls() []Change {
 // fields of its state, such as an added sum, and the columns that its stored rows gain.
 func (t *Transition) EmptyFields() (fields []string) {
 	for _, c := range t.Changes {
+		// A warning can have such a Fate too, but it only comments on its field.
 		if c.Field != "" && !c.Warning && (c.Fate == verb.New || c.Fate == verb.Incompatible) {
 			fields = append(fields, c.Field)
 		}

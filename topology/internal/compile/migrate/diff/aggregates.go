@@ -100,6 +100,7 @@ func SameResults(before, now *blueprint.Blueprint, was, is *blueprint.OperatorBl
 
 	stored, current := blueprint.Accumulators(p.Was), blueprint.Accumulators(p.Is)
 	inFormula := func(f accumulate.Field) bool { return f.UsedBy != "" }
+	// Without formulas, each column is exactly one accumulator, so both lists have the same length.
 	if len(p.Was.Step.Columns) != len(stored) || len(p.Is.Step.Columns) != len(current) ||
 		slices.ContainsFunc(slices.Concat(stored, current), inFormula) {
 		return false
@@ -128,6 +129,7 @@ func (p Pair) ReadsLastRows() bool {
 // name is gone, and a column with a new name has the same values.
 func renamedRanked(before, now *blueprint.Blueprint, was, is *blueprint.OperatorBlueprint) map[string]string {
 	was, is = before.Operator(stepname.Owner(was.Name)), now.Operator(stepname.Owner(is.Name))
+	// Both steps must be such tops with a single input, which is the map to compare.
 	if !inspect.EditsAsAggregate(was) || !inspect.EditsAsAggregate(is) || len(was.From) != 1 || len(is.From) != 1 {
 		return nil
 	}

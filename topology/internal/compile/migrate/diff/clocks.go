@@ -21,6 +21,8 @@ import (
 // with an expression, or if the stored plan does not tell the clock of one.
 func (p Pair) StaysOnKafkaTime() bool {
 	g := blueprint.GraphOf(p.Now)
+	// hadOther is true for a source that had or may have had event time, unless that time was the
+	// Kafka timestamp itself. hasOther is true for one that computes its times in the new plan.
 	hadOther := func(source string) bool {
 		had, known := blueprint.HadEventTime(p.Before, source)
 		return (had || !known) && !blueprint.SortsByKafkaTime(p.Before, source)
@@ -53,6 +55,8 @@ func JumpsToKafkaTime(before, now *blueprint.Blueprint, source string) bool {
 func ChangedTimeForm(before, now *blueprint.Blueprint, was, is *blueprint.OperatorBlueprint) string {
 	for _, field := range slices.Concat(was.Times, is.Times) {
 		source := stepname.Owner(field)
+		// The types also differ if only one plan has the source, which is no change of a
+		// declaration.
 		if before.Times[field] != now.Times[field] && before.Source(source) != nil && now.Source(source) != nil {
 			return field
 		}

@@ -25,8 +25,8 @@ import (
 // what they got.
 
 // DigitEdits returns a conversion for each timestamp column of one side whose precision changes.
-// now describes the new columns of that side. Definition gives the typed expression behind a
-// column.
+// The parameter now has the new columns of that side. Input.Definition gives the typed expression
+// behind a column.
 func (p Pair) DigitEdits(side int, now keyed.Values) keyed.Edits {
 	edits := keyed.Edits{Renamed: formerTimes(p), Casts: map[string]keyed.Cast{}}
 	was := provenance.Input{Pipeline: p.Before, Streams: blueprint.Sides(p.Was)[side]}
@@ -50,8 +50,9 @@ func digitCast(was, is steps.Tree) (_ keyed.Cast, ok bool) {
 
 	from, to := was.SQLType(), is.SQLType()
 	return keyed.Cast{
-		Apply:   func(v row.Value) (row.Value, error) { return sqleval.WithDigits(v, from, to) },
-		MayFail: !to.Fine, // it lacks the year 0
+		Apply: func(v row.Value) (row.Value, error) { return sqleval.WithDigits(v, from, to) },
+		// A Fine type can hold the year 0, and the other types begin with the year 1.
+		MayFail: !to.Fine,
 	}, from.Kind == to.Kind && (from.Fine || to.Fine)
 }
 
@@ -69,6 +70,8 @@ func (p Pair) StoredDigitEdits(side int, stored, now keyed.Values) keyed.Edits {
 		return edits
 	}
 	for _, column := range now.Columns {
+		// A column is a pair of name and type, so stored has it only if its stored type stays the
+		// same.
 		if slices.Contains(stored.Columns, column) || inspect.ReadFromStored(p.Now, p.Is, side).Has(column[0]) {
 			delete(edits.Casts, column[0])
 		}
@@ -102,8 +105,9 @@ func candidatesOf(b *blueprint.Blueprint, o *blueprint.OperatorBlueprint) *bluep
 	return b.Operator(o.From[0])
 }
 
-// PrunedTimes returns the timestamp columns that are null in the stored rows of one side, although
-// the new plan would not show that. in is the conversion of those rows.
+// PrunedTimes returns the timestamp columns of one side whose precision changes, which the stored
+// step has dropped from its rows as unread, and which are still unread. in is the conversion of
+// those rows.
 //
 // Pruning drops an unread TIMESTAMP(6), which is text, but keeps a TIMESTAMP(3), which is a number.
 // After an edit from 6 to 3, the column would seem to be stored. The caller therefore treats it as

@@ -88,6 +88,8 @@ func reformatted(before, now *blueprint.Blueprint, o *blueprint.OperatorBlueprin
 	bytes := func(f string) bool { return f == format.Raw.String() || f == format.String.String() }
 	for _, was := range before.Sources {
 		is := now.Source(was.Name)
+		// Skip a source that is removed, that gives the same values as before, or that does not
+		// feed o.
 		if is == nil || was.Format == is.Format || bytes(was.Format) && bytes(is.Format) ||
 			!blueprint.Reaches(now, is.Name, o.From) {
 			continue

@@ -55,6 +55,7 @@ func PrunedNeed(was, is *blueprint.OperatorBlueprint) string {
 func DescribeNeed(was, is *blueprint.OperatorBlueprint, terms scriptnames.Terms) string {
 	var missing []string
 	for i, kept := range was.Kept {
+		// The stored step has kept whole records of this input.
 		if kept == nil {
 			continue
 		}
@@ -77,6 +78,7 @@ func DescribeNeed(was, is *blueprint.OperatorBlueprint, terms scriptnames.Terms)
 // dropped columns.
 func PrunedInFlight(before, now *blueprint.Blueprint, operator string) bool {
 	return slices.ContainsFunc(before.Operators, func(was blueprint.OperatorBlueprint) bool {
+		// The step has dropped no column, or its results never reach the operator.
 		if was.Kept == nil && was.Pruned == nil || !blueprint.Reaches(before, stepname.Owner(was.Name), []string{operator}) {
 			return false
 		}

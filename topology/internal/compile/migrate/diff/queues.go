@@ -34,7 +34,8 @@ func (p Pair) QueuesOnlyBacklog() bool {
 	return queues && blueprint.GraphOf(p.Now) != nil
 }
 
-// Sorts reports whether records wait for the watermark in a step of b, or in its sorted copy.
+// Sorts reports whether records wait for the watermark in the step o of the plan b, or in its
+// sorted copy. b may be either plan. p only supplies the verbs.
 func (p Pair) Sorts(b *blueprint.Blueprint, o *blueprint.OperatorBlueprint) bool {
 	return o.Copied || !o.Step.Arrival && inspect.WaitingIn(blueprint.VerbsOf(p.Now), b, o.Name) != ordering.Never
 }

@@ -32,6 +32,7 @@ const (
 // takes the place of the copy if it sorts by time, and otherwise that of the original.
 func CopyingOf(before, now *blueprint.Blueprint, stored, current string) Copying {
 	switch was, is := before.Operator(stored), now.Operator(current); {
+	// A new or a removed step has no state to pass between an original and a copy.
 	case was == nil || is == nil || was.Copied == is.Copied:
 		return SameCopying
 	case is.Copied:

@@ -25,6 +25,7 @@ func warnOfChangedInputs(before, now *blueprint.Blueprint, list decision.List) {
 	now = withFormerLookups(before, now)
 	for _, t := range list.Continuing() {
 		p := diff.NewPair(before, now, before.Operator(t.From), now.Operator(t.To))
+		// Only a step that combines records can mix them, and only if a step upstream has changed.
 		if p.Is == nil || !combinesRecords(p.Is) || p.SameSteps() {
 			continue
 		}
@@ -44,6 +45,8 @@ func warnOfChangedInputs(before, now *blueprint.Blueprint, list decision.List) {
 				continue
 			}
 
+			// Other records affect every accumulator. Other values are checked only for an
+			// unchanged call, because the comparison of the state has already judged an edited one.
 			if otherRecords || stored[i].SameCall(f) && is.HasOtherValues(was, p.Argument(p.Is, f.Argument)) {
 				t.Warn(f.Name, verb.Kept, fmt.Sprintf("its input is now computed in another way, so %s mixes old and "+
 					"new records; to avoid that, reprocess the input with weir rebuild", f.Name))

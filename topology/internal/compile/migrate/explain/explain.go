@@ -41,8 +41,7 @@ func Changes(c *decision.Comparison, blocked recompute.Obstacles) {
 
 // word sets the flags that mark a step as unchanged or stateless, and replaces generated SQL in its
 // reasons by the SQL that the user would write. It also removes match.TiedToName, an internal
-// suffix on the arguments of some stored accumulators. A stateless step has had no comparison of
-// keys, so word compares its key here.
+// suffix on the arguments of some stored accumulators.
 //
 // The first change is that of the step itself, and the others concern its fields or are further
 // warnings and losses. A Remarked step has more to report than "its state is restored", as after a
@@ -51,6 +50,9 @@ func word(c *decision.Comparison, t *decision.Transition) {
 	was, is := c.Stored.Operator(t.From), c.Now.Operator(t.To)
 	own := &t.Changes[0]
 	own.Stateless = (was == nil || !was.HasState()) && (is == nil || !is.HasState())
+	// A step is unchanged if it is in both plans, does the same, and has kept its state without a
+	// remark. The rules compare only the keys of steps with state, so the key of a stateless step
+	// is compared here.
 	own.Unchanged = own.Fate == verb.Kept && !t.History.Remarked && was != nil && is != nil && diff.SameStep(was, is) &&
 		(is.HasState() || was.Step.Keys[verb.Left].Same(is.Step.Keys[verb.Left]))
 	if own.Unchanged && len(t.Changes) == 1 {

@@ -55,6 +55,7 @@ func topicWithoutTTL(before, now *blueprint.Blueprint, t *decision.Transition) s
 	}
 
 	for _, sink := range now.Sinks {
+		// replaces is true for a new operator with a TTL that feeds the sink.
 		replaces := func(o blueprint.OperatorBlueprint) bool {
 			return before.Operator(o.Name) == nil && inspect.HasTTL(now, &o) && blueprint.Reaches(now, o.Name, sink.From)
 		}
@@ -81,6 +82,8 @@ func adviseEventTime(before, now *blueprint.Blueprint, list decision.List) {
 	for i := range list {
 		t := &list[i]
 		owner := stepname.Owner(t.Name())
+		// The remedy is for a stored step that loses state, and whose records lack event times in
+		// the new plan.
 		if t.From == "" || len(t.Losses()) == 0 || t.History.GivenUp || inspect.CarriesEventTimes(now, []string{owner}) {
 			continue
 		}
@@ -142,8 +145,9 @@ func sinksBehind(b *blueprint.Blueprint, streams []string) (names []string) {
 	return names
 }
 
-// ownInput words the remedy. resuming names the sources and operators that continue before the
-// emptied tables. If it has an operator, the user must rename the sinks too.
+// ownInput words the remedy of adviseOwnInput. resuming names the sources and operators that
+// continue upstream of the emptied tables, and sinks names those that need their own input. If
+// resuming has an operator, the user must rename the sinks too.
 func ownInput(now *blueprint.Blueprint, resuming, sinks []string) string {
 	var sources []string
 	for _, s := range now.Sources {

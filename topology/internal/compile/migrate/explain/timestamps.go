@@ -31,7 +31,8 @@ func warnOfOtherTimestamps(before, now *blueprint.Blueprint, list decision.List)
 		return
 	}
 
-	last := &list[len(list)-1] // a source has no transition of its own
+	// A source has no transition of its own, so its warnings are appended to the last one.
+	last := &list[len(list)-1]
 	for i := range g.Sources {
 		s := &g.Sources[i]
 		// A source shows its event time if results have that time as their Kafka timestamp. With

@@ -22,7 +22,8 @@ func warnOfBacklogs(before *blueprint.Blueprint, list decision.List) {
 	for i := range list {
 		t := &list[i]
 		if _, sorts := blueprint.BacklogIn(before, t.From); !sorts && inspect.IsArrivalStage(before.Operator(t.From)) {
-			continue // its owner has the warnings
+			// The operator that the stage belongs to gets the warnings.
+			continue
 		}
 		// These are the queues that the step takes over from other steps, and its own.
 		all := slices.Concat(t.Inherited(), []*action.WaitingRecords{t.Waiting()})

@@ -160,6 +160,7 @@ func (f *forwarding) makeInput(r *record.Record) (err error) {
 			return err
 		}
 	}
+	// Changes reports whether the conversion alters a row at all.
 	if f.columns != nil && f.columns.Changes() && r.Value != nil {
 		if r.Value, err = f.columns.Row(r.Value); err != nil {
 			return f.reject(r, err)

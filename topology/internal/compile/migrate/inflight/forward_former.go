@@ -46,6 +46,7 @@ func withoutReplaced(f *action.FormerRows, waiting *spill.Sorter, dir string, so
 		// sortByKey describes the item. place begins with the kind, and its counter restores the
 		// order.
 		key, place, _ := sized.Cut(item.Key)
+		// at is the upTo of a later record, or the timestamp of a waiting row.
 		at, n := binary.Varint(item.Value)
 		content, collected, _ := sized.Cut(item.Value[n:])
 		switch {

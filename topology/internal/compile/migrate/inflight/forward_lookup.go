@@ -85,6 +85,7 @@ func reenter(
 	passage := physical.NewPassage(p, now, e.stream.reject, emit)
 	steps := sideSteps(p, t.To)
 	table := forwarding{step: t.From}
+	// The rows of the table enter through the last side step. The stream follows through the first.
 	err = table.drain(rows, e.sources, func(b []record.Record) error { return passage.Pass(steps[len(steps)-1:], b) })
 	if err != nil {
 		return 0, err
@@ -103,6 +104,7 @@ func reenter(
 func sideSteps(p *physical.Plan, join string) (steps []physical.Target) {
 	owner := dag.Owner{Kind: dag.OperatorOwner, Name: stepname.Owner(join)}
 	i := slices.IndexFunc(p.Steps, func(s physical.Step) bool { return s.Name == join && s.Owner == owner })
+	// Walk back from the join, up to a step of another operator or another step that runs a verb.
 	for i--; i >= 0 && p.Steps[i].Owner == owner && p.Steps[i].Role != dag.RoleVerb; i-- {
 		if p.Steps[i].Role == dag.RoleSide {
 			steps = slices.Insert(steps, 0, physical.Target{Kind: physical.ToStep, Index: i})
@@ -137,6 +139,7 @@ func (e *reentering) addEntry(entry verb.Entry) error {
 
 	rows, err := e.Join.StoredRows(entry)
 	for _, r := range rows {
+		// A stored row stands for no input record that the job could read again.
 		r.Source, r.Partition = physical.NoSource, -1
 		if err := e.addRow(r, make([]byte, rowAgeSize)); err != nil {
 			return err

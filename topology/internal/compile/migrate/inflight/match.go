@@ -115,6 +115,7 @@ func retimedDestination(p *physical.Plan, before, now *blueprint.Blueprint, stor
 // times could be long past.
 func misdatesTTL(before, now *blueprint.Blueprint, operator string) bool {
 	jumps := func(source string) bool {
+		// If the checkpoint does not tell whether the source had event time, assume that it had.
 		had, known := blueprint.HadEventTime(before, source)
 		return (had || !known) && diff.JumpsToKafkaTime(before, now, source)
 	}

@@ -75,6 +75,8 @@ func afterBackfill(list decision.List, destinations []string) (remaining []strin
 		switch {
 		case i < 0:
 			remaining = append(remaining, name)
+		// Forward takes these records, so their destination is left out. So is that of a computed
+		// reader which matches no case.
 		case action.Get[*action.Reenter](list[i].Actions).TakesInFlight():
 		case list[i].ComputedAs() == action.Lookup || action.Has[action.RefuseInFlight](list[i].Actions):
 			remaining = append(remaining, FormerPrefix+name)
@@ -112,6 +114,8 @@ func withSortedCopies(list decision.List, destinations []string) (now []string) 
 		renamed := func(to string) string { return physical.StepPrefix + to + described[len(step):] }
 
 		switch how := copyingOfOwner(list, step); {
+		// The destination is no step, its step is unaffected, or it is the original that remains. A
+		// destination that matches no case is dropped.
 		case !isStep || how == diff.SameCopying, how == diff.LosesCopy && !isCopy:
 			now = append(now, name)
 		case how == diff.GainsCopy:

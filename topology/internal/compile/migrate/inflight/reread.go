@@ -34,7 +34,8 @@ const FormerPrefix = "the former "
 // them. An in-flight record must be all that its input record has caused on one path. The input
 // record then takes the corresponding paths of the edited pipeline, and no others.
 type Rereading struct {
-	// plan is the new plan, and edited is its blueprint. known caches the results of address.
+	// plan is the new plan, and edited is its blueprint. before is the stored blueprint, and list
+	// has the transitions from it to edited. known caches the results of address.
 	plan   *physical.Plan
 	before *blueprint.Blueprint
 	edited *blueprint.Blueprint
@@ -49,6 +50,7 @@ type waitingAt struct {
 }
 
 var (
+	// These are reasons why in-flight records cannot be read again. "They" are those records.
 	errComputed = errors.New("they stand for no single input record")
 	errShared   = errors.New("other readers have had their input records, and would get them again")
 	errFilters  = errors.New("the filters of several readers, or their columns, have changed, " +
@@ -65,8 +67,8 @@ func NewRereading(p *physical.Plan, before *blueprint.Blueprint, list decision.L
 	return &Rereading{plan: p, before: before, edited: edited, list: list, known: map[waitingAt][]string{}}
 }
 
-// Precedes reports whether other belongs to the same stored operator or sink as destination, or to
-// one downstream. If the records for other are read again, those for destination must be too,
+// Precedes reports whether destination belongs to the same stored operator or sink as other, or to
+// one upstream of it. If the records for other are read again, those for destination must be too,
 // because they are newer and must not overtake them.
 func (r *Rereading) Precedes(destination, other string) bool {
 	first, found := r.nodeOf(destination)
@@ -231,6 +233,8 @@ func (r *Rereading) successors(was, is flow, stored []dag.Owner) (nodes []dag.Ow
 			next.Name = r.list[i].To
 		}
 
+		// Without arguments, around returns all nodes that the source reaches. A sink with another
+		// topic counts as gone.
 		if !slices.Contains(is.around(), next) || isSink(n) && was.sink(n.Name).Topic != is.sink(n.Name).Topic {
 			return nil, fmt.Errorf("their reader %s is gone", n.Name)
 		}

@@ -25,8 +25,9 @@ var errEarlierEdit = errors.New("an earlier edit has changed their path or their
 // positions if the next edit could wrongly read its waiting records again.
 //
 // kept has the destinations whose records stay in flight. Without any, no floor is needed. skips is
-// true if the job may continue on a log that was replaced. As after a change of the topic, the
-// stored offsets then belong to other records.
+// true if the job may continue on a Kafka log that was replaced. The offsets of the waiting records
+// then belong to other records, as they do after a change of the source's topic, so the floors are
+// raised in both cases.
 func (r *Rereading) KeepFloors(kept []string, positions []record.Position, skips bool) {
 	if len(kept) == 0 {
 		return
@@ -40,6 +41,8 @@ func (r *Rereading) KeepFloors(kept []string, positions []record.Position, skips
 	// later judges as the next edit would, which knows only the edited pipeline.
 	later := NewRereading(r.plan, r.edited, nil)
 	for i := range r.plan.Sources {
+		// The stored plan forbids reading these records again, and the edited plan would not show
+		// that.
 		hidesObstacle := func(destination string) bool {
 			at := waitingAt{destination, int32(i)}
 			return !r.allows(at) && later.allows(at)

@@ -46,6 +46,8 @@ func (r *Rereading) Replacement(destination string, stored []string) string {
 // read no table. The records must still have each column that the new plan reads.
 func (r *Rereading) nextReader(was *blueprint.OperatorBlueprint) string {
 	inputs := &diff.Paths{From: r.before, To: r.edited, StopAtAggregates: true}
+	// The removed operator must have had one input and no state. That input must be computed as
+	// before, and pruning must have left the records all columns that the new plan needs.
 	if len(was.From) != 1 || was.HasState() || !inputs.SameInputs(was.From, was.From) ||
 		diff.PrunedInFlight(r.before, r.edited, was.Name) {
 		return ""
@@ -53,11 +55,14 @@ func (r *Rereading) nextReader(was *blueprint.OperatorBlueprint) string {
 
 	were := flow{Blueprint: r.before}.readersOf(was.From[0])
 	are := flow{Blueprint: r.edited}.readersOf(was.From[0])
+	// With a further reader in either plan, it is unclear which reader replaces the removed one.
 	if len(were) != 1 || len(are) != 1 || isSink(are[0]) {
 		return ""
 	}
 
 	is := r.plan.KeyRules().Graph.Operator(are[0].Name)
+	// Key is the operator's own key expression, and Keyed is true if it has state. A Branch is a
+	// named output of a verb such as route.
 	if len(is.Inputs()) != 1 || is.Key != nil || is.Keyed || is.Branch || is.In.Table {
 		return ""
 	}

@@ -26,24 +26,30 @@ type waiter interface {
 	Waiting() ordering.Waiting
 }
 
-// WaitingIn tells whether records may wait for the watermark in an operator or a stage of b. The
-// result is Never, Always or UnlessArrival. The last means that they do, and that the option order:
-// arrival would release them. Step.Arrival is true if the step already takes records on arrival,
-// and Step.Immediate if it keeps no result waiting either.
+// WaitingIn tells whether records may wait for the watermark in the operator or stage of b that is
+// called name. The result is Never, Always or UnlessArrival. The last means that records wait, and
+// that the option order: arrival would release them. r has the verbs.
 func WaitingIn(r *dag.Registry, b *blueprint.Blueprint, name string) ordering.Waiting {
 	o, owner := b.Operator(name), b.Operator(stepname.Owner(name))
 	state, _ := blueprint.StateOf(r, o) // the operator would not continue after an error
 	w, ok := state.(waiter)
 	switch {
-	case !ok || owner == nil: // no path leads around the stage of a source
+	// The state has no waiting records, or the step is a stage of a source. Such a stage counts as
+	// Never because all readers of the source are downstream of it: no edit can move a reader
+	// around the records that wait there.
+	case !ok || owner == nil:
 		return ordering.Never
+	// The step takes records on arrival, and keeps no result waiting either.
 	case o.Step.Immediate:
 		return ordering.Never
 	case w.Waiting() != ordering.UnlessArrival:
 		return w.Waiting()
+	// Taking records on arrival would release them, and the step does so already.
 	case o.Step.Arrival:
 		return ordering.Never
-	case o.StateKind == stage.Order && !blueprint.Aggregates(owner): // an added verb may lack the option
+	// The stage sorts for a verb other than an aggregate. That may be an added verb, which need not
+	// have the option order: arrival.
+	case o.StateKind == stage.Order && !blueprint.Aggregates(owner):
 		return ordering.Always
 	}
 	return ordering.UnlessArrival
@@ -58,7 +64,8 @@ func WaitsBehind(verbs *dag.Registry, b *blueprint.Blueprint, operator string) b
 	})
 }
 
-// IsArrivalStage reports whether o is a stage Order that takes records on arrival. o may be nil.
+// IsArrivalStage reports whether o is a stage Order that takes records on arrival. A stage with a
+// sorted copy (Copied) does not count, because records wait in that copy. o may be nil.
 func IsArrivalStage(o *blueprint.OperatorBlueprint) bool {
 	return o != nil && o.StateKind == stage.Order && o.Step.Arrival && !o.Copied
 }

@@ -21,13 +21,14 @@ func ownsState(b *blueprint.Blueprint, o *blueprint.OperatorBlueprint) bool {
 	return stepname.Owner(o.Name) == o.Name && (o.HasState() || b.Operator(o.Name+stepname.Rows) != nil)
 }
 
-// OwnsEntries reports whether o is an operator that has state, stores its results, or only sorts
-// for its reader.
+// OwnsEntries reports whether o is an operator for which a checkpoint can have entries: in its own
+// state, in its stage Rows, or in the stage Order by which it only sorts for its reader (SortsFor).
 func OwnsEntries(b *blueprint.Blueprint, o *blueprint.OperatorBlueprint) bool {
 	return ownsState(b, o) || SortsFor(b, o) != nil
 }
 
-// OverKind is the kind of state of the verb over, which adds its results to those of its input.
+// OverKind is the kind of state of the verb over (SQL's OVER), which emits each input record with
+// further aggregate columns.
 const OverKind = "over"
 
 // Accumulates reports whether o is an aggregate or an over.

@@ -55,7 +55,7 @@ func WrittenTo(b *blueprint.Blueprint, topic string) (streams []string) {
 }
 
 // SinksOfSameTopic returns the sink with the given name, and the others that may write one of its
-// topics.
+// topics. b must have a graph and that sink.
 func SinksOfSameTopic(b *blueprint.Blueprint, name string) (list []*dag.SinkNode) {
 	sinks := blueprint.GraphOf(b).Sinks
 	own := &sinks[slices.IndexFunc(sinks, func(s dag.SinkNode) bool { return s.Name == name })]
@@ -67,7 +67,8 @@ func SinksOfSameTopic(b *blueprint.Blueprint, name string) (list []*dag.SinkNode
 	return list
 }
 
-// OnlySelects reports whether o, or the operator whose branch it is, changes no record.
+// OnlySelects reports whether o only passes or drops records, as a filter does. If o is a branch,
+// which is a named output of a verb such as route, the operator of that verb decides.
 func OnlySelects(b *blueprint.Blueprint, o *blueprint.OperatorBlueprint) bool {
 	owner := b.Operator(stepname.Owner(o.Name))
 	return owner != nil && owner.Step.OnlySelects()
@@ -101,9 +102,10 @@ func SortsFor(b *blueprint.Blueprint, o *blueprint.OperatorBlueprint) *blueprint
 // reads the record's key does not count, because sorter changes that key before reader evaluates
 // it.
 func sortsByKeyOf(b *blueprint.Blueprint, sorter, reader *blueprint.OperatorBlueprint) bool {
-	// A Partial step comes from an early release. Key is its key expression, and KeyMeans is the
-	// meaning of that.
-	if sorter.Step.Partial { // a released plan has only the texts of keys
+	// A Partial step comes from an early release, which stored no expression trees for keys. So the
+	// texts are compared: the key expression (Key), and its formula in terms of source fields
+	// (KeyMeans).
+	if sorter.Step.Partial {
 		order := b.Operator(sorter.Name + stepname.Order)
 		return order.Key == reader.Key && order.KeyMeans == reader.KeyMeans
 	}
@@ -111,7 +113,8 @@ func sortsByKeyOf(b *blueprint.Blueprint, sorter, reader *blueprint.OperatorBlue
 	return key.Given() && !key.Tree.ReadsKey() && key.Same(reader.Step.Keys[verb.Left])
 }
 
-// BeforeSorting replaces each stream that only sorts by its inputs.
+// BeforeSorting returns streams, with each operator that only sorts (see SortsFor) replaced by that
+// operator's inputs.
 func BeforeSorting(b *blueprint.Blueprint, streams []string) []string {
 	return blueprint.Skipping(b, streams, func(o *blueprint.OperatorBlueprint) bool { return SortsFor(b, o) != nil })
 }

@@ -108,6 +108,9 @@ func rewordedFields(p diff.Pair) accumulate.Fields {
 			return is.Function == was.Function && is.Parameter == was.Parameter &&
 				(followsValues || is.Name == was.Name) && p.SameValue(was.Argument, is.Argument)
 		}
+		// stays is true for a new accumulator with the same text that may continue the stored one
+		// even if the values have changed: it has the same name, or one of the two is part of a
+		// formula.
 		stays := func(is accumulate.Field) bool {
 			return was.SameCall(is) && (is.Name == was.Name || is.UsedBy != "" || was.UsedBy != "")
 		}
@@ -117,6 +120,8 @@ func rewordedFields(p diff.Pair) accumulate.Fields {
 			stored[i].Argument = current[own].Argument
 		case other >= 0:
 			stored[i].Argument = current[other].Argument
+		// A new accumulator has the same text under another name, and that text may now mean other
+		// values.
 		case !followsTexts && slices.ContainsFunc(current, was.SameCall) && !slices.ContainsFunc(current, stays):
 			stored[i].Argument += TiedToName
 		}

@@ -37,8 +37,9 @@ func (m keyMatcher) match(p diff.Pair) bool {
 	if was.Key == is.Key && was.KeyMeans == is.KeyMeans {
 		return false
 	}
-	// Such a stage holds finished results, which it only sorts for a sink.
-	if inspect.SortsResults(was) && inspect.SortsResults(is) { // no stored entry has to be found by its key
+	// Such a stage holds finished results, which it only sorts for a sink. No stored entry has to
+	// be found by its key, so any new key will do.
+	if inspect.SortsResults(was) && inspect.SortsResults(is) {
 		was.Key, was.KeyMeans = is.Key, is.KeyMeans
 		return true
 	}
@@ -48,7 +49,9 @@ func (m keyMatcher) match(p diff.Pair) bool {
 
 	// Any of three proofs suffices. The first traces both keys to the sources. The second traces a
 	// result of an added verb by its arguments, because the verb's own description may depend on
-	// spelling. The third is for a release that stored in full a meaning which is now a digest.
+	// spelling. The third is for a very long meaning, which earlier releases stored in full and
+	// today's plan shortens with a digest. The texts then differ without an edit, so it is enough
+	// that the steps upstream are unchanged.
 	byArguments := keyMatcher{m.stored.ByArguments(), m.current.ByArguments()}
 	same := m.sameIdentity(p) || byArguments.sameIdentity(p) || released.Unabridged(was, is) && p.SameSteps()
 	if same {
@@ -67,9 +70,10 @@ func (m keyMatcher) sameIdentity(p diff.Pair) bool {
 		current.Within(stored) && diff.GainsInput(p.Now, p.Before, p.Is, p.Was)
 }
 
-// matchEventTime treats the verb retime as match treats a key. If a stored step sets the same event
-// time as the step is, it gets the new text for that time (Retimes). Windows downstream would
-// otherwise refuse a mere respelling. If no stored step has the same name, all are candidates.
+// matchEventTime removes differences of spelling from the verb retime, which gives records another
+// event time. If a stored step sets the same event time as the new step (is), it gets the new text
+// for that time (Retimes). Windows downstream would otherwise refuse a mere respelling. If no
+// stored step has the same name, all are candidates.
 func (m keyMatcher) matchEventTime(stored *blueprint.Blueprint, is *blueprint.OperatorBlueprint) {
 	if is.Retimes == "" {
 		return

@@ -42,6 +42,7 @@ func Plans(before, now *blueprint.Blueprint) *decision.Comparison {
 	keys := newKeyMatcher(before, c.Now)
 	for _, p := range diff.PairsOf(c.Stored, c.Now) {
 		keys.matchEventTime(c.Stored, p.Is)
+		// The remaining passes concern descriptions of state, which both steps must have.
 		if p.Was == nil || !p.Was.HasState() || !p.Is.HasState() {
 			continue
 		}
@@ -85,6 +86,7 @@ func sameTableSteps(p diff.Pair) bool {
 		unseen = slices.DeleteFunc(unseen, func(name string) bool { return name == table })
 		return slices.Contains(p.Was.Mirrors, former) && slices.EqualFunc(did, does, diff.SameStep)
 	})
+	// unseen has the tables of the new step that no input has led back to.
 	return same && len(unseen) == 0 && len(p.Was.Mirrors) == len(p.Is.Mirrors)
 }
 
@@ -166,6 +168,8 @@ func differsOnlyInQuotes(p diff.Pair) bool {
 		text, _ := json.Marshal(v.Text) // a string always marshals
 		return string(text)
 	}
+	// spellings has pairs for a Replacer: the new text of each option value, and then its stored
+	// text. The steps are the same, so their options correspond by index.
 	var spellings []string
 	for i, option := range p.Was.Step.Options {
 		for j, v := range option.Values {

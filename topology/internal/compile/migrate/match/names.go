@@ -29,6 +29,8 @@ func withFormerNames(before, now *blueprint.Blueprint) *blueprint.Blueprint {
 		for i := range now.Operators {
 			is := &now.Operators[i]
 			p := diff.NewPair(before, now, was, is)
+			// Only an operator that can have entries, and continues no stored one yet, can take
+			// them over.
 			if inspect.OwnsEntries(now, is) && blueprint.Predecessor(before, is.Name, is.Previously) == nil && samePlace(p) {
 				pairs = append(pairs, p)
 			}

@@ -44,10 +44,12 @@ func noteRankings(before, now *blueprint.Blueprint, conversion released.Conversi
 			t.Note(note)
 		}
 		// A scan notes its progress in the entries of the table, so a scanned table needs its own.
-		// MarkRows prepares a kept table for its scan, and MarkKeys a recomputed one. A table that
-		// has borrowed its rows (IsTable) gets a copy unless it has KeepBorrowing.
+		// MarkRows prepares a kept table for its scan, and MarkKeys a recomputed one.
+		// borrowed.IsTable is true for a table that reads its rows from its top. The restore copies
+		// those rows unless the table has KeepBorrowing.
 		switch scans := t.Marking() == stage.MarkRows || t.Marking() == stage.MarkKeys; {
 		case !borrowed.IsTable(before, t.From):
+		// The table can still borrow in the new plan, is not scanned, and its top keeps the rows.
 		case borrowed.IsTable(now, t.To) && !scans && !action.Has[action.OutliveTop](t.Actions):
 			t.Do(action.KeepBorrowing{Step: t.From})
 		default:

@@ -75,6 +75,7 @@ func (p *planner) dropsExpired(o *dag.OperatorNode, stream string) bool {
 // and as a warning if o is new.
 func (p *planner) computeOrLose(o *dag.OperatorNode, stored []string) error {
 	i := slices.IndexFunc(stored, p.lacksExpired)
+	// No scan lacks a row, or o lacks the expired rows anyway.
 	if i < 0 || p.dropsExpired(o, stored[i]) {
 		return p.compute(o, stored)
 	}
@@ -101,8 +102,9 @@ func (p *planner) computeOrLose(o *dag.OperatorNode, stored []string) error {
 	t.Lose(recomputedStateNeedsNoExpiredRows, verb.Incompatible,
 		"it would lose the rows of %s that have expired, because they are no longer stored", p.name(table))
 	// A recomputed table normally keeps its former keys, to delete those that get no new row. An
-	// expired row never gets one, so the table must forget its keys.
-	if t.ComputedAs() == action.TableMaker { // tombstones would delete the final results from sinks
+	// expired row never gets one, so its tombstone would delete a final result from the sinks. The
+	// table must therefore forget its keys.
+	if t.ComputedAs() == action.TableMaker {
 		rows := p.list.To(p.storeOf(o).Name + stepname.Rows)
 		rows.Do(action.DropEntries())
 		rows.Note("its former keys get no tombstones")

@@ -42,6 +42,8 @@ func (p *planner) needsNoExpiredRows(o *dag.OperatorNode) bool {
 		return false
 	}
 
+	// A new step has passed no rows on so far. A sorted copy would not get the action
+	// KeepFinalRows; see sorted_copies.go.
 	unfit := func(t *decision.Transition) bool {
 		stored := p.before.Operator(t.From)
 		return stored == nil || stored.Copied || p.now.Operator(t.To).Copied
@@ -110,6 +112,7 @@ func (p *planner) carryFinalRows(o *dag.OperatorNode, carrier action.FinalCarrie
 	}
 
 	switch {
+	// No change can wait in o, so none is lost.
 	case !p.mayHoldChanges(o):
 	// The table has waited for the watermark itself, so its changes seldom wait again in o. With
 	// Strict, the restore fails if a change that makes a row final still waits. With --drop-state
@@ -138,6 +141,7 @@ func (p *planner) finalColumns(o *dag.OperatorNode) *keyed.Reshaping {
 	if !ok || len(in.Checked) > 0 || len(in.Added) > 0 && len(in.Removed) > 0 {
 		return nil
 	}
+	// With the same set of columns, none has moved to make room for another.
 	if len(in.Added)+len(in.Removed) == 0 {
 		return in
 	}

@@ -25,6 +25,8 @@ import (
 // and the edit must leave that side as it is.
 func (p *planner) streamToKeep(o *dag.OperatorNode) *action.KeepStream {
 	join, ok := o.Compiled.State.(action.Rejoiner)
+	// With Unpacks, the readers would take the recomputed results for new events. With MakesFinal,
+	// rows leave the join, and their results could not be made again.
 	if !ok || o.Unpacks || o.Compiled.MakesFinal {
 		return nil
 	}
@@ -38,6 +40,8 @@ func (p *planner) streamToKeep(o *dag.OperatorNode) *action.KeepStream {
 
 	was, is := p.before.Operator(from), p.now.Operator(o.Name)
 	expired := p.followsExpiry(p.before, from) || p.followsExpiry(p.now, o.Name)
+	// Expired rows and pruned columns are missing from the stored side or from the scan. A sorted
+	// copy would not get the action KeepStream; see sorted_copies.go.
 	if expired || was.Copied || is.Copied || p.lacksPruned(was, is, side) {
 		return nil
 	}
@@ -52,9 +56,12 @@ func (p *planner) streamToKeep(o *dag.OperatorNode) *action.KeepStream {
 // a rebuild. No source of the stream may continue from stored offsets, unless it is a table.
 func (p *planner) replaysStream(o *dag.OperatorNode) bool {
 	join, ok := o.Compiled.State.(action.Rejoiner)
+	// The join must be new, so its transition has no From, and it must emit no final rows.
 	if !ok || !p.before.Saved || p.list.To(o.Name).From != "" || o.Compiled.MakesFinal {
 		return false
 	}
+	// There is no stored state, so the join is compared with itself. ok then tells whether it is a
+	// kind of join that keeps its whole stream.
 	side, ok := join.RejoinedSide(o.Compiled.State)
 	if !ok || p.now.Operator(o.Name).Copied || p.followsExpiry(p.now, o.Name) {
 		return false

@@ -24,7 +24,8 @@ import (
 //
 // ../../doc.go defines "backfill".
 
-// keptLatest reports whether o keeps the latest row of each key, and has done so before.
+// keptLatest reports whether o is a last_row operator (LatestWins), and its stored step was one too
+// that computed the same results.
 func (p *planner) keptLatest(o *dag.OperatorNode) bool {
 	was, is := p.before.Operator(p.list.To(o.Name).From), p.now.Operator(o.Name)
 	return o.Compiled.Traits.LatestWins && was != nil && was.StateKind == is.StateKind &&
@@ -81,8 +82,9 @@ func (p *planner) sameOrigins(was, is string) bool {
 	did, does := p.before.Operator(makerOf(verbs, p.before, former)), p.now.Operator(makerOf(verbs, p.now, table))
 	were, are := did.From, does.From
 	stream := action.Get[*action.KeepStream](p.list.To(does.Name).Actions)
-	// A join that keeps its stored stream also keeps the keys of that side. Compare only the table.
-	if stream != nil { // its rows keep their identities
+	// A join that keeps its stored stream also keeps the keys of that side, so only the side of the
+	// table is compared.
+	if stream != nil {
 		were, are = blueprint.Sides(did)[1-stream.Side], blueprint.Sides(does)[1-stream.Side]
 	}
 	return p.sameKeyLayout(p.before.Operator(former), p.now.Operator(table)) && did.KeyMeans == does.KeyMeans &&
@@ -147,6 +149,7 @@ func warnOfDatedPairs(t *decision.Transition, o *dag.OperatorNode) {
 func changesClock(before, now *blueprint.Blueprint, stream string) bool {
 	return slices.ContainsFunc(blueprint.GraphOf(now).Sources, func(s dag.SourceNode) bool {
 		had, known := blueprint.ShowedEventTime(before, s.Name)
+		// The source starts or ceases to show its event time, or takes that time from elsewhere.
 		changes := known && had != s.ShowsEventTime() || blueprint.ChangesEventTime(before, now, s.Name)
 		timed, _ := blueprint.HadEventTime(before, s.Name)
 		loses := timed && !s.Time.IsEventTime()

@@ -69,6 +69,7 @@ func announceNullsOf(t *decision.Transition, now *blueprint.Blueprint, earlier [
 			switch added := t.Inputs() != nil && t.Inputs()[side].Lacks(name); {
 			// The stored rows have this column.
 			case !added && !slices.Contains(earlier, stored):
+			// Nothing reads the column, so it is only remembered for a later edit.
 			case !read.Has(name):
 				t.Do(action.RememberNulls{Columns: append(action.Get[action.RememberNulls](t.Actions).Columns, field)})
 			case added:
@@ -94,6 +95,8 @@ func announceNullsOf(t *decision.Transition, now *blueprint.Blueprint, earlier [
 // null (Partial).
 func noteHiddenNulls(t *decision.Transition, before, now *blueprint.Blueprint) {
 	is := now.Operator(t.To)
+	// This concerns only a top that keeps its rows and has no table of its results. The nulls in
+	// such a table would not be hidden.
 	if !t.Continues() || inspect.TopOf(is) == nil || now.Operator(t.To+stepname.Rows) != nil {
 		return
 	}

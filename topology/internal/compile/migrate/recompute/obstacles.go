@@ -18,6 +18,7 @@ import (
 
 // Obstacle is an operator, or the input of a sink, that a backfill cannot compute.
 type Obstacle struct {
+	// Stream names that operator or input, and cause tells why no backfill can compute it.
 	Stream string
 	cause  error
 }

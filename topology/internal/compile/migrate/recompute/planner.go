@@ -46,7 +46,8 @@ func reconcileTables(before, now *blueprint.Blueprint, list decision.List) Obsta
 	rest, further := bestBackfill(before, now, list, nil)
 	if further != nil {
 		spreadEmptiness(diff.NamesOf(before, now), list, now.Operators)
-		rest, further = planBackfill(before, now, list, false, nil) // only the sinks of the remaining tables are left
+		// No operator is computed any more, so this plans only the sinks of the remaining tables.
+		rest, further = planBackfill(before, now, list, false, nil)
 	}
 	if further == nil {
 		copy(list, withWholeStars(before, now, list, rest))
@@ -184,6 +185,7 @@ func (p *planner) stepsOf(o *dag.OperatorNode) (parts []*decision.Transition) {
 	}
 
 	for i := range p.list {
+		// A stage that is made from the state of o, such as total.rows, has o in its Mirrors.
 		if t := &p.list[i]; t.To == o.Name || t.To == rows || slices.Contains(p.now.Operator(t.To).Mirrors, o.Name) {
 			parts = append(parts, t)
 		}
@@ -232,8 +234,8 @@ func (p *planner) scan(stream string) string {
 	return stepname.Owner(table)
 }
 
-// scanAll adds the tables of several streams to the backfill. It returns the reason for the fate of
-// their reader.
+// scanAll adds the tables of several streams to the backfill. It returns the sentence that tells
+// the user from which tables their reader is computed.
 func (p *planner) scanAll(streams []string) string {
 	var names []string
 	for _, stream := range streams {

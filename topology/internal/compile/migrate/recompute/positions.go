@@ -42,6 +42,8 @@ func positionStore(verbs *dag.Registry, b *blueprint.Blueprint, name string) str
 
 	column, ok := ranking.Positions()
 	operators, sinks := inspect.Readers(b, name)
+	// The top must emit positions, to exactly one operator and no sink. A top with its own stage
+	// Rows needs no store.
 	if !ok || len(operators) != 1 || len(sinks) > 0 || b.Operator(name+stepname.Rows) != nil {
 		return ""
 	}
@@ -73,6 +75,8 @@ func keyedByPosition(store *dag.OperatorNode, column string) bool {
 func makerOf(verbs *dag.Registry, b *blueprint.Blueprint, step string) string {
 	owner := stepname.Owner(step)
 	o := b.Operator(owner)
+	// A store is a stateless operator whose only input is an operator. positionStore checks the
+	// rest.
 	if o != nil && !o.HasState() && len(o.From) == 1 && b.Operator(o.From[0]) != nil &&
 		positionStore(verbs, b, o.From[0]) == owner {
 		return o.From[0]

@@ -98,6 +98,8 @@ func (p *planner) computeTable(o *dag.OperatorNode, reason string) error {
 	verbs := blueprint.VerbsOf(p.now)
 	for _, t := range p.stepsOf(o) {
 		was := p.before.Operator(t.From)
+		// The stored step was of another kind, such as an aggregate over a stream. Emptying it
+		// would lose state that no table can provide.
 		if was != nil && was.HasState() && p.kindOf(p.before, makerOf(verbs, p.before, t.From)) != action.TableMaker {
 			return fmt.Errorf("the stored state of %s was not made from tables alone", p.name(t.From))
 		}
@@ -185,7 +187,9 @@ func (p *planner) sameStreamSide(was, is *blueprint.OperatorBlueprint) bool {
 	left, _ := inspect.JoinSides(is)
 	inputs := &diff.Paths{From: p.before, To: p.now, StopAtAggregates: true}
 	if len(was.Kept) > 0 && diff.PrunedNeed(&blueprint.OperatorBlueprint{Kept: was.Kept[:1]}, is) != "" {
-		return false // the held records lack a field, and the scan replaces only the table
+		// The waiting records lack a field that the new lookup needs, and the scan replaces only
+		// the table.
+		return false
 	}
 	return was.Key == is.Key && was.StateArgs[dag.InputArg] == is.StateArgs[dag.InputArg] &&
 		inputs.SameInputs(wasLeft, left)

@@ -69,12 +69,14 @@ func removal(
 			names.Step(stepname.Owner(o.Name)))
 	case redundant(before, now, list, o):
 		t.Report(verb.Dropped, "it was removed from the pipeline, and its state can be computed from the state that remains")
+	// The step is a stage, and not an operator.
 	case stepname.Owner(o.Name) != o.Name:
 		lose("%s no longer has this step, whose task was to %s",
 			names.Step(stepname.Owner(o.Name)), o.Does)
 	case replacement != "":
 		lose("the state of %s replaces it under this name", names.Step(replacement))
-	// Such a pipeline recognizes a rename by itself, but only if little else changes.
+	// With this setting, which SQL jobs have, package match recognizes a rename by itself, but only
+	// if little else changes.
 	case blueprint.SettingsOf(now).FollowRenames:
 		lose("it was removed from the pipeline; if it was renamed, " +
 			"deploy the new name first and the other changes afterwards")
@@ -102,7 +104,9 @@ func sequenceIsObsolete(stored *blueprint.OperatorBlueprint, before, now *bluepr
 		return false
 	}
 
-	if owner.Rows == nil { // a removed table passes no row on
+	// If the edit removes the operator's table too, the rows that wait in that table never reach a
+	// reader. So the table is left out of the search for waiting results below.
+	if owner.Rows == nil {
 		isTable := func(o blueprint.OperatorBlueprint) bool { return o.Name == owner.Name+stepname.Rows }
 		before = blueprint.Clone(before)
 		before.Operators = slices.DeleteFunc(before.Operators, isTable)
@@ -129,6 +133,8 @@ func (p *planner) followsFromTables(step string) bool {
 	computed := func(o *blueprint.OperatorBlueprint) bool {
 		return p.kindOf(p.before, makerOf(verbs, p.before, o.Name)) == action.TableMaker
 	}
+	// The state is not redundant if no backfill can compute it, if a topic still needs its keys for
+	// tombstones, or if it includes expired rows, which no table has.
 	if !computed(p.before.Operator(step)) || p.leavesKeys(step) || p.followsExpiry(p.before, stepname.Owner(step)) {
 		return false
 	}

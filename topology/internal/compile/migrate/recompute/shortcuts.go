@@ -54,6 +54,7 @@ func continueShortcuts(before, now *blueprint.Blueprint, list decision.List) {
 		was, owner := before.Operator(t.From), stepname.Owner(t.To)
 
 		switch {
+		// The step is new, has shared no state, or is removed.
 		case was == nil || was.SameAs == "" || t.To == "":
 		case kept.RunsAs(owner) != owner:
 			t.Note("it shares the state of " + diff.NamesOf(before, now).Step(kept.RunsAs(owner)))
@@ -69,8 +70,8 @@ func continueShortcuts(before, now *blueprint.Blueprint, list decision.List) {
 }
 
 // hasOmitted reports whether a stored step has left out of its state what the offered shortcut s
-// would leave out. There are three kinds: both drop columns, both store nothing at all, or both
-// skip the same rows.
+// would leave out. There are three kinds: both drop columns (s.Fields, was.Pruned), both store
+// nothing at all (s.RowsOf, was.Bypassed), or both skip the same rows (Skips).
 func hasOmitted(was *blueprint.OperatorBlueprint, s *dag.Shortcut) bool {
 	return s.Fields != nil && was.Pruned != nil || s.RowsOf != "" && was.Bypassed ||
 		slices.ContainsFunc(was.Skips, s.Skips.Equal)

@@ -41,8 +41,10 @@ func (p *planner) guard(in sinkInput) backfill.Guard {
 	if len(target.Table.Key) > 1 {
 		return backfill.Guard{On: true, Example: exampleList(parts)}
 	}
+	// The key is a single column of a scalar type. Even a string is then written without quotes, so
+	// 0 stands for it too.
 	if exampleValue(writers[i].Inputs[0].Shape.Types.Key) != "" {
-		return backfill.Guard{On: true, Example: "0"} // a string alone has no quotes
+		return backfill.Guard{On: true, Example: "0"}
 	}
 	return backfill.Guard{On: true}
 }
@@ -56,7 +58,9 @@ func (p *planner) mayChangeNotation(in sinkInput) bool {
 			if unfinished := p.before.Backfill.Sink(k.Name, stream); unfinished != nil && unfinished.Guard.On {
 				return true
 			}
-			if k.TableKey != "" && in.inherits { // the scan lists the keys as the topic has them
+			// The stored sink has computed its own keys, and the scan lists them as the topic has
+			// them. So that key expression is compared, and not the key of the stored table.
+			if k.TableKey != "" && in.inherits {
 				return !sinkkeys.SameTypedColumns(k.TableKey, p.now.Operator(in.table).Key)
 			}
 			table, _ := inspect.TablePath(p.before, stream)

@@ -33,6 +33,8 @@ import (
 // between either table and the sink, because the keys of its results are not those of the table.
 func (p *planner) inherit(in sinkInput) bool {
 	streams := inspect.WrittenTo(p.before, in.Topic)
+	// With several inputs, a tombstone could delete the row of another input. With Routed, the
+	// former topic of a key is unknown. A service would receive each tombstone.
 	if len(streams) != 1 || in.shared || in.Routed || in.delivered || p.mixesKeys(in) {
 		return false
 	}
@@ -131,6 +133,7 @@ func (p *planner) warnOfFormerKeys(in sinkInput) {
 		stillWrites := slices.ContainsFunc(inspect.WrittenTo(p.now, in.Topic), func(stream string) bool {
 			return inspect.TableOf(p.now, stream) != "" && p.sameTable(former, stream)
 		})
+		// The former input was a table, which the job keeps but no longer writes to this topic.
 		if table != "" && stays && !stillWrites {
 			p.warn(in, keepsFormerKeys, in.Topic, p.name(former))
 		}
@@ -165,6 +168,8 @@ func (p *planner) onlyKey(table string) string {
 // keys of the new table. A key without a constant column has retired nothing.
 func (p *planner) translateRetired(was string, in sinkInput) (sinkkeys.Translation, bool) {
 	key := keycover.AsSQL(was)
+	// No translation is needed unless both sinks compute their keys, and an unfinished backfill may
+	// still list keys of the topic.
 	if key == nil || in.TableKey == "" || !p.listsFormerKeys(in.Topic) {
 		return sinkkeys.Translation{}, true
 	}

@@ -60,6 +60,7 @@ func (p *planner) sink(k *blueprint.SinkBlueprint, stream string) error {
 	if p.tables[in.table] == emptyTable {
 		return nil
 	}
+	// A topic that has got all rows already needs no scan, unless it was recreated since.
 	in.refills = p.hasAllRows(k, stream)
 	if in.refills && !hasLostRows(p.before, p.now, k) {
 		return nil
@@ -83,6 +84,8 @@ func (p *planner) sink(k *blueprint.SinkBlueprint, stream string) error {
 	if p.changesKey(in) && !in.inherits {
 		p.warn(in, "the key has changed, and the topic %s keeps the rows with the former keys; "+rebuildOrMove, k.Topic)
 	}
+	// An unfinished backfill still had former keys to delete, and the new scan cannot take them
+	// over.
 	if in.replaces && !in.inherits && p.listsFormerKeys(in.Topic) {
 		p.warn(in, "the topic %s may keep keys that the unfinished recomputation would have deleted; "+
 			"to avoid that, let it end first", k.Topic)
@@ -117,6 +120,7 @@ func (p *planner) hasTable(stored []string, stream string) bool {
 // checkTombstones returns an error if a tombstone of a recomputed table could delete a valid row.
 func (p *planner) checkTombstones(in sinkInput) error {
 	switch {
+	// A table that keeps its rows has no former keys of its own.
 	case p.tables[in.table] != recomputedTable:
 	// With mixesKeys, another sink writes the table's keys unchanged, and may need the former ones.
 	case p.misreadsFormerKeys(in) && !in.inherits && (in.replaces || p.mixesKeys(in)):
@@ -134,10 +138,15 @@ func (p *planner) checkTombstones(in sinkInput) error {
 // would get each row a second time.
 func (p *planner) whyOnlyChanges(in sinkInput) (cause, remedy string) {
 	switch {
+	// The scan would write a table again to a topic in which another input may have newer rows.
 	case (in.replaces || in.refills) && in.shared:
 		return "the topic " + in.Topic + " has several inputs", "to write all rows, use a topic for each input"
+	// A service is spared the scan, unless the table is recomputed or an unfinished backfill has
+	// left the topic half written.
 	case in.delivered && p.tables[in.table] == keptTable && !p.halfWritten(in.Topic):
 		return "a service receives the topic " + in.Topic, "to deliver all rows, rebuild the table"
+	// An unchanged sink moves to another topic; see onlyMoved. It still gets all rows if that topic
+	// has rows or keys to correct, is read as a view, or has lost its rows.
 	case !in.replaces && !in.inherits && !in.served && !in.refills && p.onlyMoved(in):
 		return "only its topic has changed", "to write all rows to " + in.Topic + ", rename the sink in the same deployment"
 	}
@@ -149,19 +158,21 @@ func (p *planner) whyOnlyChanges(in sinkInput) (cause, remedy string) {
 // or are delivered again.
 func (p *planner) fill(in sinkInput) {
 	sink, reason := backfill.Sink{Name: in.Name, From: in.stream}, "the topic %s is filled from the rows of %s"
+	// within is the last operator that a row must pass for its key to get a tombstone, or "".
 	within := ""
 	if !in.inherits {
 		within = p.lastUnchanged(in.Topic, in.stream)
 	}
 
 	switch {
+	// The scan cannot find the former keys that a flat_map has made, so it writes no tombstones.
 	case in.replaces && p.losesElements(in, within):
 		p.warn(in,
 			"the rows of %s come from other lists now, and the topic %s keeps the keys that only the former rows had; "+
 				rebuildOrMove, p.name(in.stream), in.Topic)
 	case in.replaces || in.inherits:
-		// A key whose row does not pass the operator within gets no tombstone. Only a topic that
-		// goes to PostgreSQL can have a Guard for its tombstones; see sink_guard.go.
+		// Only a topic that goes to a database can have a Guard for its tombstones; see
+		// sink_guard.go.
 		sink.Tombstones, sink.Within = true, within
 		sink.Guard = p.guard(in)
 		reason = "the topic %s is rewritten from the rows of %s, with a tombstone for each key without a result"
@@ -172,6 +183,8 @@ func (p *planner) fill(in sinkInput) {
 		Operator: in.Name, Fate: decision.Computed, Reason: fmt.Sprintf(reason, in.Topic, p.name(p.scan(in.stream))),
 	})
 	former := inspect.WrittenTo(p.before, in.Topic)
+	// Another input has written the topic before, and the scan does not know its keys. In a shared
+	// topic, the keys of other inputs are expected.
 	if !in.replaces && !in.inherits && !in.refills && len(former) > 0 && !in.shared {
 		p.warn(in, keepsFormerKeys, in.Topic, p.name(former[0]))
 	}
@@ -240,6 +253,8 @@ func (p *planner) changesKey(in sinkInput) bool {
 // former key [7] has no row now, but its tombstone would get the same key 7 as the new row.
 func (p *planner) misreadsFormerKeys(in sinkInput) bool {
 	was := p.before.Operator(p.list.To(in.table).From)
+	// Only a recomputed table with a stored version lists former keys, and those fit if the key is
+	// unchanged.
 	if was == nil || p.tables[in.table] != recomputedTable || p.sameKeyLayout(was, p.now.Operator(in.table)) {
 		return false
 	}

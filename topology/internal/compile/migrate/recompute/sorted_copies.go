@@ -76,6 +76,7 @@ func ofSortedCopy(t *decision.Transition, names *scriptnames.Names) decision.Tra
 		c.Report(verb.New, "it starts with a copy of the state of %s, and sorts by time", names.Step(t.From))
 		return c
 	}
+	// The stored plan had the copy too, so the copy continues with its own entries.
 	if !isNew && c.From != "" {
 		c.From += stepname.Sorted
 	}

@@ -53,6 +53,7 @@ func withWholeStars(before, now *blueprint.Blueprint, list, planned decision.Lis
 func joinsToCompute(before, now *blueprint.Blueprint, planned decision.List) (joins []string) {
 	for _, t := range planned.Continuing() {
 		stored := blueprint.StarOf(before, t.From)
+		// Only the joins themselves are listed, and not their stages.
 		if stored == nil || stepname.Owner(t.To) != t.To {
 			continue
 		}
@@ -106,6 +107,9 @@ func continuedStar(stored *star.Layout, before, now *blueprint.Blueprint, list d
 func takesInFlight(before, now *blueprint.Blueprint, stored, offered *star.Layout) bool {
 	for i, j := range stored.Joins {
 		was, is := before.Operator(j.Name), now.Operator(offered.Joins[i].Name)
+		// In-flight records are stored under the name and the key of their step. They also do not
+		// fit if they lack a pruned column, or if both the steps that made them and those that read
+		// them have changed.
 		isRenamed := was.Name != is.Name || was.Key != is.Key
 		if isRenamed || diff.PrunedInFlight(before, now, was.Name) || diff.ChangedAround(before, now, was, is) {
 			return false
@@ -132,6 +136,8 @@ func sameStar(stored *star.Layout, now *blueprint.Blueprint, list decision.List)
 		if t.From == stored.Home() {
 			actions = actions.Without(action.MarkRows{})
 		}
+		// All steps of the stored star must be in one offered star, each at its former position,
+		// and keep their entries as they are.
 		if s == nil || offered != nil && s != offered || s.Star.Index(t.To) != at || !t.Continues() || actions.Rewrites() {
 			return nil
 		}
@@ -155,6 +161,7 @@ func continueStars(before, now *blueprint.Blueprint, list decision.List) {
 		for i := range list {
 			switch t := &list[i]; {
 			case was.Star.Index(t.From) < 0:
+			// The shortcut belongs to the last join, so only that step asks the plan to take it.
 			case offered != nil && t.To == offered.Operator:
 				t.Do(action.KeepStar{})
 				t.DoAlso(action.KeepShortcut{ID: offered.ID()})

@@ -28,6 +28,7 @@ const backfillEndsBeforeTheNextEdit decision.Rule = "BackfillEndsBeforeTheNextEd
 // That requires an unchanged pipeline.
 func resumeBackfill(before, now *blueprint.Blueprint, list decision.List) bool {
 	work := before.Backfill
+	// pipelineText compares all but the expression trees, which SameStep compares for each step.
 	if work == nil || blueprint.GraphOf(now) == nil ||
 		pipelineText(before) != pipelineText(asRankedIn(before, now)) ||
 		slices.ContainsFunc(diff.PairsOf(before, now), func(p diff.Pair) bool { return !diff.SameStep(p.Was, p.Is) }) {
@@ -117,6 +118,7 @@ func asRankedIn(before, now *blueprint.Blueprint) *blueprint.Blueprint {
 		was := before.Operator(is.Name)
 		stored, current := inspect.TopOf(was), inspect.TopOf(is)
 
+		// keepsLists is the first of the two differences, and keepsRows the second.
 		keepsLists := stored != nil && current != nil && current.StartsSlots(stored)
 		keepsRows := was != nil && borrowed.IsTable(now, is.Name) && !borrowed.IsTable(before, is.Name)
 		if keepsLists || keepsRows {

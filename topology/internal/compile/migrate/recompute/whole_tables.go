@@ -72,6 +72,7 @@ func refuseIncompleteTables(before, now *blueprint.Blueprint, list decision.List
 		}
 	}
 	for _, s := range now.Sources {
+		// The source has stored offsets, and the edit gives it a table.
 		if name := s.Name + stepname.Rows; blueprint.Resumes(before, s.Name) && now.Operator(name) != nil &&
 			before.Operator(name) == nil {
 			list.To(name).GiveUp(newTableGetsAllRows,

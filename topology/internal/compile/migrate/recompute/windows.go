@@ -33,8 +33,8 @@ const tableHasTheRowsOfOpenWindows decision.Rule = "TableHasTheRowsOfOpenWindows
 // refiller is the verb.State of windows over a table. It ignores the removal of a row that it never
 // had, so it can start empty while its table continues.
 type refiller interface {
-	// Refills reports whether the current rows of the table determine the open windows of the new
-	// state, which now describes.
+	// Refills reports whether the current rows of the table determine the open windows after the
+	// edit. The receiver is the stored state, and the parameter is the new one.
 	Refills(now verb.State) bool
 	// Emptying returns the migration that keeps only which windows have closed. Unless closing is nil,
 	// it fails with that error if the checkpoint was taken while a window was closing.

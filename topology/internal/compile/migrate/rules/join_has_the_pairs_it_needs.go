@@ -46,6 +46,8 @@ func judgePairings(c *decision.Comparison) {
 // joinToRevise returns the new state of a join that is to revise its pairs, or nil. lacksPairs is
 // true if the new pipeline may need pairs that the stored join has skipped.
 func joinToRevise(p diff.Pair, lacksPairs bool) action.Reviser {
+	// Only a join that has applied a later condition itself (Pairs) lacks pairs that a revision can
+	// add.
 	if !slices.ContainsFunc(p.Was.Skips, func(rows skip.Rows) bool { return rows.Pairs != "" }) {
 		return nil
 	}
@@ -55,8 +57,9 @@ func joinToRevise(p diff.Pair, lacksPairs bool) action.Reviser {
 	// The stored join cannot revise, the new one has a sorted copy, or there is no need.
 	case !could, p.Is.Copied && lacksPairs, can && !lacksPairs:
 		return nil
-	// The new join sorts by time, and a backfill can compute it.
-	case lacksPairs && p.Sorts(p.Now, p.Is) && join.Recomputable(): // a window takes new rows only from a backfill
+	// The new join sorts by time, as it does for a window downstream. Such a window takes the added
+	// pairs only from a backfill, so a join that a backfill can compute is left to that.
+	case lacksPairs && p.Sorts(p.Now, p.Is) && join.Recomputable():
 		return nil
 	// Either pairs are missing, or this is the last chance to form them: after an edit that adds a
 	// TTL, for example, the join can no longer revise.

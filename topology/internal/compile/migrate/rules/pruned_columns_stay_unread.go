@@ -50,6 +50,7 @@ func amongStoredColumns(is blueprint.OperatorBlueprint, inputs []*keyed.Reshapin
 		names := []string{}
 		for _, column := range in.To.Columns {
 			name := column[0]
+			// The new step needs the column, and this edit does not add it.
 			if (kept[side] == nil || slices.Contains(kept[side], name)) && !slices.Contains(in.Added, name) {
 				names = append(names, in.StoredName(name))
 			}

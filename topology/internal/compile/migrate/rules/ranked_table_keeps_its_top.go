@@ -22,6 +22,7 @@ func (r OnInputs) RankedTableKeepsItsTop(p diff.Pair, t *decision.Transition) st
 	// For the step best.rows, owner is the new operator best. It has Mirrors if it reads a table.
 	owner := p.Owners().Is
 	ranker := inspect.TopOf(owner)
+	// The rule concerns only the stage Rows of a top over a stream.
 	if p.Is.StateKind != stage.Rows || ranker == nil || len(owner.Mirrors) > 0 {
 		return ""
 	}

@@ -33,6 +33,7 @@ func (r OnInputs) ReaderKeepsItsSortOrder(p diff.Pair, t *decision.Transition) s
 		return ""
 	}
 
+	// moves is true if the reader switches to the other run, or gains a copy and so reads both.
 	moves := is.Copied || was.OnlySorted != inspect.OnlySorted(p.Now, is)
 	for _, input := range inspect.CopiedInputs(p.Before, was) {
 		i := slices.IndexFunc(r.list, func(other decision.Transition) bool { return other.From == input })
@@ -41,6 +42,7 @@ func (r OnInputs) ReaderKeepsItsSortOrder(p diff.Pair, t *decision.Transition) s
 		}
 
 		how := diff.CopyingOf(p.Before, p.Now, input, r.list[i].To)
+		// These are the three cases of the list above, in that order.
 		if how == diff.SameCopying && moves || how == diff.BecomesCopy && !was.OnlySorted ||
 			how == diff.LosesCopy && was.OnlySorted {
 			return fmt.Sprintf("it has read %s in another order, so it would miss or repeat the changes that wait there",

@@ -38,6 +38,9 @@ func (r OnInputs) ReaderRetractsWhatItGot(p diff.Pair, t *decision.Transition) s
 		}
 		retyped := side < len(t.Inputs()) && seesNewTypes(p, side, t.Inputs()[side])
 		table := r.list.To(name)
+		// The reader's own rows get a new type that it sees, or the table's rows change in a way
+		// that it may see. A renamed column always counts. A table has one input, whose conversion
+		// is Inputs()[0].
 		if retyped || table.RenamesColumns() || table.Inputs() != nil && seesReshaping(g, t.To, side, table.Inputs()[0]) {
 			return fmt.Sprintf("its state is computed from fields of %s that have changed", p.Name(name))
 		}
@@ -45,9 +48,9 @@ func (r OnInputs) ReaderRetractsWhatItGot(p diff.Pair, t *decision.Transition) s
 	return ""
 }
 
-// seesNewTypes reports whether the state of a table's reader may depend on a column whose type the
-// conversion in changes. Normally any such column counts. Behind a top with the last row of each
-// key, only the columns that are read do.
+// seesNewTypes reports whether the state of a table's reader may depend on a column that gets
+// another type. in is the conversion of the reader's rows on one side. Normally any such column
+// counts. Downstream of a top with the last row of each key, only the columns that are read do.
 func seesNewTypes(p diff.Pair, side int, in *keyed.Reshaping) bool {
 	if p.ReadsLastRows() {
 		return slices.ContainsFunc(in.Retyped, inspect.ReadFromStored(p.Now, p.Is, side).Has)
@@ -65,9 +68,10 @@ func hasStreamOnTheRight(g *dag.Graph, reader string) bool {
 	return sides != nil && !sides[verb.Right].Shape.Table
 }
 
-// seesReshaping reports whether the state of a reader may depend on a column that the conversion in
-// adds, removes or retypes in the stored table of one side. That includes the steps between the
-// table and the reader. A Merger is a verb that makes one table of several inputs.
+// seesReshaping reports whether the state of a reader may depend on a column that is added, removed
+// or retyped in the stored table of one side. in is the conversion of that table's rows. The steps
+// between the table and the reader count too. Without a graph, any column may matter. A Merger is a
+// verb that makes one table of several inputs.
 func seesReshaping(g *dag.Graph, reader string, side int, in *keyed.Reshaping) bool {
 	if g == nil {
 		return true

@@ -19,9 +19,11 @@ import (
 
 // SharedKeysHaveOneForm refuses state in key form 1 (CanonicalKeyForm) that a respelled key would
 // put under the rules of form 0. To respell is to write the same key in another way, as value.shop
-// for shop. If shop is declared as a string, the expression shop has the same bytes in both forms.
-// The form matters for value.shop even then, so if one operator that uses it has form 0, all get
-// form 0.
+// for shop.
+//
+// For example, if shop is declared as a string, the key shop has the same bytes in both forms, so
+// operators of both forms can use it. The key value.shop depends on the form even then. If one of
+// the operators that share it has form 0, all get form 0.
 func (r OnInputs) SharedKeysHaveOneForm(p diff.Pair, t *decision.Transition) string {
 	g := blueprint.GraphOf(p.Now)
 	if !r.respelledKeys || g == nil || t.KeyForm() != blueprint.CanonicalKeyForm {

@@ -27,17 +27,21 @@ func changedKey(p diff.Pair) string {
 	}
 
 	stored, current := keyWithFormulas(p.Before, p.Was), keyWithFormulas(p.Now, p.Is)
+	// The key has the same text in both plans, and the job is a script, whose names the message
+	// uses.
 	if key := keyInScript(p); stored == current && key != "" {
 		if columns := changedKeyColumns(p); columns != "" {
 			return fmt.Sprintf("its state is keyed by %s, but %s", key, columns)
 		}
 		return fmt.Sprintf("its key is now %s, and its stored keys were computed in another way", key)
 	}
+	// The key is the same formula in both plans, and more than a bare name.
 	if stored == current && !dag.IsName(stored) {
 		if columns := changedKeyColumns(p); columns != "" {
 			return fmt.Sprintf("its state is keyed by %s, but %s", stored, columns)
 		}
 	}
+	// The texts alone may not show the difference, so each gets its meaning.
 	if stored == current || dag.IsName(stored) || dag.IsName(current) {
 		stored, current = dag.KeyPhrase(stored, p.Was.KeyMeans), dag.KeyPhrase(current, p.Is.KeyMeans)
 	}
@@ -74,6 +78,7 @@ func changedKeyColumns(p diff.Pair) string {
 		for _, c := range is.Step.Columns {
 			former := was.Step.Column(c.Name)
 			quoted := strings.Contains(p.Is.KeyMeans, c.Text) && strings.Contains(p.Was.KeyMeans, former.Text)
+			// Every text contains "", so a column without a formula in one plan must be ruled out.
 			if quoted && former.Text != "" && c.Text != "" && !former.Same(c) {
 				column := diff.NamesOf(p.Before, p.Now).Terms(is.Name).Column(c.Name)
 				changes = dag.AppendNew(changes, fmt.Sprintf("%s was %s and is now %s", column, former.Text, c.Text))

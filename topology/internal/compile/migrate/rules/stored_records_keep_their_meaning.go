@@ -56,6 +56,7 @@ func newRecordPaths(before, now *blueprint.Blueprint) recordPaths {
 func (r recordPaths) judge(p diff.Pair, t *decision.Transition) string {
 	was, is := p.Was, p.Is
 	switch {
+	// No step upstream has changed, so the stored records are like the new ones.
 	case r.inputs.SameInputs(was.From, is.From):
 	// The step has no input records, only encoded results, or only a backlog, which package waiting
 	// judges.
@@ -68,6 +69,7 @@ func (r recordPaths) judge(p diff.Pair, t *decision.Transition) string {
 		return "the steps before both of its sides have changed, so it would match old records with new ones; " +
 			"dropping the state loses the stored records; to keep them, change one side at a time, " +
 			"with a copy of any step that both sides share"
+	// Only the steps upstream have changed, so the stored records give the old pipeline's results.
 	case r.readers.ReadAsBefore(is, was):
 		t.Note("its input is now computed in another way, and its stored records keep their old fields and values")
 	default:

@@ -47,7 +47,9 @@ func (OnStep) StoredRowsKeepTheirPrimaryKey(p diff.Pair, t *decision.Transition)
 	}
 
 	t.Note("the start checks that the stored rows keep their keys")
-	checkKeys := func(_, _ time.Time) verb.Migration { // the JSON of a source has no other migration
+	// t.Do replaces any earlier Migrate. That loses nothing, because the rows of a source are
+	// stored as JSON, for which there is no other migration.
+	checkKeys := func(_, _ time.Time) verb.Migration {
 		return stage.CheckKeys(source.Name, source.Decoding.PrimaryKey())
 	}
 	t.Do(action.Migrate{Start: checkKeys}, action.CheckValues{})
