@@ -13,13 +13,18 @@ import (
 //
 // ../doc.go defines "shortcut".
 
-// Mergeable returns the tables whose intermediate rows can affect no output. taken are the shortcuts of
-// the plan.
+// Mergeable returns the tables whose intermediate rows can affect no output. taken are the
+// shortcuts of the plan. The result is nil if the rules of the optimizer are off.
+//
+// A source qualifies only if it stores a table (Rows), and an operator only if its results are a
+// table whose state does not expire. Neither may sort by time. The aggregates that Batched has
+// chosen always qualify.
 func (s Sinks) Mergeable(g *dag.Graph, taken dag.Shortcuts) map[string]bool {
 	if g.Explanation.RulesOff {
 		return nil
 	}
 
+	// tables starts with the streams whose intermediate rows no reader needs.
 	tables, batched := s.unneeded(g, taken, takesMergedChanges), s.Batched(g, taken)
 	for i := range g.Sources {
 		source := &g.Sources[i]
@@ -67,6 +72,8 @@ func (s Sinks) unneeded(
 			need(k.From...)
 		}
 	}
+	// The need for every row spreads upstream. It starts at the sinks above, and at the inputs of
+	// each operator for which the function passes returns false.
 	for i := range slices.Backward(g.Operators) {
 		o := &g.Operators[i]
 		if !streams[o.Name] {
@@ -111,7 +118,9 @@ func isRunningTotal(o *dag.OperatorNode) bool {
 	return o.Op == dag.Aggregate && o.Compiled.Supersedes && !o.Compiled.EmitsAtBarriers
 }
 
-// passesAtOnce reports whether no step of a source or an operator sorts by time, now or in a backlog.
+// passesAtOnce reports whether no step of a source or an operator sorts by time. It is also false
+// if the stream has a sorted copy, or if a backlog of its records may be sorted for a TTL
+// (Demand.Sorted).
 func passesAtOnce(s *dag.Stream) bool {
 	steps := &s.Ordering
 	return !steps.Order.Sorts && !steps.Verb.Sorts && !steps.Rows.Sorts && !s.Pace.Copied && !s.Demand.Sorted
@@ -131,12 +140,18 @@ func readsOnlyCurrentRows(g *dag.Graph, o *dag.OperatorNode) bool {
 // takesMergedChanges reports whether o gives the same rows if it gets only the last change of each
 // input row. Unlike readsOnlyCurrentRows, it accepts event time that nothing in o uses. That is
 // common, because a source has event time for all its readers as soon as one of them is a window.
+//
+// In either case, o must make a table whose state does not expire, and the rows of its input must
+// not become final (In.Final).
 func takesMergedChanges(g *dag.Graph, o *dag.OperatorNode) bool {
 	if !o.In.Timed && !o.Out.Timed {
 		return readsOnlyCurrentRows(g, o) && !o.In.Final
 	}
 
-	// An aggregate with first or last compares the times of the changes.
+	// Two kinds of operator ignore event time. One handles each row alone without state, as a
+	// filter or a map does. The other ends with the same rows in any order (AnyOrder), and does not
+	// sort (Immediate). An aggregate with first or last is not of that kind, because it compares
+	// the times of the changes. Its state reports that it is not Recomputable.
 	state, tells := o.Compiled.State.(interface{ Recomputable() bool })
 	ignoresTime := o.PassesTable() && !o.ByKey() || o.AnyOrder() && o.Pace.Immediate && (!tells || state.Recomputable())
 	return o.Out.Table && !o.In.Final && !expires(g, o) && ignoresTime && passesAtOnce(&o.Stream) &&

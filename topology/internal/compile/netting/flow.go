@@ -43,7 +43,8 @@ type flow struct {
 	transient bool
 	// merged is true if only a table that sorts by event time keeps the records from being transient.
 	merged bool
-	// copied is true if each row is one row of a source's table, and no two have the same original.
+	// copied is true if the stream is a mere copy of source tables: each row stems from one row of
+	// such a table, and no two rows stem from the same one. Filters and maps keep that property.
 	copied bool
 	// gaps is true if a key can lack its row for a moment, even if transient is false.
 	gaps bool
@@ -90,6 +91,8 @@ func (o *operator) addInput(f flow) {
 	o.rejoins = o.rejoins || len(topics) < len(in.topics)+len(f.topics)
 
 	in.topics = topics
+	// Most facts hold for the union if they hold for any input. Records that have changed their
+	// subtask can overtake each other once this operator gives them another key.
 	in.several = in.several || f.several || o.rejoins
 	in.exchanged = in.exchanged || f.exchanged
 	in.reordered = in.reordered || f.reordered || f.exchanged && o.Key != nil
@@ -98,6 +101,7 @@ func (o *operator) addInput(f flow) {
 	in.transient = in.transient || f.transient || f.gaps && !o.mapsRows()
 	in.merged = in.merged || f.merged
 	in.gaps = in.gaps || f.gaps
+	// The union is a copy only if all inputs are, and no source row arrives twice.
 	in.copied = in.copied && f.copied && !o.rejoins
 	in.rows = f.rows && len(o.Inputs()) == 1
 }
@@ -109,7 +113,8 @@ func (o *operator) results() flow {
 	// Keyed state (ByKey) and a stage Rows both need each record in the subtask of its key.
 	out.exchanged = out.exchanged || o.ByKey() || o.Rows != nil
 	out.transient = o.makesTransientRows()
-	// A table that sorts merges all changes with one due time.
+	// A table that sorts merges all changes with one due time, which hides the rows in between.
+	// That fails behind order: arrival, where the effects of one record can have different times.
 	if out.transient && o.Ordering.Rows.Sorts && !o.in.onArrival {
 		out.transient, out.merged = false, true
 	}
@@ -121,6 +126,8 @@ func (o *operator) results() flow {
 		out.transient, out.gaps = false, true
 	}
 
+	// Records still replace each other behind a verb that keeps their key, and has at most one
+	// result for each.
 	keepsRows := out.rows && o.Key == nil && o.Compiled.Traits.Results == verb.OneAtMost
 	out.rows = o.Out.Table || o.updatesRows() || keepsRows
 	return out

@@ -33,6 +33,9 @@ func KeepFormerRows(g *dag.Graph, taken dag.Shortcuts) map[string]bool {
 	keep, expiring, ordered := map[string]bool{}, expiringTables(g), orderedTables(g)
 	for i := range slices.Backward(g.Operators) {
 		o := &g.Operators[i]
+		// mayWait is true if a late change is harmless to o and to all its readers. If it is not,
+		// the inputs of o become urgent. Only a filter or a map (PassesTable) that sets no key
+		// keeps former results itself, and not on the way to a database.
 		mayWait := !urgent[o.Name] && !expiring[o.Name] && takesLateChanges(g, o)
 		keep[o.Name] = mayWait && o.PassesTable() && o.Key == nil && !ordered[o.Name]
 		for _, input := range append([]string{taken.RunsAs(o.Name)}, o.Inputs()...) {
@@ -84,6 +87,9 @@ func takesLateChanges(g *dag.Graph, o *dag.OperatorNode) bool {
 	switch traits := &o.Compiled.Traits; {
 	case !o.Out.Table, traits.LatestWins && !traits.UniqueKey, o.Pace.Copied, o.Ordering.Rows.Sorts:
 		return false
+	// A filter or a map handles each row alone. A join of tables, or a verb that gives a table a
+	// unique new key (LatestWins), qualifies if it ends with the same rows in any order (AnyOrder)
+	// and does not sort (Immediate).
 	case o.PassesTable(), (o.Op == dag.Join || traits.LatestWins) && o.AnyOrder() && o.Pace.Immediate:
 		return true
 	}

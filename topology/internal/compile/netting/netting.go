@@ -5,6 +5,20 @@
 // not appear in the description of the pipeline that checkpoints store (the blueprint), so a
 // running job can gain or lose them at any restart.
 //
+// The package uses these terms; ../doc.go has more:
+//   - A transient row is one that is the right result for no prefix of the input, because it shows
+//     half of an update, for example. A gap is a moment in which a key wrongly has no row.
+//   - To merge updates is to hold them until the barrier, and pass on only the last one of each
+//     key.
+//   - A reader of a stream is an operator or a sink that takes its records. "Behind" means
+//     downstream.
+//   - An operator can sort by time in three steps: in its stage Order, in its verb, and in its
+//     stage Rows, which stores its results as a table. dag.Stream.Ordering tells which of them do.
+//   - A sorted copy (Pace.Copied) is a second run of some steps for the readers that need the order
+//     of time, while other readers get the results at once.
+//   - A shortcut is an optimization that changes what an operator stores. One kind lets an operator
+//     share the results of an equal one (Shortcuts.RunsAs).
+//
 // A sink with net changes writes only the last row of each key in a checkpoint. That hides the rows
 // which show half of an update. Below, an order moves a shop from one count to the next. In
 // between, sizes would count that shop twice or not at all. So the plan gets the step sink.out.net.
@@ -39,8 +53,6 @@
 //	  sink.out.changes -> sink.out.net
 //	  sink.out.net -> out.encode
 //	  out.encode -> topic out
-//
-// ../doc.go defines "due time", "backlog" and "blueprint".
 package netting
 
 import (
@@ -53,9 +65,15 @@ import (
 // row is one that the result has for no prefix of the input partitions.
 type Obstacle string
 
-// The obstacles. weir plan prints these names. EveryUpdate is an option of the sink, and
-// AtLeastOnce is the guarantee of the job. TopicFrom is a sink that computes its topic. ReadBack is
-// a topic that a source of the same job reads.
+// The obstacles. weir plan prints these names.
+//   - EveryUpdate is a sink whose options ask for every update.
+//   - AtLeastOnce is a job with that guarantee, in which no result may wait for a checkpoint.
+//   - Appends is a sink whose records do not replace each other.
+//   - SharedTopic is a topic that several streams write.
+//   - TopicFrom is a sink that computes its topic.
+//   - Database is a sink that feeds a database, where a constraint or a trigger may need the order
+//     of the updates.
+//   - ReadBack is a topic that a source of the same job reads.
 const (
 	EveryUpdate Obstacle = "every_update"
 	AtLeastOnce Obstacle = "at_least_once"
@@ -102,6 +120,8 @@ func Decide(g *dag.Graph) Sinks {
 	for i := range g.Sinks {
 		k := &g.Sinks[i]
 		isTransient := slices.ContainsFunc(k.From, hasTransientRows)
+		// There is nothing to decide if the user has asked for net changes, or if the sink gets
+		// neither transient rows nor gaps.
 		if k.Encoding.NetChanges || !isTransient && !slices.ContainsFunc(k.From, hasGaps) {
 			continue
 		}

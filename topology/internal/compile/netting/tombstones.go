@@ -16,7 +16,8 @@ import (
 //	HoldFailed  only those wait whose row has failed in an expression
 //	HoldAll     all wait
 
-// HoldOf returns which tombstones of a topic wait, unless all its sinks write net changes.
+// HoldOf returns which tombstones of a topic wait. The result does not apply if all sinks of the
+// topic write net changes, because all its records wait then.
 //
 // With at_least_once (Graph.EveryUpdate), at most those of failing rows wait. A crash loses the
 // held tombstones, and the replay may not have the transient rows that they were to delete.
@@ -28,9 +29,12 @@ func (s Sinks) HoldOf(g *dag.Graph, topic string) deletion.Hold {
 	// A sink that appends has no row that could return.
 	case len(writers) == 0, anyWriter(func(k *dag.SinkNode) bool { return !g.WritesRows(k) }):
 		return deletion.HoldNone
-	// All writers must give the same records for the same input, and no row vanishes for a moment.
+	// Each writer must give the same records for the same input (repeatsEachRecord), which a held
+	// tombstone would spoil. A sink with gaps is an exception. Such a sink is the only writer of
+	// its topic, so it is enough to test the first.
 	case !s.WithGaps[writers[0].Name] && !anyWriter(func(k *dag.SinkNode) bool { return !repeatsEachRecord(g, k) }):
 		return deletion.HoldNone
+	// The job runs with at_least_once, or a sink asks for every update.
 	case g.EveryUpdate, anyWriter(func(k *dag.SinkNode) bool { return k.Encoding.EveryUpdate }):
 		return deletion.HoldFailed
 	// A row can vanish for a moment without any error, and no net changes hide that.
@@ -42,7 +46,9 @@ func (s Sinks) HoldOf(g *dag.Graph, topic string) deletion.Hold {
 
 // repeatsEachRecord reports whether k does not write to a database, and gets all changes in the
 // order of event time. The same input must then give the same records, and a held tombstone would
-// make them depend on the checkpoints.
+// make them depend on the checkpoints. The order is not that of event time if an input of k has
+// none, if a source upstream has time.order: on_demand, or if an operator upstream has order:
+// arrival.
 func repeatsEachRecord(g *dag.Graph, k *dag.SinkNode) bool {
 	upstream := g.Feeding(k.From)
 	isUntimed := func(in dag.SinkInput) bool { return !in.Shape.Timed }
@@ -78,7 +84,8 @@ func (s Sinks) TombstonesOf(g *dag.Graph, topic string) destination.Tombstones {
 	}
 }
 
-// canFailOnRows reports whether o makes a table of tables, with an expression that can fail.
+// canFailOnRows reports whether o makes a table with an expression that can fail. Its input must be
+// a table, unless o is a join (Sides).
 func canFailOnRows(o *dag.OperatorNode) bool {
 	canFail := func(e dag.VerbExpression) bool { return e.Program.CanFail() }
 	return (o.In.Table || o.Sides != nil) && o.Out.Table && slices.ContainsFunc(o.Expressions, canFail)

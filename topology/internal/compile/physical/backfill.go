@@ -30,6 +30,8 @@ func (p *Plan) SetBackfill(work *backfill.Work) error {
 		return nil
 	}
 	for _, name := range work.Tables {
+		// Two shortcuts remove a table: a top that stores nothing (Bypass), and joins that store
+		// their rows together (a star).
 		if p.rowsStep(name) == nil && !p.shortcuts.Bypass(stepname.Owner(name)) && p.shortcuts.StarOf(name) == nil {
 			return fmt.Errorf("the recomputation scans %s, which the pipeline does not have", name)
 		}
@@ -109,10 +111,13 @@ func (p *Plan) routeThrough(stream string, i int) ([]backfill.Route, error) {
 			}}, nil
 		}
 		return nil, nil
+	// This step turns the table into a stream of changes.
 	case st.Role == dag.RoleChanges:
 		return nil, nil
 	case p.Backfill.Computes(st.Owner.Name):
 		return []backfill.Route{{Step: i}}, nil
+	// The step has state, sets a key, or prepares one side of a join, for an operator that the
+	// backfill does not compute.
 	case st.Keyed || st.Role == dag.RoleKey || st.Role == dag.RoleSide:
 		return nil, nil
 	// Downstream of this step, the records belong to its stream. The backfill lists its sinks and its

@@ -82,8 +82,11 @@ func NamesOf(p *Plan) *scriptnames.Names {
 }
 
 // FitDeadLetter changes a dead letter that its topic has refused, and marks the change in a header.
-// The caller tries again, and calls it again after another refusal. It returns false when nothing
-// is left to change. The key group stays, and so does the partition.
+// A letter that is too large is cut, one with a refused timestamp gets the current time, and one
+// that needs a key gets a generated key. The key group stays, and so does the partition.
+//
+// The caller writes the letter again, and calls FitDeadLetter again after another refusal. The
+// result is false when nothing is left to change.
 func FitDeadLetter(letter *record.Record, reason record.RefusalReason, now time.Time) bool {
 	switch reason {
 	case record.RefusedSize:

@@ -204,6 +204,7 @@ func (d Description) Text() string {
 	return b.String()
 }
 
+// arrow returns the end of a line that lists its targets, or "" if there are none.
 func arrow(to []string) string {
 	if len(to) == 0 {
 		return ""
@@ -260,6 +261,7 @@ func (d Description) mermaidLinks(b *strings.Builder) {
 			}
 		}
 	}
+	// inputs has the names of the edges, under "chain RECEIVER/SENDER".
 	inputs := map[string][]string{}
 	for _, c := range d.Chains {
 		for _, in := range c.Inputs {

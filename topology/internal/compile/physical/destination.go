@@ -35,7 +35,8 @@ type Destination struct {
 	Target Target
 	// Chain is the chain that hands records to the target.
 	Chain int
-	plan  *Plan
+	// plan is the plan that Target and Chain refer to.
+	plan *Plan
 	// columns is nil unless the stored rows have other columns than the step takes.
 	columns *keyed.Reshaping
 	// convert is nil if the stored values fit the step. The pointer keeps a Destination comparable.
@@ -51,16 +52,18 @@ const StepPrefix = "operator "
 // TopicPrefix begins the name of a destination that is an output.
 const TopicPrefix = "topic "
 
-// UnreadMark follows a pruned column in Step.Takes. Such a column is null in every row.
+// UnreadMark follows a pruned column in Step.Takes. Nothing reads such a column, so it is null in
+// every row.
 const UnreadMark = " unread"
 
 // UnsortedMark ends Step.Takes of a step whose changes must not be sorted by time, because they
 // were made in their order of arrival. Such a step also accepts changes without the mark.
 const UnsortedMark = " in arrival order"
 
-// Fits reports whether in-flight records for the destination named was can go to the one named is.
-// Both must take the same input, and no column that is read now may have been pruned. So rows
-// stored as (id int, note string) fit (id int, note string unread), but not the reverse.
+// Fits reports whether in-flight records that were stored under one destination name (was) can go
+// to the destination with another (is). Both must take the same input, and no column that is read
+// now may have been pruned. So rows stored as (id int, note string) fit (id int, note string
+// unread), but not the reverse.
 func Fits(was, is string) bool {
 	if !strings.HasSuffix(was, UnsortedMark) {
 		is = strings.TrimSuffix(is, UnsortedMark)
@@ -95,6 +98,9 @@ func (p *Plan) Destinations(targets []Target) (names []string) {
 // have in-flight records. Chain 0 is fed directly by the sources, so its only in-flight records are
 // those that wait for a retry.
 func (p *Plan) Destination(name string) (d Destination, ok bool) {
+	// A prefix or a suffix marks records that need more than a plain lookup: held errors, the rows
+	// of an old top-N, partial results, records whose step gains or loses event time, and those
+	// that lack the result of a repeated call.
 	if strings.HasPrefix(name, ErrorsPrefix) {
 		return p.errorsDestination(name), true
 	}
@@ -171,8 +177,9 @@ func (d *Destination) Subtask(r *record.Record) (subtask int, sure bool) {
 const PartialsPrefix = "partial results "
 
 // DestinationsOf returns the names under which a checkpoint stores some records for targets.
-// Partial results of a combiner get a name that only a step which can merge them has. Held errors
-// have a name of their own too; see destination_errors.go.
+// Partial results of a combiner get a name that only a step which can merge them has. Held errors,
+// which are those of table rows that may yet be replaced, have a name of their own too; see
+// destination_errors.go.
 func (p *Plan) DestinationsOf(targets []Target, records []record.Record) []string {
 	if failing.IsStored(records) {
 		return []string{p.errorsName(targets[0].Index)}

@@ -64,7 +64,8 @@ func (p *Plan) feedsAny(targets []Target, steps map[int]bool) bool {
 }
 
 // errorsDestination finds the step for stored errors. The index of its target is -1 if the errors
-// are obsolete: an edit has changed the step, or recomputes its input with other steps.
+// are obsolete. They are if an edit has changed the step itself. They also are if the edit has
+// changed a step upstream, and a backfill sends the rows again.
 func (p *Plan) errorsDestination(name string) Destination {
 	for i := range p.Steps {
 		if !strings.HasPrefix(name, p.errorsHead(i)) {

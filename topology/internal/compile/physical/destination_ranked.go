@@ -35,7 +35,9 @@ func CutFormerRows(name string) (plain, added string) {
 	return plain, name[len(plain):]
 }
 
-// rankedDestination finds the step for the name plain, with the conversion that added describes.
+// rankedDestination finds the step for in-flight rows of an old top-N. plain and added are the
+// results of CutFormerRows. ok is false if the plan lacks the step, or if the rows cannot be
+// converted for it.
 func (p *Plan) rankedDestination(plain, added string) (d Destination, ok bool) {
 	d, ok = p.Destination(plain)
 	d.Name, d.former = plain+added, new(packed.FormerRows)

@@ -26,8 +26,9 @@ const TimedMark = " with event time"
 // of a stream may then have other columns, because only a step with event time can buffer them.
 const RetimedPrefix = "retimed "
 
-// retimedDestination finds the step that differs from a stored name in its event time, and at most
-// in its columns besides.
+// retimedDestination finds the step for a name with RetimedPrefix. That step must have gained or
+// lost event time. Apart from that, its name may differ from the stored one only in its columns,
+// and d then converts the rows. ok is false if there is no such step.
 func (p *Plan) retimedDestination(name string) (d Destination, ok bool) {
 	was := strings.TrimPrefix(name, RetimedPrefix)
 	untimed := strings.NewReplacer(TimedMark, "", UnsortedMark, "").Replace
@@ -52,8 +53,8 @@ func (p *Plan) retimedDestination(name string) (d Destination, ok bool) {
 	return Destination{Name: name, plan: p}, false
 }
 
-// reshaping returns the conversion of rows from the destination was to the destination is. It
-// returns nil unless the names differ only in their lists of columns, and no column changes its
+// reshaping returns the conversion of rows from a stored destination name (was) to a new one (is).
+// It returns nil unless the names differ only in their lists of columns, and no column changes its
 // type.
 func reshaping(was, is string) *keyed.Reshaping {
 	formerStep, former := cutColumns(was)

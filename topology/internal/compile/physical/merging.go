@@ -30,7 +30,8 @@ func ForbidMergingBefore(p *Plan, steps map[int]bool) {
 }
 
 // Merges reports whether step i merges in this attempt. aligned is true if no barrier can become
-// unaligned. Such a barrier would overtake the results that it releases.
+// unaligned. Such a barrier would overtake the results that it releases. No step merges during a
+// backfill, or while the job looks for the input record behind an error (Plan.Unmerged).
 //
 // An output topic may have rows that the state does not know, as after the restore of a savepoint
 // (OutputsAhead) or after state is dropped (OutputsInherited). An intermediate row may be the only
@@ -54,6 +55,8 @@ func HandlesMerged(p *Plan, i int, aligned bool) bool {
 	for at := range p.Steps {
 		switch {
 		case !Merges(p, at, aligned):
+		// The verb of step i merges by itself. With a merger, the merging comes only after the
+		// step.
 		case at == i && p.Steps[i].merger == nil:
 			return true
 		default:

@@ -91,7 +91,8 @@ type Source struct {
 	// Awaited is true for a table that a join with at: latest reads. Each attempt reads it to its end
 	// before the join takes records of the stream.
 	Awaited bool
-	// Filled is true if the topic has all its records before the job reads it.
+	// Filled is true if the job itself writes a fixed set of rows to the topic once
+	// (dag.SourceNode.Fill). The topic then has all its records before the job reads it.
 	Filled bool
 	// DatesDeletes is true if a tombstone without an event time is due at its own timestamp.
 	DatesDeletes bool
@@ -140,7 +141,7 @@ type Step struct {
 	Timed bool
 	// EventTime is true if the results have event time.
 	EventTime bool
-	// Lates are the Rejections of late records.
+	// Lates tells how to handle a late record, in the order of Rejections.
 	Lates []Rejection
 	// FunctionError, unless it is nil, replaces Rejections for the errors of the function of apply.
 	FunctionError *Rejection
@@ -152,8 +153,8 @@ type Step struct {
 	// Gated is true if the operator implements dag.Gated: it may have to wait for something before
 	// it can process a batch. The step is then the only target of a source.
 	Gated bool
-	// Partial is true if the step's input may lack fields that a source has skipped. A dead letter then
-	// needs Gated.Complete.
+	// Partial is true if the step's input may lack fields that a source has skipped because nothing
+	// reads them. Such a record must be completed (Gated.Complete) before it becomes a dead letter.
 	Partial bool
 	// Combiner is true if the step pre-aggregates the input of the step that it leads to.
 	Combiner bool
@@ -164,8 +165,9 @@ type Step struct {
 	// Lookup is set for the steps of a join with at: latest whose table comes from topics.
 	Lookup LookupPart
 
-	// partials precedes the step's name as a Destination of partial results. It is empty if the
-	// operator merges none.
+	// partials identifies the format of the partial results that the step can take from a combiner.
+	// A checkpoint puts it before the name under which it stores those in flight; see
+	// DestinationsOf. It is empty if the operator takes none.
 	partials string
 	// passive is true if nothing in the step waits for the watermark, although it may be Timed.
 	passive bool
@@ -193,13 +195,15 @@ func SetUsesFront(s *Step, uses bool) { s.usesFront = uses }
 // read Kafka. Unlike the watermark, the front passes the last records of a quiet topic.
 func UsesFront(s *Step) bool { return s.usesFront }
 
-// SetPassive tells whether sources that share only this step can ignore each other's watermarks.
+// SetPassive marks a step in which nothing waits for the watermark. Sources whose records meet only
+// in such a step can ignore each other's watermarks.
 func SetPassive(s *Step, passive bool) { s.passive = passive }
 
 // NeedsWatermark reports whether results or expiry in a step wait for the watermark.
 func NeedsWatermark(s *Step) bool { return s.Timed && !s.passive }
 
-// SetPartials tells which partial results a step can merge. A method would be public API.
+// SetPartials sets Step.partials, the format of the partial results that a step can take from a
+// combiner. A method would be public API.
 func SetPartials(s *Step, prefix string) { s.partials = prefix }
 
 // Late returns what becomes of a late record of the given source.
@@ -236,6 +240,7 @@ func (s *Step) RejectionFor(source int32, cause error) Rejection {
 // rejectionOf returns the element for a source from a list in the order of Step.Rejections. Without
 // such an element, the policy is to fail.
 func rejectionOf(list []Rejection, source int32) Rejection {
+	// NoSource is -1, so it gets the element 0, and source i gets the element i+1.
 	if at := int(source) - NoSource; at >= 0 && at < len(list) {
 		return list[at]
 	}
@@ -301,8 +306,8 @@ func (o *Output) Rejection(chain int, source int32) (sink string, r Rejection) {
 	return o.Name, Rejection{}
 }
 
-// SpareKeySide is the record.Record.Side of a result whose key is written only if its topic takes no
-// record without one.
+// SpareKeySide is the record.Record.Side of a result for a sink with omit_key. Its key is written
+// only if the topic refuses records without a key, as a compacted one does.
 const SpareKeySide uint8 = 254
 
 // TargetKind tells what a Target's index refers to.

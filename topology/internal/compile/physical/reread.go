@@ -42,8 +42,10 @@ func (p *Plan) RereadRoute(source int, addresses []string) (skipped map[Target]b
 		return nil, true
 	}
 
-	// A target strays if it is an output that has had the record. It leaves the route if no
-	// addressed reader lies there or downstream.
+	// These four tests classify a target. addressed holds for one that belongs to an addressed
+	// reader. strays holds for an output that has already had the record. leavesRoute holds if no
+	// addressed reader lies at the target or downstream, so the record must skip it. ends holds
+	// where the search stops.
 	addressed := func(t Target) bool { return slices.Contains(addresses, ReaderAddress(p.ownerOf(t))) }
 	strays := func(t Target) bool { return t.Kind == ToOutput && !addressed(t) }
 	leavesRoute := func(t Target) bool { return !slices.ContainsFunc(p.reach([]Target{t}, addressed), addressed) }
@@ -63,6 +65,8 @@ func (p *Plan) RereadRoute(source int, addresses []string) (skipped map[Target]b
 	// the record.
 	behind := p.reach(taken, func(Target) bool { return false })
 	missed := slices.ContainsFunc(behind, func(t Target) bool { return skipped[t] })
+	// The route must lead somewhere. From the taken targets on, nothing can be skipped, so no path
+	// may reach a straying output without passing an addressed reader.
 	return skipped, len(taken) > 0 && !missed && !slices.ContainsFunc(p.reach(taken, addressed), strays)
 }
 

@@ -20,6 +20,7 @@ func (in Input) Definition(column string) (definition steps.Tree) {
 	passes := func(o *blueprint.OperatorBlueprint) bool { return o.Step.Passes && o.Step.Origins.Fields == nil }
 	for i, name := range blueprint.Skipping(in.Pipeline, in.Streams, passes) {
 		t := definitionIn(in.Pipeline, in.Pipeline.Operator(name), column)
+		// All streams must state a type, and the same one.
 		if t.Type == "" || i > 0 && t.Type != definition.Type {
 			return steps.Tree{}
 		}

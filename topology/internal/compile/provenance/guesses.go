@@ -120,9 +120,10 @@ func (r *tracer) guessSelection(o *blueprint.OperatorBlueprint) *Term {
 // Any other is taken for the input field of that name, unless o makes new rows without it.
 func (r *tracer) guessResult(o *blueprint.OperatorBlueprint, name, as string) *Term {
 	switch s, c := o.Step, o.Step.Column(name); {
-	// A set leaves this field alone.
+	// The verb set (OnlyEdits) leaves this field alone.
 	case s.OnlyEdits() && !c.Given():
 		return r.field(o.From, name, as)
+	// A set or a map computes the field, and it is read without a SQL type.
 	case as == "" && (s.OnlyEdits() || s.Kind == steps.Map):
 		return r.value(o.From, c.Tree)
 	case s.Kind == steps.FlatMap:
@@ -131,6 +132,7 @@ func (r *tracer) guessResult(o *blueprint.OperatorBlueprint, name, as string) *T
 	// key.
 	case !c.Given() && s.Columns != nil && !s.PassesOn(""):
 		return dependsOn("")
+	// o does not compute the field, so it is taken for the input field of that name.
 	case !c.Given():
 		return dependsOn("", r.field(o.From, name, as))
 	case joins(o):

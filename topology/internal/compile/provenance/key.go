@@ -61,7 +61,8 @@ type Lineage struct {
 	// byArguments is true if what added verbs declare about their results is ignored; see
 	// ByArguments.
 	byArguments bool
-	known       map[read]Identity
+	// known caches the results of Lineage.derive.
+	known map[read]Identity
 }
 
 // part is what an expression reads of a record. With the op Field, it is a field. With Attribute,
@@ -82,7 +83,8 @@ var (
 // read names a part of the records of a stream.
 type read struct{ stream, part string }
 
-// NewLineage returns the lineage of b, without some input columns of some operators.
+// NewLineage returns the lineage of b. ignored has, by operator, the input columns that affect
+// nothing. They are left out of the identity of the whole input.
 func NewLineage(b *blueprint.Blueprint, ignored map[string][]string) *Lineage {
 	return &Lineage{plan: b, ignored: ignored, known: map[read]Identity{}}
 }
@@ -186,6 +188,7 @@ func (l *Lineage) tree(t steps.Tree, below []string, in scope) Identity {
 	var parts []Identity
 	var belowArgs []string
 	switch {
+	// A shallow lineage hashes the tree as it is written, and looks up no field.
 	case l.shallow:
 	// A plain copy adds nothing to the hash, so a field keeps its identity through a rename.
 	case t.Copied() != "":

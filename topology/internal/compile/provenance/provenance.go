@@ -8,7 +8,13 @@
 //	a guessed Term  passes all verbs, and is only good for warnings (guesses.go)
 //	an Identity     passes all verbs, and proves equal keys (key.go)
 //
-// ../doc.go defines "lookup".
+// The package uses these terms; ../doc.go has more:
+//   - A blueprint is the description of a pipeline that checkpoints store. Each of its operators
+//     has a steps.Step, which tells with expression trees what the operator computes.
+//   - A step is Partial if it was parsed from the plan of an old release, and so lacks types and
+//     perhaps keys.
+//   - A lookup is a join that adds the current row of a table to each record of a stream.
+//   - An added verb is one from a Go program that embeds Weir.
 package provenance
 
 import (
@@ -26,6 +32,7 @@ import (
 // Term is an expression tree whose leaves are constants and sources. Behind map: {p: price}, p + 1
 // is a call of + with the field price of orders and the constant 1. A nil Term is unknown.
 type Term struct {
+	// op is the kind of the node, and name tells which field, function, constant or source it is.
 	op   steps.Op
 	name string
 	// result is the SQL type, if any.
@@ -72,8 +79,9 @@ func Selection(b *blueprint.Blueprint, streams []string) *Term {
 	return (&tracer{pipeline: b}).selection(streams)
 }
 
-// Continues reports whether t is known to give the values that was has given. Its fields may have
-// wider types. Arithmetic may not, because it overflows at another value.
+// Continues reports whether t is known to give the same values as the term of the stored pipeline
+// (was). A field may have a wider type than before. A call or a cast may not, because arithmetic in
+// a wider type overflows at another value.
 func (t *Term) Continues(was *Term) bool {
 	if t == nil || was == nil || t.op != was.op || t.name != was.name {
 		return false
@@ -87,6 +95,7 @@ func (t *Term) Continues(was *Term) bool {
 func Holds(wide, narrow types.Type) bool {
 	switch {
 	case wide.IsInteger() && narrow.IsInteger():
+		// The kinds of integers are declared in ascending width.
 		return wide.Kind >= narrow.Kind
 	case wide.Kind == types.Decimal && narrow.Kind == types.Decimal:
 		return wide.Scale == narrow.Scale && wide.Precision >= narrow.Precision
@@ -115,7 +124,8 @@ func holds(wide, narrow string) bool {
 // tracer builds one Term by walking from a stream towards the sources.
 type tracer struct {
 	pipeline *blueprint.Blueprint
-	steps    int
+	// steps counts the calls of union so far, up to maxSteps.
+	steps int
 	// guesses is true if the terms only have to show changes. Equal terms then prove nothing.
 	guesses bool
 }
@@ -207,6 +217,7 @@ func (r *tracer) result(o *blueprint.OperatorBlueprint, name, as string) *Term {
 	switch side, left := expression.SideOf(c.Tree.Copied()); {
 	case o.Step.OnlySelects():
 		return r.field(o.From, name, as)
+	// The column of a lookup only copies a field of its left side, as left.id does.
 	case side == verb.Left && left != "" && r.lookup(o) != nil:
 		return r.field(blueprint.Sides(o)[verb.Left], left, as)
 	// The map computes the column in SQL, and the reader's type holds each of its values.
@@ -217,6 +228,7 @@ func (r *tracer) result(o *blueprint.OperatorBlueprint, name, as string) *Term {
 		return r.field(o.From, c.Tree.Name, as)
 	case r.guesses:
 		return r.guessResult(o, name, as)
+	// The map computes the column, and it is read without a SQL type.
 	case maps && as == "":
 		return call(storedName, r.value(o.From, c.Tree))
 	}

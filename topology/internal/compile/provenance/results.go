@@ -24,6 +24,7 @@ import (
 // not tell that.
 func (l *Lineage) resultKey(o *blueprint.OperatorBlueprint) Identity {
 	switch s := o.Step; {
+	// An aggregate is the exception, because its results always have the key of their group.
 	case s.Partial && s.Kind != steps.Aggregate:
 		return nil
 	case s.ResultKey == "":
@@ -31,6 +32,7 @@ func (l *Lineage) resultKey(o *blueprint.OperatorBlueprint) Identity {
 	// An order that is joined by shop gets its order ID back.
 	case s.ResultKey == steps.LeftKey:
 		return l.formerKey(blueprint.Sides(o)[verb.Left])
+	// A shallow lineage does not follow a key to its inputs, so only the verb counts.
 	case l.shallow:
 		return derived(string(s.Kind))
 	// These make their keys by a fixed rule, such as the old key and a position, whatever they
@@ -62,6 +64,7 @@ func (l *Lineage) field(o *blueprint.OperatorBlueprint, p part) Identity {
 	columns := columnsOf(s)
 	i := slices.IndexFunc(columns, func(c steps.Origin) bool { return slices.Equal(c.Path, []string{p.name}) })
 	switch {
+	// The declared columns are ignored, so the field depends on everything; see below the switch.
 	case !l.followsOrigins(s):
 	case i >= 0 && columns[i].Tree.Known():
 		return l.origin(o, columns[i].Tree)
@@ -115,6 +118,7 @@ func (l *Lineage) wholeResult(o *blueprint.OperatorBlueprint) Identity {
 	switch {
 	case s.Passes:
 		return l.edited(o, nil, l.wholeInput(o))
+	// The origins are missing or ignored, so the options decide; see below the switch.
 	case s.Partial, !l.followsOrigins(s):
 	case s.Origins.Value.Known():
 		return derived("value", l.origin(o, s.Origins.Value))
@@ -146,6 +150,7 @@ func (l *Lineage) computation(o *blueprint.OperatorBlueprint) Identity {
 		return nil
 	}
 	var parts []Identity
+	// The key matters to a verb that keeps its state by it, or that may read anything.
 	if o.HasState() || o.Step.ReadsAll {
 		parts = append(parts, l.Key(o))
 	}
@@ -182,9 +187,11 @@ func (l *Lineage) wholeInput(o *blueprint.OperatorBlueprint) Identity {
 	// column, so that key counts too.
 	case len(inputs) == 0 && o.Step.Kind == steps.Added && !o.Step.Passes: // see verb.Verb.CarriesKey
 		parts = append(parts, l.read(o.From, wholeValue), l.formerKey(o.From))
+	// The columns of the input are not described, so it counts as one value.
 	case len(inputs) == 0 || inputs[0].Columns == nil:
 		return l.read(o.From, wholeValue)
 	default:
+		// Each column is a pair of a name and a type.
 		for _, c := range inputs[0].Columns {
 			if !slices.Contains(l.ignored[o.Name], c[0]) {
 				parts = append(parts, derived(c[0], l.read(o.From, part{op: steps.NamedKey, name: c[0]})))

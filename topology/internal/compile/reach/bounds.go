@@ -61,6 +61,7 @@ func (b bounds) setTime(e *expr.Expr, latest int64) {
 	if e.Type.Fine {
 		b[nameOf(e)] = row.OfString(time.UnixMilli(latest + 1).Add(-1).UTC().Format(time.RFC3339Nano))
 	}
+	// The event time is a cast of a finer timestamp, which has the same bound.
 	if e.Op == expr.Cast && e.Args[0].Type.Fine {
 		b.setTime(e.Args[0], latest)
 	}
@@ -96,6 +97,7 @@ func (b bounds) merge(other bounds) bounds {
 func (b bounds) through(o *dag.OperatorNode, s *steps.Step) bounds {
 	out := bounds{}
 	switch {
+	// A filter or a deduplication passes values unchanged, so their bounds stay.
 	case o.Compiled.PassesValues && (!o.Keyed || o.Op == dag.Deduplicate):
 		maps.Copy(out, b)
 		maps.DeleteFunc(out, isKey)
@@ -108,6 +110,7 @@ func (b bounds) through(o *dag.OperatorNode, s *steps.Step) bounds {
 	}
 
 	for name, value := range b {
+		// The bounds of the key survive any verb that keeps the key.
 		if isKey(name, value) && keepsKey(o, s) {
 			out[name] = value
 		}
@@ -139,7 +142,8 @@ func (b bounds) keyFields(key *expr.Expr) bounds {
 }
 
 // unnest returns the bounds of the rows that e lists. e may be nil. The arguments of UNNEST_ROWS
-// are a list, a flag, and then the name and the value of each copied column.
+// are a list, a flag, and then the name and the value of each copied column. Each row has its item
+// of the list in the column element.
 func (b bounds) unnest(e *expr.Expr) bounds {
 	if e == nil || !e.Calls("UNNEST_ROWS") {
 		return bounds{}

@@ -39,6 +39,7 @@ func (b bounds) of(e *expr.Expr) row.Value {
 
 	operand := b.of(e.Args[0])
 	value := apply(e, operand)
+	// Only these two kinds of expression can fall, and need the corrections below.
 	if !e.Calls("TO_LOCAL") && !addsMonths(e) {
 		return value
 	}
@@ -87,6 +88,7 @@ func hasDate(t types.Type) bool { return t.IsTimestamp() || t.Kind == types.Date
 func isSorted(pattern string) bool {
 	return slices.ContainsFunc(sortedPatterns, func(whole string) bool {
 		rest, begins := strings.CutPrefix(whole, pattern)
+		// The pattern must end with a whole field. yyyy-M fails, because another M follows it.
 		return begins && (rest == "" || !strings.HasSuffix(pattern, rest[:1]))
 	})
 }

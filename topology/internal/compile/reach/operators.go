@@ -24,6 +24,7 @@ type windowed interface{ StreamWindows() *window.Options }
 type joinState interface {
 	// LooksUp reports whether each result stems from a record of the left side.
 	LooksUp() bool
+	// HasInterval reports whether the join limits the time between the rows that it matches.
 	HasInterval() bool
 	// Span is the greatest distance in time between a record and a result that depends on it.
 	Span() int64
@@ -32,6 +33,7 @@ type joinState interface {
 // operator returns the affected results of an operator with one input, or nil if there are none.
 // floor is as for OfTopic.
 func (t *tracer) operator(o *dag.OperatorNode, floor int64) *Reach {
+	// move is nil unless o gives its records another event time.
 	move := o.Compiled.Retimes
 	r := t.union(o.From, floor)
 	if r == nil {
@@ -127,7 +129,9 @@ func (r *Reach) window(operator string, w *window.Options) {
 	r.bounds[window.EndColumn] = row.OfInt(r.Time + 1)
 }
 
-// join returns the affected results of an operator with two inputs, or nil if there are none.
+// join returns the affected results of an operator with two inputs, or nil if there are none. The
+// effect of a lost record ends only in two kinds of join: a lookup of a stream in a table without
+// lost rows, and a join with an interval. Any other is an obstacle.
 func (t *tracer) join(o *dag.OperatorNode, floor int64) *Reach {
 	inputs := o.InputsBySide()
 	state, isJoin := o.Compiled.State.(joinState)
@@ -157,6 +161,8 @@ func (t *tracer) join(o *dag.OperatorNode, floor int64) *Reach {
 	// lost. So the bounds of the columns treat all records of both sides up to that time as
 	// affected.
 	r.Time += state.Span()
+	// partners is that time, plus the span by which the inputs hold the watermark back. It serves
+	// as the floor for both sides.
 	partners := r.Time + t.union(o.Inputs(), r.Time).Wait
 	r.bounds = ofSides(t.union(inputs[verb.Left], partners), t.union(inputs[verb.Right], partners)).project(columns)
 	return r

@@ -8,6 +8,9 @@
 // Suppose that Kafka has deleted the orders up to 9:20, and a rebuild computes hourly totals. The
 // windows up to 10:00 are affected, so the rebuild must leave their rows alone. All later windows
 // are exact. A total without a window has no such bound.
+//
+// A result is affected if it may depend on a lost record. Reach.Time and Reach.Wait are in
+// milliseconds.
 package reach
 
 import (
@@ -22,8 +25,9 @@ import (
 
 // Reach describes the affected results of a stream or a topic.
 type Reach struct {
-	// Time is their latest timestamp. The last of them is written once the watermarks of the sources
-	// have passed Time + Wait.
+	// Time is the latest timestamp of an affected result. Wait is how far the operators on the way
+	// hold the watermark back. The last affected result is written once the watermarks of the
+	// sources have passed Time + Wait.
 	Time, Wait int64
 	// Stateful is true if a result can depend on several records of an incomplete source.
 	Stateful bool
@@ -68,6 +72,7 @@ func written(r Reach, k *dag.SinkNode, in *dag.SinkInput) *Reach {
 	if in.Key != nil {
 		r.Column, r.Last = r.bounds.ofKey(steps.ComputedBy(in.Key.Program))
 	}
+	// Column and Last describe only a key in JSON, which is the default format.
 	if !slices.Contains([]string{"", "json"}, k.Encoding.KeyFormat) {
 		r.Column, r.Last = "", ""
 	}
@@ -78,7 +83,7 @@ func written(r Reach, k *dag.SinkNode, in *dag.SinkInput) *Reach {
 	return &r
 }
 
-// block keeps the first obstacle.
+// block notes an obstacle, unless r has one already.
 func (r *Reach) block(obstacle string) { r.Obstacle = cmp.Or(r.Obstacle, obstacle) }
 
 // merge returns the reach of two streams together. Both may be nil.
@@ -151,6 +156,7 @@ func (t *tracer) union(streams []string, floor int64) (all *Reach) {
 func (t *tracer) source(s *dag.SourceNode, floor int64) *Reach {
 	latest, lacks := t.missing[s.Name]
 	switch {
+	// No record of s is lost, and the floor is absent or does not apply.
 	case !lacks && (s.Shape.Table || floor == record.NoTime):
 		return nil
 	case !lacks:

@@ -8,7 +8,14 @@
 // The version is part of a pipeline's revision, so binaries with different versions never run
 // subtasks of the same attempt.
 //
-// ../doc.go defines "in-flight record", "lane" and "lookup".
+// The package uses these terms; ../doc.go has more:
+//   - A stored plan, or blueprint, is the description of a pipeline in a checkpoint.
+//   - A release is a published version of Weir, named by its commit, such as d4beb77.
+//   - An entry is one key and value in the stored state of a step. The form of a state is the
+//     version of the layout of its entries.
+//   - A top is the verb that keeps the first N rows of each key. A ranking is a SQL query that
+//     becomes a top, such as one with ROW_NUMBER.
+//   - A lookup is a join that adds the current row of a table to each record of a stream.
 package released
 
 import (

@@ -15,6 +15,7 @@ import (
 
 // results is what later lines of an explanation need to know about the results of a step.
 type results struct {
+	// step names the step, and table is true if its results are a table.
 	step  string
 	table bool
 	// origin names the step that first had the values of a field, and its name there, as in bids.price.
@@ -53,8 +54,9 @@ func explain(g *dag.Graph) []dag.ExplainedStream {
 	return e.lines
 }
 
-// add appends the line of one step, and returns out. ordered is true if the results are in the
-// order of time.
+// add appends the line of one step, and returns out. op is the operation that the line shows, and
+// shape describes the results. ordered is true if they are in the order of time. from has the
+// inputs of the step.
 func (e *explainer) add(op string, out results, shape *format.Shape, ordered bool, from ...results) results {
 	line := dag.ExplainedStream{
 		Name: out.step, Op: op, Format: shape.Format.String(),
@@ -162,6 +164,8 @@ func resultsOfVerb(o *dag.OperatorNode, inputs []results) results {
 		}
 		return others.origin(field)
 	}
+	// The results are a table here only if the verb runs on each row of one, as a filter does. For
+	// any other verb, the line of the stage Rows shows the table.
 	return results{step: o.Name, table: o.PassesTombstones() && inputs[0].table, origin: origin}
 }
 

@@ -48,6 +48,8 @@ func pruneExchange(g *dag.Graph, did func(step, what string)) {
 
 	for i := range g.Operators {
 		o := &g.Operators[i]
+		// The rule needs a key change before a verb with state. If the operator may store the
+		// records, pruning is left to pruneState.
 		if !o.Keyed || o.Key == nil || mayStore(o) {
 			continue
 		}
@@ -133,6 +135,7 @@ func pruneState(g *dag.Graph, did func(step, what string)) {
 
 		for side, keep := range g.Marks[storing].Stored {
 			step := cmp.Or(o.KeyStep(side), storing)
+			// keep is nil if no column of the side can be dropped.
 			if keep != nil && (step != storing || sorts) {
 				mark(g, step, func(m *dag.Marks) { m.Keep, m.In = keep, g.ShapeOf(o.InputsBySide()[side]) })
 				did(step, "keeps "+list(keep))
@@ -216,6 +219,8 @@ func fieldsOf(e *expression.Program, in *format.Shape) (columns needed.Columns) 
 		if name == "" || name == dag.WholeValue {
 			return needed.All()
 		}
+		// If a step has keyed the stream by a field that is named like an attribute, that name
+		// counts as a column.
 		if !expression.Attribute(name) || name == in.Key.Name {
 			columns = columns.With(name)
 		}
@@ -241,4 +246,5 @@ func Kept(shape *format.Shape, required needed.Columns) []string {
 	return names
 }
 
+// list returns the columns as a text for weir plan.
 func list(columns []string) string { return cmp.Or(strings.Join(columns, ", "), "no column") }

@@ -1,5 +1,10 @@
 // Package rewrite holds the rules that make a graph cheaper. No rule changes a result, the
 // name of a step or a stored format, so the instances of a job need not agree on the rules.
+//
+// A rule only sets marks (dag.Marks), which tell package lower how to build a step. The main steps
+// of an operator are its key change, its stage Order, which sorts the input by time, its verb, and
+// its stage Rows, which stores the results as a table. Only the verb is always there. A side is the
+// left or the right input of a join, and other verbs have only the left one.
 package rewrite
 
 import "github.com/weirstream/weir/topology/internal/compile/dag"
@@ -14,12 +19,14 @@ type Options struct {
 	PruneTables bool
 }
 
-// rule marks steps of a graph. It calls did for each, with a text for weir plan.
+// rule is one optimization. apply marks steps of a graph, and calls did for each, with a text for
+// weir plan.
 type rule struct {
 	name  string
 	apply func(g *dag.Graph, did func(step, what string))
 }
 
+// rules lists the rules in the order in which they run. Their names appear in weir plan.
 var rules = []rule{
 	{"skip_sort", skipSort},
 	{"prune_exchange", pruneExchange},

@@ -2,10 +2,11 @@ package rewrite
 
 import "github.com/weirstream/weir/topology/internal/compile/dag"
 
-// A step that sorts gives each result a stamp, which later steps sort by. Allocating those stamps
-// is costly. If nothing keeps a pointer to them, the step can lend them: it reuses their memory
-// after the batch. That is safe in sort -> aggregate -> sink. It is not before a call to a service,
-// which keeps its records while it waits, or before code that the compiler cannot see into.
+// A step that sorts gives each result a stamp, which later steps sort by. A stamp (record.Stamp)
+// has the due time of the result and a tie-breaker. Allocating those stamps is costly. If nothing
+// keeps a pointer to them, the step can lend them: it reuses their memory after the batch. That is
+// safe in sort -> aggregate -> sink. It is not before a call to a service, which keeps its records
+// while it waits, or before code that the compiler cannot see into.
 
 // lendStamps marks the steps whose results reach no code that may keep a stamp beyond its batch.
 // That is true for most steps, so weir plan does not list them. For a stage Rows, only the readers

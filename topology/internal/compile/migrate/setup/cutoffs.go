@@ -45,6 +45,7 @@ func Cutoffs(g *dag.Graph, transitions decision.List, ofSource func(name string)
 			continue
 		}
 
+		// The user wants the incomplete windows too, so none is skipped.
 		if writesPartialWindows(g, o) {
 			c = new(c.WithoutSkipping())
 		}
@@ -87,8 +88,9 @@ type streamCutoffs struct {
 	known    map[string]cutoff.Cutoff
 }
 
-// into returns the span for which all inputs of o are complete. The table that a stream is joined
-// with does not count: the times of its rows are not those of the results.
+// into returns the span for which all inputs of o are complete. If o joins a stream with a table,
+// the table does not count: the times of its rows are not those of the results. Tables do count if
+// the first input of o is one too (o.In.Table).
 func (s *streamCutoffs) into(o *dag.OperatorNode) cutoff.Cutoff {
 	c := cutoff.None()
 	for _, name := range o.Inputs() {

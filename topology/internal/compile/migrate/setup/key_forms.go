@@ -7,9 +7,11 @@ import (
 )
 
 // The rules that turn a key into bytes have two versions; see dag/key_rules.go. A count that has
-// stored {"b":2,"a":1} under the old rules would not find it as {"a":1,"b":2}. An operator that
-// starts empty asks for the new rules, except in a basic plan, which must match that of release
-// 3763dbf. An operator also keeps the old rules if it shares a key expression with one that has
+// stored {"b":2,"a":1} under the old rules would not find it as {"a":1,"b":2}.
+//
+// An operator that starts empty asks for the new rules. The exception is a basic plan
+// (topology.NewBasicPlan), which must match the plan of release 3763dbf. That release has only the
+// old rules. An operator also keeps the old rules if it shares a key expression with one that has
 // them.
 
 // KeepKeyForms makes each operator that continues with stored state compute its keys as that state

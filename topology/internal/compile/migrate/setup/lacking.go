@@ -13,8 +13,9 @@ import (
 // and this file collects them for the new plan.
 
 // LackingAfter returns, by step, the columns that are null in old rows after the transitions in
-// list. For a top without a stage Rows, it also lists those that the stage would lack if an edit
-// added it.
+// list. A top without a stage Rows may have such nulls in rows that it never emits again
+// (RememberHiddenNulls). Those columns are listed under the name that the stage would have, because
+// an edit that adds the stage would show the nulls.
 //
 // holds reports whether a stored step may have entries. The result is nil if all steps that lack a
 // column are empty. One empty step is not enough, because old rows can still move on to it.

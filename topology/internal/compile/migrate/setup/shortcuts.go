@@ -44,7 +44,8 @@ func chooseShortcuts(p *physical.Plan, list decision.List, mayStart bool) {
 
 	var taken dag.Shortcuts
 	for _, s := range p.KeyRules().Graph.Shortcuts {
-		// If s shares the results of an equal operator (SameAs), both must be empty.
+		// If s shares the results of an equal operator (SameAs), both must be empty. A join whose
+		// rows the restore matches again counts as empty too (PairsAnew).
 		empty := !hasState[stepname.Owner(s.Operator)] && !hasState[s.SameAs] || PairsAnew(list, s)
 		if s.Star != nil {
 			empty = startsEmpty(list, s.Star)
@@ -79,10 +80,13 @@ func KeepStars(p *physical.Plan, list decision.List) {
 // a star exchanges other records. That can happen after --drop-state, which drops only the state.
 func startsEmpty(list decision.List, l *star.Layout) bool {
 	return !slices.ContainsFunc(list, func(t decision.Transition) bool {
+		// A step outside of the star does not matter, and a new step has nothing stored.
 		if l.Index(t.To) < 0 || t.From == "" {
 			return false
 		}
 		stored := t.Checkpoint.Plan
+		// A step may get such records if the checkpoint has any in-flight records, no backfill
+		// computes the step again (NotRecomputable), and the stored step was not part of a star.
 		getsRecords := stored.InFlight && t.ComputedAs() == action.NotRecomputable && blueprint.StarOf(stored, t.From) == nil
 		return t.Continues() || getsRecords
 	})

@@ -16,8 +16,8 @@ import (
 // If a column of a sink's key is a constant, no row can have a former key with another value there.
 // The backfill lists such a key as retired, and writes its tombstone without the key expression.
 
-// Columns returns the values in the key of a sink, and their quoted names. A key that is not a
-// KEY_OBJECT gives one value and no names.
+// Columns returns the values in the key of a sink, and their quoted names. The arguments of
+// KEY_OBJECT alternate between a name and a value. Any other key gives one value and no names.
 func Columns(key *expr.Expr) (names []string, values []*expr.Expr) {
 	if key.Op != expr.Call || key.Name != "KEY_OBJECT" || len(key.Args)%2 != 0 {
 		return nil, []*expr.Expr{key}
@@ -39,6 +39,7 @@ func Columns(key *expr.Expr) (names []string, values []*expr.Expr) {
 func matchKeyColumns(was, is *expr.Expr) (parts []keyPart, differs []string, ok bool) {
 	formerNames, formerValues := Columns(was)
 	names, values := Columns(is)
+	// The keys do not have the same columns, so they can match only as a whole.
 	if !slices.Equal(formerNames, names) || len(formerValues) != len(values) {
 		parts, ok = matchKeyParts(was, is)
 		return parts, nil, ok

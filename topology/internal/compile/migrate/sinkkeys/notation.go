@@ -15,8 +15,9 @@ import (
 //	key: id or [id, day]  by position
 //	key: key              as received
 
-// Notation is how a key gives its columns. It lets a repair tell before its replay that the keys
-// change from 7 to {"id":7}. Package notation compares the keys themselves.
+// Notation is how a key gives its columns. A repair (a rebuild or a rollback) replays the input to
+// correct the outputs. The notations let it tell before that replay that the keys change from 7 to
+// {"id":7}. Package notation compares the keys themselves.
 type Notation string
 
 const (

@@ -37,6 +37,8 @@ import (
 // Translation turns a key of a sink's former table into the key of its new table that has the same
 // key in the topic. The zero value leaves keys as they are.
 type Translation struct {
+	// program computes the new key from the former one, and was compiled in scope. Both are nil if
+	// the keys stay as they are.
 	scope   *expression.Scope
 	program *expression.Program
 	// retires evaluates to true for a retired key, and written gives that key as the topic has it.
@@ -48,8 +50,9 @@ type Translation struct {
 // reports whether there is one. There is none if just one expression is SQL, because the two
 // languages may write one value as different bytes (EscapeAlike).
 //
-// layout has the parts and the types of the new table's key. If that key is constant, as for a
-// count without GROUP BY, the parameter only is its pipeline expression. Otherwise it is "".
+// layout has the parts and the types of the new table's key. The parameter only is for a table that
+// has just one key, such as a count without GROUP BY. It holds the pipeline expression of that
+// constant key, and is "" for any other table.
 func Translate(was, is string, layout unique.Key, only string) (Translation, bool) {
 	if was == "" && is == "" {
 		return Translation{}, true
@@ -99,9 +102,10 @@ func Solve(before, now *expr.Expr, inTopic string, layout unique.Key, only strin
 }
 
 // TranslateToTopicKeys returns the translation of the keys for a sink that loses its key
-// expression, was. The parameter is holds the key expression of the operator that makes the new
-// table. Both must give the same columns and types. The new table then has the keys of the topic,
-// so the translation evaluates was.
+// expression, and reports whether there is one. The parameter was holds the lost expression. The
+// parameter is holds the key expression of the operator that makes the new table. Both must give
+// the same columns and types. The new table then has the keys of the topic, so the translation
+// evaluates the lost expression.
 func TranslateToTopicKeys(was, is string) (Translation, bool) {
 	// Both give SQL trees. An outline may read the fields of a record, and shows only how the key
 	// is composed.
@@ -120,8 +124,9 @@ func TranslateToTopicKeys(was, is string) (Translation, bool) {
 }
 
 // TranslateFromTopicKeys returns the translation of the keys for a sink that gains a key
-// expression, is. The parameter was holds the key expression of the operator that made the former
-// table, whose keys the topic has unchanged.
+// expression, and reports whether there is one. The parameter is holds the gained expression. The
+// parameter was holds the key expression of the operator that made the former table, whose keys the
+// topic has unchanged. layout and only are as for Translate.
 func TranslateFromTopicKeys(was, is string, layout unique.Key, only string) (Translation, bool) {
 	written := keycover.Outline(was)
 	if written == nil || !keycover.EscapeAlike(was, is) {
@@ -137,7 +142,8 @@ func TranslateFromTopicKeys(was, is string, layout unique.Key, only string) (Tra
 	return Solve(before, keycover.AsSQL(is), "key", layout, only)
 }
 
-// translateBy returns the translation that evaluates an expression.
+// translateBy returns the translation that evaluates an expression, and reports whether the
+// expression compiles.
 func translateBy(text string) (Translation, bool) {
 	scope := expression.NewScope(format.Shape{Format: format.JSON})
 	program, err := scope.Compile(text)
@@ -160,6 +166,8 @@ func matchKeyParts(was, is *expr.Expr) (parts []keyPart, ok bool) {
 		fits := provenance.Holds(read.Type, value.Type) || read.Type.IsInteger() && value.Type.IsInteger()
 		return []keyPart{{read, value}}, fits
 	}
+	// Any other node must be the same operation in both trees. The type of a nested value, such as
+	// a row, may differ, because the loop below compares its parts.
 	if was.Op != is.Op || was.Name != is.Name || len(was.Args) != len(is.Args) ||
 		was.Type != is.Type && !is.Type.IsNested() {
 		return nil, false
@@ -180,9 +188,12 @@ func matchKeyParts(was, is *expr.Expr) (parts []keyPart, ok bool) {
 // that outer calls have followed. ok is false unless each column is read exactly once, and passes
 // hasOneForm.
 func composeKey(parts []keyPart, layout unique.Key, depth int) (text string, ok bool) {
+	// The only call of KEY reads this whole part of the key, so the recursion ends.
 	if len(parts) == 1 && len(parts[0].read.Args) == depth {
 		return parts[0].value.Text, hasOneForm(parts[0].read.Type, layout, depth)
 	}
+	// Otherwise the key must be put together from its columns. That is impossible if none is read,
+	// if they are unknown, or if another call also reads this part as a whole.
 	isWhole := func(p keyPart) bool { return len(p.read.Args) == depth }
 	if len(parts) == 0 || len(layout.Parts) == 0 || slices.ContainsFunc(parts, isWhole) {
 		return "", false

@@ -21,8 +21,9 @@ import (
 // matches the columns by name, and gives note null. recompute/nulls.go later checks whether
 // anything reads that null.
 
-// reshapings returns the conversion of each input. It returns nil if no input needs one, or if one
-// cannot be converted. renamed has the stored names of columns, by their new names.
+// reshapings returns the conversion of each input. It returns nil if no input needs one, if one
+// cannot be converted, or if the number of stored inputs changes. renamed has the stored names of
+// columns, by their new names.
 //
 // If the old job has dropped the values of an unread timestamp, that column may still seem to be
 // stored. It is listed as added, so that a later edit which reads it learns of the nulls.
@@ -60,6 +61,7 @@ func unreadColumns(p diff.Pair, side int, now keyed.Values) []string {
 		return nil
 	}
 
+	// read stays empty if neither pipeline ever emits a stored row again.
 	var read needed.Columns
 	if !inspect.ShowsNoStoredRow(p.Before, p.Was) || !inspect.ShowsNoStoredRow(p.Now, p.Is) {
 		read = inspect.ReadFromStored(p.Now, p.Is, side)
@@ -68,7 +70,9 @@ func unreadColumns(p diff.Pair, side int, now keyed.Values) []string {
 }
 
 // matchColumns gives the stored rows the columns that the inputs have now, if the state can do
-// that. renamed has the stored names of columns, by their new names.
+// that. It updates s.stored, and adds the migration with a note for each kind of change. An early
+// return leaves any difference in place for compareRest. renamed has the stored names of columns,
+// by their new names.
 func (s *Result) matchColumns(renamed map[string]string) {
 	st, isStage := s.state.(*stage.State)
 	// A stage that is made from other tables (Mirrors) is not converted, because its rows must be

@@ -118,7 +118,8 @@ func (s *Result) Actions() action.List {
 	return actions
 }
 
-// AggregateMigration returns nil unless the step is an aggregate whose state is migrated.
+// AggregateMigration returns the function that starts the migration of the stored values of an
+// aggregate. It returns nil unless the step is an aggregate whose state is migrated.
 func (s *Result) AggregateMigration() func() *aggregate.Migration {
 	from, to, ok := s.layouts()
 	if !ok || s.Migrate == nil {
@@ -202,6 +203,7 @@ func (s *Result) compareRest() (c verb.Comparison) {
 	switch changed := changedArguments(s.Pair, s.args); {
 	case changed != "" && compares:
 		c.Refusal = changed
+		// The verb's own reason is added unless it is empty, or already a part of the text.
 		if own := s.ask(comparer).Refusal; !strings.Contains(changed, own) {
 			c.Refusal = own + "; " + changed
 		}
@@ -215,6 +217,8 @@ func (s *Result) compareRest() (c verb.Comparison) {
 	case !reflect.DeepEqual(s.stored, s.state):
 		c.Refusal = changedState(s.stored, s.state, s.Terms())
 	}
+	// The verb reports a field whose stored values are affected, but offers neither a migration nor
+	// a refusal. The old entries must not continue unconverted.
 	if i := slices.IndexFunc(c.Fields, needsMigration); i >= 0 && c.Migrate == nil && c.Refusal == "" {
 		c.Refusal = fmt.Sprintf("%s: %s, and the verb has no migration for that", c.Fields[i].Field, c.Fields[i].Reason)
 	}

@@ -151,14 +151,16 @@ const rankOrderArg = "top.by"
 // offsetTerm matches the tie-breaker that the compiler appends to an ORDER BY.
 var offsetTerm = regexp.MustCompile(`, METADATA\('offset'\)::BIGINT( desc)?$`)
 
-// changedRankOrder describes two orders of a ranking in the words of the script. It returns "" if
-// only the tie-breaker differs.
+// changedRankOrder describes how the order of a top (top.by) has changed, in the words of the SQL
+// script. The parameters was and is hold the stored and the new order as generated SQL. The result
+// is "" if only the tie-breaker differs.
 func changedRankOrder(p diff.Pair, was, is string) string {
 	// Message rewrites generated SQL for the user. The separator lets it see both orders at once.
 	const separator = "\x00"
 	words := steps.NewWording(slices.Concat(inspect.StepsUpTo(p.Now, p.Is.Name), inspect.StepsUpTo(p.Before, p.Was.Name)))
 	both := words.Message(was + separator + is) // one message keeps the types that tell the two apart
 	was, is, _ = strings.Cut(both, separator)
+	// The generated texts differ, but read the same in the words of the script.
 	if was == is {
 		return "a column of " + p.Terms().Option(rankOrderArg) + " is stored in another way, " +
 			"because it has joined or left the selected columns, or has another type"

@@ -88,6 +88,8 @@ func (s *Result) matchDescribedInput() {
 // expires is true if the step has a TTL before and after the edit. sameClock is true if its stored
 // times stay comparable with the new ones.
 func (s *Result) needsEventTimes(expires, sameClock bool) bool {
+	// The stored times matter to a TTL, and to any step that does not ignore its clock. Records may
+	// wait in a step that sorts, and in one that queues a backlog for its TTL.
 	usesTimes := expires || !ignoresClock(s.Pair)
 	mayWait := expires || !s.Was.Step.Arrival
 	return usesTimes && !sameClock || mayWait && !readsWaitingRecords(s.Pair)
@@ -114,7 +116,8 @@ func ignoresClock(p diff.Pair) bool {
 // readsWaitingRecords reports whether the step can still read the records that wait in it. Stored
 // records are normally converted by comparing the old and the new description of the input. A verb
 // may lose that description together with its event time, and then nothing converts them. In that
-// case, the columns of the input must stay the same.
+// case, the columns of the input must stay the same. A step that queues only backlogs always
+// passes, because package waiting judges its records.
 func readsWaitingRecords(p diff.Pair) bool {
 	if !inspect.DescribesInput(p.Was) || inspect.DescribesInput(p.Is) || p.QueuesOnlyBacklog() {
 		return true
@@ -136,6 +139,7 @@ func continuesClocks(before, now *blueprint.Blueprint, operator string) bool {
 	return g != nil && !slices.ContainsFunc(inspect.SourcesOf(now, operator), func(name string) bool {
 		had, _ := blueprint.HadEventTime(before, name)
 		s := g.Source(name)
+		// A source jumps if it gains event time and cannot go on from its Kafka timestamps.
 		return s != nil && s.Time != nil && !had && !inspect.ContinuesFromKafkaTime(now, name)
 	})
 }

@@ -41,6 +41,8 @@ func (s *Result) matchTieOrder() {
 	for name := range in.Casts {
 		former, were := cutFineTime(s.Was.Step, in.StoredName(name))
 		column, are := cutFineTime(s.Is.Step, name)
+		// Skip a column that leads then_by in neither pipeline. Any difference in the other entries
+		// is a real edit, which is left to compareRest.
 		if former == "" && column == "" || !slices.EqualFunc(were, are, steps.Value.Same) {
 			continue
 		}

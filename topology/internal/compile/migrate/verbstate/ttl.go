@@ -35,6 +35,8 @@ func (s *Result) restartTTL() bool {
 		Migrate:  func(taken, _ time.Time) verb.Migration { return stored.RestartTTL(taken) },
 		Warnings: []string{"its TTL now counts Kafka timestamps, and starts again for all stored keys"},
 	})
+	// Look for a stored step, in this operator or upstream, in which records wait for the watermark
+	// and would bring their old times to the restarted TTL.
 	return !slices.ContainsFunc(s.Before.Operators, func(o blueprint.OperatorBlueprint) bool {
 		precedes := blueprint.Reaches(s.Before, stepname.Owner(o.Name), []string{s.Was.Name})
 		return precedes && s.Sorts(s.Before, &o) && !survivesQueueOf(s.Pair, &o)
@@ -74,10 +76,10 @@ func (s *Result) markFormerClock() {
 	}
 }
 
-// survivesQueueOf reports whether the step p can restart its TTL although records may wait in the
-// stored step o, which belongs to the same operator or to one upstream. Such a record still has its
-// event time of last year, so a key that it creates in p would expire at once. The result is always
-// false if o has a sorted copy.
+// survivesQueueOf reports whether the step of p can restart its TTL although records may wait in
+// the stored step o, which belongs to the same operator or to one upstream. Such a record still has
+// its event time of last year, so a key that it creates in the step of p would expire at once. The
+// result is always false if o has a sorted copy.
 func survivesQueueOf(p diff.Pair, o *blueprint.OperatorBlueprint) bool {
 	state, _ := blueprint.StateOf(blueprint.VerbsOf(p.Now), o) // Compare reports the error
 	// A join with a TTL gives its waiting records new times when that TTL restarts.
@@ -108,13 +110,16 @@ func keepsClocks(p diff.Pair) bool {
 	sources := slices.Concat(inspect.SourcesOf(p.Before, p.Was.Name), inspect.SourcesOf(p.Now, p.Is.Name))
 	return g != nil && !slices.ContainsFunc(sources, func(name string) bool {
 		had, known := blueprint.HadEventTime(p.Before, name)
+		// A source is dated if it reads its times from a field. In the new plan, such a source has
+		// an Extraction.Program. A source that either plan does not describe counts as changed.
 		wasDated, s := had && !blueprint.SortsByKafkaTime(p.Before, name), g.Source(name)
 		return !known || s == nil || wasDated != (s.Extraction.Program != nil)
 	})
 }
 
 // endsJoinTTL reports whether the edit removes the TTL of a join, which then compares no stored
-// time. The join itself refuses that if its results are a table.
+// time. The join itself refuses that if its results are a table. Only the state of a join has the
+// method RedatesWaitingRecords.
 //
 // The caller has checked that the stored step had a TTL. The records that wait in the join must also
 // fit its new input.

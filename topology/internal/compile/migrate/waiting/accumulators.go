@@ -62,10 +62,13 @@ func (r *planner) matchFields(w *action.WaitingRecords, to *decision.Transition,
 
 	columns, converts := reshapeBacklog(diff.NewPair(r.before, r.now, was, is), stored, input)
 	// The code above is for the marks of earlier edits. New marks are needed only if the records do
-	// not fit as they are.
+	// not fit as they are (Obstacle). Marks help only if the columns can be converted, and if the
+	// new accumulators can safely skip the records.
 	if w.Obstacle == "" || !converts || !r.allowsSkipping(was, is, sources) {
 		return
 	}
+	// The conversion would give the records other columns. That is ruled out if the aggregate needs
+	// whole rows, in which case there is no list of needed names.
 	if columns.Changes() {
 		if r.graph.Operator(is.Name).NeededColumns(verb.Left).Names() == nil { // a call takes whole rows
 			return
@@ -128,9 +131,9 @@ func (r *planner) mayFailIfEmpty(aggregate string, field accumulate.Field) bool 
 }
 
 // refillStage saves the records of a stage Order whose input has changed so much that the earlier
-// phases report a loss or a null column. It reports whether it can. The records must fit the owner
-// of the stage after a conversion, or with marks. The restore then drops the stage's entries, and
-// puts the records into a new queue.
+// phases of the comparison report a loss or a null column. It reports whether it can. The stage
+// must hold only a backlog, and its records must fit the owner of the stage after a conversion, or
+// with marks. The restore then drops the stage's entries, and puts the records into a new queue.
 func (r *planner) refillStage(t *decision.Transition) bool {
 	stored, isBacklog := backlogOf(r.before, t.From)
 	w := cmp.Or(r.planRecords(t, t), &action.WaitingRecords{Step: t.Source()})

@@ -28,9 +28,10 @@ import (
 //
 // ../../doc.go defines "backlog" and "stage".
 
-// backlogOf describes the records that can wait for a TTL in a step. For a stage Order that passes
-// records on as they arrive, it falls back to the description of its operator. The field Unread of
-// the result also lists the columns that earlier edits have left null or outdated.
+// backlogOf describes the records that can wait for a TTL in a step, and reports whether any can.
+// For a stage Order that passes records on as they arrive, it falls back to the description of its
+// operator. The field Unread of the result also lists the columns that earlier edits have left null
+// or outdated.
 func backlogOf(b *blueprint.Blueprint, step string) (blueprint.Backlog, bool) {
 	backlog, found := blueprint.BacklogIn(b, step)
 	if !found && inspect.IsArrivalStage(b.Operator(step)) {
@@ -91,6 +92,8 @@ func (r *planner) noteLacking(w *action.WaitingRecords, from, to *decision.Trans
 
 	earlier, read := blueprint.LackingOf(r.before)[from.From], inspect.ReadFromStored(r.now, is, verb.Left)
 	owners := r.pairOf(to).Owners()
+	// Outdated columns are noted only for an operator over one stream (no table and no join) whose
+	// only stored records are those of a backlog.
 	onlyBacklog := !o.In.Table && o.Sides == nil && r.storesOnlyBacklog(to)
 	for _, c := range o.In.Fields.Columns {
 		// A column is null if this edit or an earlier one has added it. It is outdated if its
@@ -112,8 +115,9 @@ func (r *planner) storesOnlyBacklog(t *decision.Transition) bool {
 		inspect.ShowsNoStoredRow(r.now, is) || diff.NewPair(r.now, r.now, is, is).QueuesOnlyBacklog()
 }
 
-// RemovedArrivalSteps returns the stages Order of before that pass records on as they arrive, and
-// that now lacks. Such a stage has entries only in a backlog, or just after it has stopped sorting.
+// RemovedArrivalSteps returns the stages Order that pass records on as they arrive, and that only
+// the stored plan has. Such a stage has entries only in a backlog, or just after it has stopped
+// sorting.
 func RemovedArrivalSteps(before, now *blueprint.Blueprint) (names []string) {
 	// The plan of an early release lacks the field Step, which WithSteps fills in.
 	before, now = released.WithSteps(before, now)

@@ -24,9 +24,11 @@ import (
 // ../../doc.go defines "backlog".
 
 // getsOtherClock reports whether a source of the waiting records switches between times from a
-// field and Kafka timestamps, and still feeds o, the successor of the stored step. stored describes
-// the waiting records, and input the records that o gets after the edit. In both, the field Dated
-// lists the sources whose times come from a field.
+// field and Kafka timestamps, and still feeds o, the successor of the stored step. A source whose
+// new event time goes on from its Kafka timestamps does not count.
+//
+// stored describes the waiting records, and input the records that o gets after the edit. In both,
+// the field Dated lists the sources whose times come from a field.
 func (r *planner) getsOtherClock(
 	was *blueprint.OperatorBlueprint, o *dag.OperatorNode, stored, input blueprint.Backlog,
 ) bool {
@@ -42,6 +44,9 @@ func (r *planner) getsOtherClock(
 // downstream that has state is assumed to await some.
 func (r *planner) canCarry(was *blueprint.OperatorBlueprint, o *dag.OperatorNode) bool {
 	owner := stepname.Owner(was.Name)
+	// Two cases rule carrying out at once. Behind a join that does not sort, the clock of a record
+	// is unknown. And if the results of this operator are sorted downstream in both pipelines,
+	// earlier ones may still wait there.
 	if r.followsUnsortedJoin(o) || r.hasOrderedReader(o.Name) && inspect.WaitsBehind(r.graph.Verbs, r.before, owner) {
 		return false
 	}
@@ -61,6 +66,8 @@ func (r *planner) guardNewReaders() {
 	var readers []string
 	for _, t := range r.list {
 		o, was := r.graph.Operator(t.To), r.before.Operator(t.From)
+		// An operator is new or changed if it has no stored step, loses its state, or computes
+		// something else.
 		if o != nil && r.needsTimes(o) && (was == nil || t.Empty && o.Keyed || !diff.SameStep(was, r.now.Operator(t.To))) {
 			readers = append(readers, t.To)
 		}

@@ -10,6 +10,23 @@
 // These queues are usually empty, so an edit that their records would not fit costs no state. The
 // restore converts the records that it finds, and fails only if one of them cannot continue.
 //
+// The package uses these terms; ../../doc.go has more:
+//   - A blueprint is the description of a pipeline that a checkpoint stores. In the code, before
+//     and now are the stored and the new blueprint, and was and is are steps of those.
+//   - A transition (decision.Transition) tells what the edit does to one step. From names the
+//     stored step, and is "" for a new one. To names the new step, and is "" for a removed one. The
+//     step continues if it keeps its state. A loss is a reported change that discards state, and
+//     needs the user's consent.
+//   - An obstacle is the reason why waiting records cannot continue, such as "they lack the field
+//     tip". The restore fails with it only if it finds such a record.
+//   - The stage Order sorts the input of an operator by time, and the stage Rows stores its results
+//     as a table. That operator is the owner of the stage.
+//   - A reader of a stream is an operator or a sink that takes its records.
+//   - A sorted copy (Copied) is a second run of a step for the readers that need the order of time,
+//     while other readers get the results at once.
+//   - A top is the verb that keeps the first N rows of each key.
+//   - A backfill scans stored tables to compute new or changed readers again.
+//
 // Here the source loses its event time, so the stage that has sorted its records goes away.
 //
 // Example:
@@ -24,6 +41,4 @@
 //
 //	total: kept, its state is restored
 //	total.order: dropped, total takes over any records that wait in it
-//
-// ../../doc.go defines "backlog" and "transition".
 package waiting

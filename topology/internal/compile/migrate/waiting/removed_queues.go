@@ -31,6 +31,7 @@ import (
 // stage Order. It returns nil for any other transition, and if no step can take the records.
 func (r *planner) queueReceiver(t *decision.Transition) *decision.Transition {
 	was := r.before.Operator(t.From)
+	// To is "" if the edit removes the step.
 	if t.To != "" || was == nil || was.StateKind != stage.Order {
 		return nil
 	}
@@ -42,6 +43,8 @@ func (r *planner) queueReceiver(t *decision.Transition) *decision.Transition {
 	// The stage has sorted only backlogs, and its owner takes those over.
 	case r.queuesBacklog(was.Name):
 		return r.successor(owner.Name)
+	// The loss of a stage with a sorted copy stays, because it also covers that copy. A stage that
+	// passes records on as they arrive is usually empty, and is handled separately.
 	case was.Copied, was.Step.Arrival: // see RemovedArrivalSteps
 		return nil
 	// The owner is a running aggregate, as in the example above.
@@ -55,8 +58,8 @@ func (r *planner) queueReceiver(t *decision.Transition) *decision.Transition {
 // or nil. SQL can put such an operator upstream of the verbs over and match, for OVER and
 // MATCH_RECOGNIZE. Both have a queue that can take its records.
 //
-// The stage has its keys in the current key form, so the reader must too. The reader must also no
-// longer sort by event time.
+// The stage has its keys in the current key form, so the reader must too. In the new pipeline, the
+// reader must not sort by event time: it either has none, or takes its records on arrival.
 func (r *planner) receiverAfterSorter(sorter *blueprint.OperatorBlueprint) *decision.Transition {
 	reader := inspect.SortsFor(r.before, sorter)
 	if reader == nil || reader.KeyForm != blueprint.CanonicalKeyForm {
@@ -109,8 +112,9 @@ func LosesQueue(t *decision.Transition) bool {
 	return action.Has[action.DropQueue](t.Actions) && len(t.Losses()) > 0
 }
 
-// sortedRecords describes the records in a stage that sorts. input describes those that reach its
-// receiver.
+// sortedRecords describes the records in a stored stage Order that waits for the watermark. The
+// parameter order is that stage, and receiver is the step that gets the records. input describes
+// the new records of the receiver.
 func (r *planner) sortedRecords(
 	order, receiver *blueprint.OperatorBlueprint, input blueprint.Backlog,
 ) (stored blueprint.Backlog) {

@@ -31,8 +31,9 @@ import (
 //
 // ../../doc.go defines "top", "stage" and "backfill".
 
-// dropResultTables tries dropResultTable for each removed stage Rows whose owner continues and has
-// keys that expire. It tries none if the checkpoint was taken during a backfill.
+// dropResultTables tries dropResultTable for each removed stage Rows that is still reported as a
+// loss, if its owner continues and has keys that expire. It tries none if the checkpoint was taken
+// during a backfill.
 func (r *planner) dropResultTables() {
 	for i := range r.list {
 		t := &r.list[i]
@@ -91,6 +92,8 @@ func (r *planner) resendRows(owner *decision.Transition) bool {
 	}
 
 	for _, k := range sinks {
+		// Deliver is set if the records of the topic are posted to a service. The other two tests
+		// find a topic that several streams write.
 		if k.Deliver != nil || len(k.From) > 1 || len(inspect.SinksOfSameTopic(r.now, k.Name)) > 1 {
 			warnOfUnsentRows(owner, sinks, k.Topic)
 			return true
@@ -114,7 +117,8 @@ func warnOfUnsentRows(owner *decision.Transition, sinks []dag.SinkNode, obstacle
 	}
 }
 
-// onlyMapsFollow reports whether each result of an operator reaches its sinks, under its own key.
+// onlyMapsFollow reports whether all steps downstream of an operator are maps that set no key. Each
+// result of the operator then reaches its sinks, under its own key.
 func (r *planner) onlyMapsFollow(operator string) bool {
 	return !slices.ContainsFunc(r.now.Operators, func(o blueprint.OperatorBlueprint) bool {
 		keepsRows := o.Step.Kind == steps.Map && !o.Step.Keys[verb.Left].Given()
@@ -122,9 +126,13 @@ func (r *planner) onlyMapsFollow(operator string) bool {
 	})
 }
 
-// keepsKeys reports whether the topic of k is new, or has the rows of a stored operator under the
-// keys that k gives them. It is false for a sink that computes its topic (Route), and if a stored
-// step has turned one row into several (Expansions).
+// keepsKeys reports whether rows that the operator emits again would replace its old rows in the
+// topic of k. That holds if the topic is new. Otherwise each stored sink of the topic must have the
+// same key expression as k, and must have read the stage Rows of the stored operator through
+// stateless steps alone.
+//
+// The result is false for a sink that computes its topic (Route), and if a stored step has turned
+// one row into several (Expansions).
 func (r *planner) keepsKeys(k *dag.SinkNode, operator string) bool {
 	sameKey := func(stored string) bool { return stored == "" }
 	if key := k.Inputs[0].Key; key != nil {
@@ -157,6 +165,7 @@ func readsHiddenNulls(t *decision.Transition, now *blueprint.Blueprint) bool {
 func guardUnsentRows(c *decision.Comparison) {
 	for _, t := range c.List.Continuing() {
 		was, is := c.Before.Operator(t.From), c.Now.Operator(t.To)
+		// Only an operator that resendRows would have accepted can have such timers.
 		if was == nil || is == nil || !inspect.KeysExpire(was) || inspect.DrainsAtOnce(was) {
 			continue
 		}

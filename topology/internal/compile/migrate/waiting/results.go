@@ -21,8 +21,8 @@ import (
 // A stage that sorts only for a sink holds finished records; see stage.State.Encoded. They are
 // results of the old pipeline, and need only their topic.
 
-// waitingResultsReachTheirDestination is the rule that encoded results must still reach that topic,
-// and the destination that it feeds.
+// waitingResultsReachTheirDestination is the rule that waiting results must still reach the topic
+// for which they were encoded, and the destination that this topic feeds, such as a database.
 const waitingResultsReachTheirDestination decision.Rule = "WaitingResultsReachTheirDestination"
 
 // forwardResults calls forwardResultsOf for each stored stage that sorts encoded results.
@@ -38,6 +38,7 @@ func (r *planner) forwardResults() {
 func (r *planner) forwardResultsOf(t *decision.Transition) {
 	p := diff.NewPair(r.before, r.now, r.before.Operator(t.From), r.now.Operator(t.To))
 	topic, sorter := inspect.TopicOfResults(r.before, t.From), stepname.Owner(t.From)
+	// dropped is true if the user has given up the state of the stage or of its owner.
 	dropped := slices.Contains(r.before.Dropping, t.From) || slices.Contains(r.before.Dropping, sorter)
 
 	switch {
@@ -62,6 +63,8 @@ func (r *planner) forwardResultsOf(t *decision.Transition) {
 // continues the delivery, if there is one. If the destination stays but cannot take them, they are
 // a loss. Otherwise they go to the old topic, with a warning.
 func (r *planner) forwardWithoutSink(t *decision.Transition, topic string) {
+	// heirs are the sinks that may take the records. continues is true if the new pipeline may
+	// still deliver to the old destination.
 	heirs := r.sameDestination(t.From)
 	continues := len(heirs) > 0
 	if !continues {

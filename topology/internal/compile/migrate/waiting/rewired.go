@@ -69,7 +69,8 @@ type rewiring struct {
 	// current maps the stored name of each continuing operator to its new name. stored is the inverse.
 	current, stored map[string]string
 	waiting         map[string]ordering.Waiting
-	names           *scriptnames.Names
+	// names gives each step the name that the user knows.
+	names *scriptnames.Names
 }
 
 // newRewiring returns a rewiring in which no record waits yet.
@@ -107,10 +108,11 @@ func (r *rewiring) storedName(name string) string {
 }
 
 // streamReader is an output topic or one input of an operator, with its streams in both pipelines.
-// subject is how a warning refers to it.
+// name is that of the sink or the operator, and subject is how a warning refers to the reader.
 type streamReader struct {
 	name, subject string
-	before, now   []string
+	// before and now are the streams that the reader takes in the stored and the new pipeline.
+	before, now []string
 }
 
 // operatorReaders returns two readers for each continuing operator, one for each side. The right
@@ -183,10 +185,11 @@ func (r *rewiring) crossed(reader streamReader) (missed, repeated []string) {
 	return missed, repeated
 }
 
-// sameFraction reports whether the edit keeps the fraction of the paths from each source that pass an
-// operator. Reading both branches of a new route, for example, turns 1 of 2 paths into 2 of 4, and
-// changes no record. origins has the streams upstream of the operator. was and is are the reader's
-// path counts.
+// sameFraction reports whether the edit keeps the fraction of the paths from each source that pass
+// an operator. Reading both branches of a new route, for example, turns 1 of 2 paths into 2 of 4,
+// and changes no record. origins has the streams upstream of the operator. The parameters was and
+// is hold the reader's path counts before and after the edit. The fractions are compared by
+// cross-multiplication.
 func (r *rewiring) sameFraction(operator string, origins, was, is map[string]float64) bool {
 	for name := range origins {
 		if isSource := r.before.inputs[name] == nil; isSource && was[operator]*is[name] != is[operator]*was[name] {

@@ -33,8 +33,9 @@ import (
 // planner decides what becomes of waiting records. It needs a plan with a graph.
 type planner struct {
 	before, now *blueprint.Blueprint
-	graph       *dag.Graph
-	list        decision.List
+	// graph is that of the new pipeline, and list has the transitions of all steps.
+	graph *dag.Graph
+	list  decision.List
 	// stored is before with the former arguments of its accumulators. If the edit renames p to
 	// price, stored has sum(p), and before has sum(price).
 	stored *blueprint.Blueprint
@@ -90,6 +91,7 @@ func (r *planner) convertQueues() {
 			if !t.Empty && r.pairOf(t).QueuesOnlyBacklog() {
 				convertOwnRecords(t, r.leftovers(t))
 			}
+		// From here on, the stored step can queue a backlog for a TTL.
 		case r.before.Operator(t.From).StateKind == stage.Order:
 			r.planOrderStage(t)
 		// A backfill computes this step again, but cannot replace a change whose row has become final.
@@ -136,6 +138,7 @@ func (r *planner) findBypassed() {
 // replaces the reported loss or null column by a check at the restore, because the stage is usually
 // empty. A stage with a sorted copy keeps its report, because records do wait in that copy.
 func (r *planner) planOrderStage(t *decision.Transition) {
+	// If the stage is removed, or its owner does not continue, the verdict so far stands.
 	if t.To == "" || r.successor(stepname.Owner(t.From)) == nil {
 		return
 	}
@@ -146,11 +149,14 @@ func (r *planner) planOrderStage(t *decision.Transition) {
 	switch losses := t.Losses(); {
 	case !t.Empty:
 		convertOwnRecords(t, r.planRecords(t, t))
+		// The new pipeline reads a column that the records lack. Refuse them at the restore, in
+		// place of asking the user to accept nulls.
 		if nulls := t.Nulls(); len(nulls) > 0 && !r.before.Operator(t.From).Copied {
 			column := r.pairOf(t).Terms().Column(nulls[0].Field)
 			convertOwnRecords(t, &action.WaitingRecords{Step: t.Source(), Obstacle: action.Lacks(column)})
 			t.Changes = slices.DeleteFunc(t.Changes, func(c decision.Change) bool { return c.Nulls })
 		}
+	// The stage would lose its state. Keep the stage, and refuse any record that is found in it.
 	case len(losses) > 0 && !r.before.Operator(t.From).Copied:
 		refusal := &action.WaitingRecords{Step: t.Source(), Obstacle: action.Misread}
 		keepOnlyRecords(t, refusal, "the start checks that no record of a backlog waits in it")
@@ -185,6 +191,7 @@ func (r *planner) planRecords(from, to *decision.Transition) *action.WaitingReco
 	// Carried records have times of another clock, and run before all new ones; see clocks.go.
 	w.Carried = r.usesTimes(o) && r.getsOtherClock(was, o, stored, input)
 	switch {
+	// Only the records of a backlog can be carried, and only if nothing needs their times.
 	case w.Carried && !(isBacklog && r.canCarry(was, o)):
 		w.Obstacle = "their times are those of another clock"
 	// The edit removes the TTL for which the records wait, and the new step would not release them.
@@ -198,13 +205,16 @@ func (r *planner) planRecords(from, to *decision.Transition) *action.WaitingReco
 
 	w.Obstacle = cmp.Or(w.Obstacle, r.bypassed[stepname.Owner(to.From)])
 	r.noteLacking(w, from, to)
+	// The records stay in their queue as they are.
 	if w.Obstacle == "" && !w.Rewrites() && !w.Moves && !w.Carried {
 		return nil
 	}
 	return w
 }
 
-// matchColumns sets the conversion of the waiting records, or the obstacle to it.
+// matchColumns sets in w the conversion of the waiting records to the new columns, or the obstacle
+// to that. from and to are as for planRecords. stored describes the waiting records, and input the
+// new ones.
 func (r *planner) matchColumns(
 	w *action.WaitingRecords, from, to *decision.Transition, stored, input blueprint.Backlog,
 ) {
@@ -271,6 +281,7 @@ func (r *planner) conversionOf(
 	for _, name := range stored.Decoded {
 		undecoded = undecoded.Without(name)
 	}
+	// The records may also lack a field because the old pipeline has pruned it on their way here.
 	if stored.Decoded != nil && !undecoded.IsEmpty() || diff.PrunedInFlight(r.before, r.now, was.Name) {
 		return nil, "they may lack a field that the old pipeline did not read"
 	}

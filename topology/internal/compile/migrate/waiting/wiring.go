@@ -17,7 +17,8 @@ import (
 type wiring struct {
 	// operators lists each operator after its inputs.
 	operators []string
-	inputs    map[string][]string
+	// inputs has the streams that each operator reads. A source has no element.
+	inputs map[string][]string
 }
 
 // wiringOf returns the wiring of b, with rename applied to every name.
@@ -53,6 +54,7 @@ func (w wiring) pathCounts(streams []string, stops ...string) map[string]float64
 // the operator avoid. origins has the path counts of the streams upstream of avoid. An edge is
 // {from, to}, where to is "" for the reader.
 func (w wiring) bypass(origins map[string]float64, avoid string, streams []string) (edges [][2]string) {
+	// reached has the operators that get records from origins on a path around avoid.
 	reached := map[string]bool{}
 	connect := func(inputs []string, to string) {
 		for _, from := range inputs {

@@ -47,7 +47,8 @@ func ToVersion1(plan Object) error {
 		if err := describeSecondForm(o); err != nil {
 			return fmt.Errorf("operator %s: %w", name, err)
 		}
-		delete(o, "exact_sums") // the entries tell
+		// Version 1 has no such member, because the entries themselves tell whether a sum is exact.
+		delete(o, "exact_sums")
 		operators = append(operators, o)
 	}
 	plan.Set("operators", operators)
@@ -68,6 +69,7 @@ func describeSecondForm(o Object) error {
 	if err := errors.Join(o.get("state_kind", &kind), o.get("state_form", &form)); err != nil {
 		return err
 	}
+	// form is 0 if the member is absent, which stands for form 1.
 	if form != 0 && form != 2 {
 		return fmt.Errorf("unknown state form %d", form)
 	}
@@ -75,6 +77,7 @@ func describeSecondForm(o Object) error {
 		o["state"] = inSecondForm(o["state"])
 		delete(o, "state_form")
 	}
+	// The rest concerns only interval joins and hopping windows. A top can have such a window too.
 	if !slices.Contains([]string{"join", "top", "aggregate/window"}, kind) {
 		return nil
 	}

@@ -44,6 +44,7 @@ func computationOf(o *blueprint.OperatorBlueprint) string {
 		return o.Does
 	}
 	does := timingOptions.ReplaceAllString(withoutDeadline(o), "")
+	// This argument marks a join, whose last input is its right side.
 	if _, joins := o.StateArgs["the second input"]; joins && len(o.From) > 1 {
 		does = strings.Replace(does, "with: "+o.From[len(o.From)-1], "with:", 1)
 		does = sideTTLs.ReplaceAllString(does, ", ttl")

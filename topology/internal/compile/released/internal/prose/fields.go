@@ -15,7 +15,7 @@ import (
 // has no escaping, so splitOutside skips the commas inside brackets and quotes.
 
 // valuesOf reads the description of an input, such as "json values" or "the fields id int, name
-// string".
+// string". ok is false for any other text, and for an unknown type.
 func valuesOf(text string) (v keyed.Values, ok bool) {
 	list, isRow := strings.CutPrefix(text, "the fields ")
 	if !isRow {
@@ -54,6 +54,7 @@ func fieldsOf(o *blueprint.OperatorBlueprint, verbs *dag.Registry) resultFields 
 	if sections == nil {
 		return resultFields{Rest: does}
 	}
+	// The first section has the verb and its entries. Each further section has options.
 	name, body, _ := strings.Cut(sections[0], " ")
 	f, ok := resultFields{Formulas: map[string]string{}, Rest: name}, false
 	entries, options := splitOutside(body, ", "), sections[1:]
@@ -115,7 +116,8 @@ func (f *resultFields) drop(options []string) bool {
 	return true
 }
 
-// addAggregates adds the entries before remarks such as "kept for 1h".
+// addAggregates adds the entries of an aggregate, such as "n: count()". Remarks at the end, such as
+// "kept for 1h", have no colon and go to Rest. It reports whether it could read the entries.
 func (f *resultFields) addAggregates(entries []string) bool {
 	end := len(entries)
 	for end > 0 && !strings.Contains(entries[end-1], ": ") {

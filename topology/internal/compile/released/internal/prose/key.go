@@ -66,7 +66,8 @@ const maxFields = 1024
 // printer prints the meaning of an expression as dag.MeaningOf does, but from the steps of a stored
 // plan.
 type printer struct {
-	plan   *blueprint.Blueprint
+	plan *blueprint.Blueprint
+	// fields counts the calls of field so far, up to maxFields.
 	fields int
 	// lost is true if a field comes from a step that the printer cannot follow.
 	lost bool
@@ -110,6 +111,7 @@ func (p *printer) field(streams []string, name string) string {
 // records, maps, and the left fields that a join copies. Anything else sets p.lost.
 func (p *printer) result(o *blueprint.OperatorBlueprint, name string) string {
 	c := o.Step.Column(name)
+	// For a column that only copies left.id, side is verb.Left and left is "id".
 	side, left := expression.SideOf(c.Tree.Copied())
 	switch {
 	case o.Step.OnlySelects():
@@ -141,8 +143,9 @@ func fieldsIn(text string) []string {
 	return names
 }
 
-// Unabridged reports whether the meaning of a key is a long text in was, and is shortened with a
-// digest in is. Old releases stored the full text, so the two can differ without an edit.
+// Unabridged reports whether the meaning of a key is a long text in the stored operator (was), and
+// is shortened with a digest in its successor (is). Old releases stored the full text, so the two
+// can differ without an edit.
 func Unabridged(was, is *blueprint.OperatorBlueprint) bool {
 	return len(was.KeyMeans) > dag.MaxTextBytes && !strings.Contains(was.KeyMeans, dag.DigestPrefix) &&
 		strings.Contains(is.KeyMeans, dag.DigestPrefix)

@@ -7,6 +7,9 @@
 //
 // That text is the field Does of an operator. The package must keep reading what each release has
 // written, so it has its own copy of their wording, and does not ask today's verbs.
+//
+// The meaning of a key (KeyMeans) is its formula in terms of source fields, such as "n > 1 where n
+// = a + b". StateArgs has the options on which the state of an operator depends, such as top.n.
 package prose
 
 import (
@@ -86,6 +89,7 @@ func stepOf(o *blueprint.OperatorBlueprint, verbs *dag.Registry) *steps.Step {
 		add("join.between", verb.RoleSelection, plainList(fields.Selection)...)
 	case s.Kind == steps.Deduplicate:
 		add(steps.Within, verb.RoleResults, steps.Plain(optionOf(o, "within")))
+	// The arguments of a function are parsed as an expression, and removed from the opaque text.
 	case applies(o):
 		arguments := optionOf(o, "args")
 		add("apply.args", verb.RoleResults, steps.Parse(arguments))
@@ -93,6 +97,7 @@ func stepOf(o *blueprint.OperatorBlueprint, verbs *dag.Registry) *steps.Step {
 	}
 	// The text that was not parsed becomes one option, so any change of it counts as an edit.
 	add("", verb.RoleResults, rest)
+	// The whole description also has the remarks on timing, which fields.Rest lacks.
 	if o.HasState() {
 		add("description", verb.RoleTiming, steps.Value{Text: o.Does})
 	}

@@ -42,12 +42,14 @@ type ranking struct {
 	splitter string
 	// several is true if the key of a row ends with its position.
 	several bool
-	// results describes the rows in the table of the ranking, and read the rows that its readers got.
+	// results describes the rows in the table of the ranking. The field read describes the rows
+	// that its readers got.
 	results, read packed.FormerRows
 	// state describes the state of the new top, and n is its option top.n.
 	state top.State
 	n     int
-	// last is nil if the operator is a top.
+	// last describes an old aggregate for the last row of each key. It is nil if the operator is a
+	// top.
 	last *lastRow
 }
 
@@ -61,9 +63,9 @@ func emitsRows(o blueprint.OperatorBlueprint) bool {
 	return o.StateKind == topVerb && o.StateArgs[topOutput] == "rows"
 }
 
-// replaced returns the old rankings of stored that need a conversion. A ranking needs none if now
-// still has it in its old form, as when the job runs a pipeline file that an old EXPLAIN has
-// written.
+// replaced returns the old rankings of stored that need a conversion. A ranking needs none if the
+// new plan (now) still has it in its old form, as when the job runs a pipeline file that an old
+// EXPLAIN has written.
 func replaced(stored, now *blueprint.Blueprint) (found []*ranking) {
 	if !slices.ContainsFunc(now.Operators, emitsRows) {
 		return nil
@@ -71,6 +73,8 @@ func replaced(stored, now *blueprint.Blueprint) (found []*ranking) {
 
 	for i := range stored.Operators {
 		was := &stored.Operators[i]
+		// continues finds that old form: the same operator, perhaps renamed, with the same kind of
+		// state, and without output: rows.
 		continues := func(is blueprint.OperatorBlueprint) bool {
 			return (is.Name == was.Name || is.Previously == was.Name) && is.StateVerb() == was.StateVerb() && !emitsRows(is)
 		}
@@ -92,7 +96,8 @@ func readersOf(b *blueprint.Blueprint, stream string) (readers []*blueprint.Oper
 	return readers
 }
 
-// onlyReader returns the only reader of an operator if that has the given description, or "".
+// onlyReader returns the name of the only reader of an operator, if that reader has no other input
+// and has the given description. Otherwise it returns "". A sink counts as a further reader.
 func onlyReader(b *blueprint.Blueprint, operator, does string) string {
 	writes := func(s blueprint.SinkBlueprint) bool { return slices.Contains(s.From, operator) }
 	readers := readersOf(b, operator)
@@ -153,6 +158,7 @@ func readsOffset(o *blueprint.OperatorBlueprint) bool {
 // empty if the readers of the top fit none of the patterns.
 func (r *ranking) findUnwrapper(b *blueprint.Blueprint) {
 	switch {
+	// The cases are the three patterns at the top of this file.
 	case !r.several:
 		r.unwrapper = onlyReader(b, r.name, "map top[0]")
 	case r.state.Window == nil:

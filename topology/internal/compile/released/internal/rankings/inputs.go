@@ -43,6 +43,7 @@ func (c *Conversion) convertInput(o *blueprint.OperatorBlueprint, rows packed.Fo
 
 	state, _ := blueprint.StateOf(blueprint.VerbsOf(c.now), o) // the comparison reports the error
 	switch r, reshapes := state.(keyed.Reshaper); {
+	// Reshaped returns the new description of the state, or nil if the state declines.
 	case described && reshapes && r.Reshaped(rows.Inputs()) != nil:
 		blueprint.SetState(o, r.Reshaped(rows.Inputs()))
 		c.reshape(o.Name, r, rows)
@@ -109,6 +110,7 @@ func (c *Conversion) keptColumns(
 		}
 	}
 
+	// A side that keeps all columns is noted as nil, and so is a list of only such sides.
 	kept[side] = names
 	if len(names) == len(to.Columns) {
 		kept[side] = nil

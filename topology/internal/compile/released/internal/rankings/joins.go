@@ -65,6 +65,7 @@ func joinResults(left, right keyed.Values) (results packed.FormerRows, selection
 		From: rowOf(slices.Clone(left.Columns)...), To: rowOf(slices.Concat(left.Columns, right.Columns)...),
 	}
 
+	// Each column is a pair of a name and a type.
 	var fields []string
 	for _, column := range left.Columns {
 		fields = append(fields, column[0]+": left."+column[0])

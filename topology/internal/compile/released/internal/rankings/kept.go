@@ -52,10 +52,10 @@ func (c *Conversion) unpackKeptTables() {
 	}
 }
 
-// Unpacker returns what makes the entries of a step from the packed lists of the top called holder,
-// in a checkpoint with the given number of key groups. It returns nil for a step with its own
-// entries. Three kinds of step have an Unpacker: today's table that borrows the rows of its top, an
-// old top that has kept a table, and that kept table.
+// Unpacker returns the decoder that makes the entries of a step from the packed lists of a top, in
+// a checkpoint with the given number of key groups. holder names that top. The decoder is nil for a
+// step with its own entries. Three kinds of step have one: today's table that borrows the rows of
+// its top, an old top that has kept a table, and that kept table.
 func Unpacker(b *blueprint.Blueprint, step string, groups int) (_ *top.Unpacker, holder string, err error) {
 	kept, holder := keptTable(b, step), stepname.Owner(step)
 	if kept != nil {

@@ -52,6 +52,8 @@ const positionsField = "positions$"
 // readers got. They differ in the variant by time, where a map has unpacked the string of
 // ROW_VERSION into a JSON object.
 func asLastRow(b *blueprint.Blueprint, o *blueprint.OperatorBlueprint) *ranking {
+	// SQL has generated a running aggregate (State) with one input and a name such as latest-last.
+	// It did not have emit: on_checkpoint (State.Time).
 	if o.State == nil || o.State.Time || len(o.From) != 1 || !numberedName.MatchString(o.Name) {
 		return nil
 	}
@@ -66,8 +68,10 @@ func asLastRow(b *blueprint.Blueprint, o *blueprint.OperatorBlueprint) *ranking 
 		switch {
 		case argument == nil:
 			return nil
+		// The variant by arrival: each column c is stored as c: last(ARRAY(c)).
 		case f.Function == "last" && argument.Calls("ARRAY") && len(argument.Args) == 1 && argument.Args[0].Name == f.Name:
 			r.results.Arrays++
+		// The variant by time, whose single field has the whole row.
 		case f.Function == "max" && argument.Calls("ROW_VERSION") && len(o.State.Fields) == 1:
 			r.results.Form = packed.InVersion
 			r.unwrapper = onlyReader(b, o.Name, "map "+written("VERSION_ROW("+f.Name+"::STRING)"))
@@ -101,6 +105,7 @@ func columnsOf(o *blueprint.OperatorBlueprint) keyed.Values {
 
 	values := rowOf()
 	for _, column := range mappedColumn.FindAllStringSubmatch(o.Does, -1) {
+		// The first group of the match is the name, and the second is the expression.
 		value := steps.SQL(column[2])
 		if value == nil {
 			return keyed.Values{}
@@ -153,6 +158,8 @@ func (c *Conversion) convertLastRow(r *ranking) {
 // added if a top over the same input has it in the new plan.
 func (r *ranking) byTime(now *blueprint.Blueprint, o *blueprint.OperatorBlueprint) string {
 	version := r.last.arguments[0].Args
+	// The arguments of ROW_VERSION are the time (0), the offset (1), and then the name (2) and the
+	// value (3) of the first column.
 	by := written(version[0].Text) + " desc, " + written(version[1].Text) + " desc"
 	if r.last.hasPositions() {
 		by += ", " + written(version[3].Text) + " desc"
@@ -168,7 +175,8 @@ func (r *ranking) byTime(now *blueprint.Blueprint, o *blueprint.OperatorBlueprin
 	return by
 }
 
-// hasPositions reports whether the first column that ROW_VERSION packs is positionsField.
+// hasPositions reports whether the first column that ROW_VERSION packs is positionsField. The name
+// of that column is the third argument, after the time and the offset.
 func (l *lastRow) hasPositions() bool {
 	version := l.arguments[0].Args
 	return len(version) > 3 && version[2].Name == positionsField

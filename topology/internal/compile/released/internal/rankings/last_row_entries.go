@@ -27,6 +27,7 @@ var errCorrupt = errors.New("the stored last row of a key is corrupt")
 func (r *ranking) lastRows(stored []keyed.Entries, groups int) keyed.Entries {
 	return func(visit func(verb.Entry) error) error {
 		w := newLastRowWriter(r, keyed.NewTimerWriter(groups, visit))
+		// stored[0] has the entries of the aggregate, and stored[1] those of its stage Order.
 		if err := stored[0](w.add); err != nil {
 			return err
 		}
@@ -40,6 +41,7 @@ func (r *ranking) lastRows(stored []keyed.Entries, groups int) keyed.Entries {
 // lastRowWriter converts the entries of one aggregate.
 type lastRowWriter struct {
 	*ranking
+	// out takes the entries and the timers of the top.
 	out keyed.TimerWriter
 	// live leaves out the expired keys, and converts the others to today's layout of an aggregate,
 	// which is in the field current.
@@ -50,7 +52,8 @@ type lastRowWriter struct {
 	wrapped  *packed.Objects
 	from, to row.Schema
 	unwrap   func([]byte) ([]byte, error)
-	packer   *top.Packer
+	// packer encodes a row as the list of a top-1.
+	packer *top.Packer
 }
 
 func newLastRowWriter(r *ranking, out keyed.TimerWriter) *lastRowWriter {
@@ -72,6 +75,7 @@ func (w *lastRowWriter) add(e verb.Entry) error {
 		return w.out.Keep(e)
 	}
 	entry, live, err := w.live.Value(e.Table, e.Group, e.Key, e.Value)
+	// An expired key is dropped. So is the entry of a key group, once w.live has seen it.
 	if err != nil || !live || e.Table != aggregate.ValuesTable {
 		return err
 	}
@@ -130,6 +134,7 @@ func (w *lastRowWriter) rankOf(result, value []byte) (by []row.Value, err error)
 		return nil, errCorrupt
 	}
 
+	// The first argument of ROW_VERSION names the column with the time.
 	at := w.column(value, w.last.arguments[0].Args[0].Name)
 	if w.last.nullsFirst {
 		by = append(by, row.OfBool(at.IsNull()))

@@ -47,6 +47,8 @@ var numberedName = regexp.MustCompile(`^(.*-)(top|last)(-\d+)?$`)
 // renameLastRows renames each former aggregate for the last row by time from QUERY-last to
 // QUERY-top, and numbers the rankings of its query again. It returns the new names of found.
 func (c *Conversion) renameLastRows(found []*ranking) (converted []string) {
+	// byTime has the aggregates to rename, and queries their prefixes, such as "latest-". parts[1]
+	// is such a prefix, and parts[2] is "top" or "last".
 	byTime, queries := map[string]bool{}, map[string]bool{}
 	for _, r := range found {
 		if parts := numberedName.FindStringSubmatch(r.name); parts != nil && r.results.Form == packed.InVersion {
@@ -54,6 +56,8 @@ func (c *Conversion) renameLastRows(found []*ranking) (converted []string) {
 		}
 	}
 
+	// Number the rankings of those queries in the order of the plan. The first of a name gets no
+	// number.
 	names, counts := map[string]string{}, map[string]int{}
 	for _, o := range c.plan.Operators {
 		parts := numberedName.FindStringSubmatch(o.Name)

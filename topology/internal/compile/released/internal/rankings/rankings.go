@@ -18,7 +18,20 @@
 // find.go recognizes the old steps, steps.go and last_row.go replace them, and readers.go converts
 // the rows that are stored downstream.
 //
-// ../../../doc.go defines "in-flight record", "top" and "sorted copy".
+// The package uses these terms; ../../../doc.go has more:
+//   - A top is the verb that keeps the first N rows of each key. Those rows are the list of the
+//     key.
+//   - The stage Order sorts the input of an operator by time, and the stage Rows stores its results
+//     as a table.
+//   - A reader of a stream is an operator or a sink that takes its records.
+//   - An entry is one key and value in the stored state of a step.
+//   - In a plan, Does describes an operator in prose, StateSpec describes its state in JSON, and
+//     StateArgs has the options on which that state depends. KeyMeans is the meaning of its key,
+//     which is the formula in terms of source fields.
+//   - A packed.FormerRows has the old (From) and the new (To) columns of some rows. Its Form tells
+//     how the old steps have wrapped a row, as in a JSON object. Its Carrier tells what else a
+//     record has around the row, as a change of a table does.
+//   - A sorted copy is a second run of a step, under the name of the step with a suffix.
 package rankings
 
 import (
@@ -66,7 +79,8 @@ type Conversion struct {
 	receivers map[string]string
 	// inputs describes, by step of plan, the in-flight records that need a conversion.
 	inputs map[string]packed.FormerRows
-	// calls has, by step of the stored plan, the old and the new name of each renamed field of a call.
+	// calls has, by step of the stored plan, the renamed result fields of function calls, as pairs
+	// of an old and a new name; see renameCall.
 	calls map[string][]string
 }
 
@@ -159,6 +173,7 @@ func (c *Conversion) Entries(step string, stored Stored, groups int) keyed.Entri
 // Destination returns the name that a stored destination of in-flight records has in the converted
 // plan. It replaces the step, the key and the columns in that name; see physical/destination.go.
 func (c *Conversion) Destination(stored string) string {
+	// The name for partial results has a prefix before the plain name, and only the latter changes.
 	if at := strings.Index(stored, physical.StepPrefix); at > 0 && strings.HasPrefix(stored, physical.PartialsPrefix) {
 		return stored[:at] + c.Destination(stored[at:])
 	}

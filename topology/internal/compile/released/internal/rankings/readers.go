@@ -105,7 +105,8 @@ func (c *Conversion) unwrapColumns(r *ranking) {
 	}
 }
 
-// quoted returns SQL as the JSON of a plan has it.
+// quoted returns SQL as the JSON of a plan has it: escaped once for sql("...") and once for JSON,
+// but without the surrounding quotes.
 func quoted(sql string) string {
 	text := jsonOf(strconv.Quote(sql))
 	return string(text[len(`"\"`) : len(text)-len(`\""`)])
@@ -131,6 +132,7 @@ func (c *Conversion) renameCall(ranking string, was *blueprint.OperatorBlueprint
 		return
 	}
 
+	// old[1] and field[1] are the stored and the new name of the result field.
 	old, field := callField.FindStringSubmatch(was.Does), callField.FindStringSubmatch(is.Does)
 	if old != nil && field != nil && strings.ReplaceAll(was.Does, old[1], field[1]) == is.Does {
 		c.replaceBehind(ranking, old[1], field[1])
@@ -150,6 +152,8 @@ var callField = regexp.MustCompile(`\binto: (\w+_[0-9a-f]{12})`)
 // today, so it gets the new text. Filters are ignored, because they change no key.
 func (c *Conversion) adoptKeys(rankings []string) {
 	stored, current := prose.WithSteps(c.plan, c.now)
+	// same reports whether equal steps lead from the sources to a stored and a new stream. A stream
+	// without an operator is a source, which must keep its name. known caches the answers.
 	known := map[[2]string]bool{}
 	var same func(was, is string) bool
 	same = func(was, is string) bool {
@@ -167,6 +171,8 @@ func (c *Conversion) adoptKeys(rankings []string) {
 	for _, was := range c.downstream(rankings...) {
 		for i := range c.now.Operators {
 			is := &c.now.Operators[i]
+			// The successor of the step, perhaps renamed, must have the same key expression over
+			// the same inputs.
 			if (is.Name == was.Name || is.Previously == was.Name) && was.Key == is.Key &&
 				slices.EqualFunc(unfiltered(c.plan, was), unfiltered(c.now, is), same) {
 				was.KeyMeans = is.KeyMeans

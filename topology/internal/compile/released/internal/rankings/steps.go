@@ -39,6 +39,7 @@ func (c *Conversion) convert(r *ranking) {
 	o := c.plan.Operator(r.name)
 	o.StateSpec, o.StateArgs[topOutput] = jsonOf(r.state), "rows"
 
+	// Only the aggregate for the last row by arrival has no unwrapper.
 	if r.unwrapper == "" {
 		c.unwrapColumns(r)
 	} else {
@@ -62,6 +63,8 @@ func (c *Conversion) convert(r *ranking) {
 func (c *Conversion) convertTop(r *ranking) {
 	o := c.plan.Operator(r.name)
 	by := o.StateArgs["top.by"]
+	// A top with several rows and no window had output: changes. Any other had no such option,
+	// which belongs after the options for ties.
 	head, options, _ := strings.Cut(o.Does, "by: {"+by+"}")
 	if r.state.Several {
 		options = strings.Replace(options, "output: changes", "output: rows", 1)
@@ -164,6 +167,8 @@ func (c *Conversion) splitSequence(r *ranking) {
 
 	convert := func(stored []keyed.Entries, groups int) keyed.Entries {
 		return func(visit func(verb.Entry) error) (err error) {
+			// stored[0] has the entries of the stage, and stored[1] those of the top. A packed top
+			// has no ties, so its lists have at most n rows.
 			rows := r.n
 			if !r.state.Packed {
 				if rows, err = top.MostRows(stored[1]); err != nil {
@@ -191,6 +196,8 @@ func (c *Conversion) convertTable(r *ranking, table *blueprint.OperatorBlueprint
 
 	state.Values, state.Borrowed = r.results.To, isKept(*table)
 	table.StateSpec, table.KeptBy, table.RowKeys = jsonOf(state), "", ""
+	// Mirrors names the steps from which a state is made. The table is made from the top if the top
+	// reads a table, or has the only copy of the rows.
 	if r.state.Table || state.Borrowed {
 		table.Mirrors = []string{r.name}
 	}

@@ -27,8 +27,9 @@ func unnestsRows(o blueprint.OperatorBlueprint) bool {
 	return o.Step != nil && o.Step.Value(flatmap.RowsOption).Given()
 }
 
-// retypedUnnests names the operators of stored that have written the objects of an UNNEST, unless now
-// still does that.
+// retypedUnnests names the operators of the stored plan that are an UNNEST and have emitted JSON
+// objects. It omits those that still emit objects in the new plan (now). It returns nil if no
+// UNNEST of the new plan emits typed rows.
 func retypedUnnests(stored, now *blueprint.Blueprint) (names []string) {
 	if !slices.ContainsFunc(now.Operators, unnestsRows) {
 		return nil

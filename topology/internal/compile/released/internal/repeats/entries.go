@@ -44,8 +44,10 @@ func (r *Added) resultsOf(step string) *storedResults {
 	s := &storedResults{call: r.graph.Operator(name)}
 	for _, o := range callsUpTo(r.graph, name) {
 		switch {
+		// The stored rows lack the field of each repeat in the chain, even one before the holder.
 		case slices.Contains(r.operators, o.Name):
 			s.added = slices.Concat(o.Edits(), s.added)
+		// Any other step before the holder has already had its effect on the stored rows.
 		case s.holder != nil:
 		case o.Rows != nil:
 			s.holder = o

@@ -26,6 +26,7 @@ import (
 
 // Added describes the repeats that a checkpoint lacks. A nil value stands for none.
 type Added struct {
+	// graph is that of the new pipeline, and operators names the repeats in it.
 	graph     *dag.Graph
 	operators []string
 	// first has the field of the first call, by the field of each repeat.
@@ -68,6 +69,8 @@ func findRepeats(stored *blueprint.Blueprint, g *dag.Graph) *Added {
 		// The name of a repeat's result field is derived from that of the first call.
 		first, repeated := stepname.FirstResult(resultField(o))
 		isFirst := func(earlier *dag.OperatorNode) bool { return resultField(earlier) == first }
+		// A repeat counts only if the stored plan lacks it, and its first call precedes it with
+		// nothing but calls and filters in between.
 		if repeated && stored.Operator(o.Name) == nil && slices.ContainsFunc(callsUpTo(g, o.Name), isFirst) {
 			r.operators = append(r.operators, o.Name)
 			r.first[resultField(o)] = first
@@ -88,6 +91,8 @@ func resultField(o *dag.OperatorNode) string {
 // callsUpTo returns the unbroken chain of calls and filters that ends with an operator, from its end.
 func callsUpTo(g *dag.Graph, name string) (chain []*dag.OperatorNode) {
 	for o := g.Operator(name); o != nil; o = g.Operator(o.From[0]) {
+		// The chain ends before an operator that is neither a call nor a filter. A filter passes
+		// values unchanged, and has no state.
 		if resultField(o) == "" && (!o.Compiled.PassesValues || o.Keyed) {
 			break
 		}
@@ -124,6 +129,8 @@ func (r *Added) affectedSteps(stored, now *blueprint.Blueprint) (names []string,
 		if was == nil {
 			return !slices.Contains(r.operators, name)
 		}
+		// With the field of the first call in place of each repeat's, the new step must equal the
+		// stored one. It must also read the same streams, apart from the repeats.
 		return !was.Step.SameResults(is.Step.Renamed(r.first)) || !slices.Equal(was.From, r.formerInputs(is))
 	})
 }
@@ -158,6 +165,7 @@ func (r *Added) insert(stored, now *blueprint.Blueprint, affected []string) *blu
 		switch was := rebased.Operator(is.Name); {
 		case slices.Contains(r.operators, owner):
 			blueprint.InsertBeforeReaders(rebased, is)
+		// An affected step downstream of a repeat gets its new inputs and expressions.
 		case was != nil && slices.Contains(affected, owner) && slices.ContainsFunc(r.operators, behind):
 			was.From, was.Step = is.From, is.Step
 			r.addColumns(was, &is)
@@ -205,6 +213,8 @@ func (r *Added) matchReaders(rebased, now *blueprint.Blueprint, sameSteps SameSt
 		if slices.EqualFunc(was.Mirrors, is.Mirrors, holds) {
 			was.Mirrors = is.Mirrors
 		}
+		// The key is the same expression over equal steps, and its two meanings have the same words
+		// apart from the fields of the repeats.
 		if was.Key == is.Key && sameSteps(rebased, now, was, is) && prose.SameWords(was, is, r.first) {
 			was.KeyMeans = is.KeyMeans
 		}
