@@ -20,9 +20,10 @@ func (s *Store) FirstTimer() (at int64, ok bool) {
 	return s.entry.timers[0].at, true
 }
 
-// Horizon returns the greatest time that a further record may have to share a request with the
-// event first. A later record might have to follow a timer or the expiry of the state, which the
-// function cannot notice within one request. Describe must have been called for first.
+// Horizon returns the greatest time that a further record may have to share a request. first is the
+// first event of that request, and Describe must have been called for it. A record after the
+// horizon might have to follow a timer or the expiry of the state, which the function cannot notice
+// within one request.
 func (s *Store) Horizon(first *invoke.Event) int64 {
 	horizon := int64(math.MaxInt64)
 	if at, ok := s.FirstTimer(); ok && s.spec.Timed {
@@ -31,6 +32,8 @@ func (s *Store) Horizon(first *invoke.Event) int64 {
 	if s.spec.ttlClock() != eventTTL {
 		return horizon
 	}
+	// The state expires a TTL after its last use. The earlier of the stored use and the time of the
+	// first event gives a bound that holds whether or not that event renews the TTL.
 	used, _ := s.ttlTime(first)
 	if first.State != nil && s.entry.clock == eventTTL {
 		used = min(used, s.entry.used)

@@ -8,7 +8,8 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// Options returns the options of a verb that runs a function. It shares ttl and ttl_time with aggregate.
+// Options returns the options of a verb that runs a function. aggregate is the verb of that name,
+// from which the definitions of ttl and ttl_time are copied.
 func Options(aggregate *verb.Verb) []verb.Property {
 	branches := verb.Property{
 		Name: "branches", Form: verb.Strings, Changeable: true,
@@ -19,8 +20,11 @@ func Options(aggregate *verb.Verb) []verb.Property {
 	return []verb.Property{branches, retry.Option(), *ttl, *ttlTime}
 }
 
-// Compile reads Options and describes the operator, except for its New. Checkpoints store the name of
-// the function, so it must never change.
+// Compile reads Options and describes the operator. The caller must still set verb.Compiled.New. An
+// operator without key has no state, so the returned State is then not part of the description.
+//
+// function names the function. Checkpoints store that name as the source of the results, so it must
+// never change.
 func Compile(c *verb.Compiler, function string) (verb.Compiled, *State) {
 	origin := &verb.Origin{Means: "value of " + function, Recipe: recipe.Call("value of "+function, nil)}
 	compiled := verb.Compiled{

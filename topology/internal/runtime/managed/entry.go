@@ -17,7 +17,8 @@ import (
 //
 // A time has eight bytes, as record.AppendTime writes them.
 type entry struct {
-	// clock is the clock of used. Unless it is noTTL, the key has a queue item for its expiry.
+	// used is the time from which the TTL of the state runs, and clock tells how that time is
+	// measured. Unless clock is noTTL, the key has a queue item for its expiry.
 	clock ttlClock
 	used  int64
 	// wakeups are the times of the key's queue items for timers, the earliest last.
@@ -30,7 +31,8 @@ type entry struct {
 type timer struct {
 	name string
 	at   int64
-	// chained is true if the invocation for a timer has set this one.
+	// chained is true if the function has set this timer while it handled another timer. The end of
+	// the input drops some chained timers; see takeTimer.
 	chained bool
 }
 
@@ -38,10 +40,13 @@ const timeSize = 8
 
 var errCorrupt = step.Fatal(errors.New("the stored state or the timers of a key are corrupt"))
 
+// empty reports whether the entry can be deleted. A key without state and timers keeps its entry
+// while it has queue items, because the entry records which items exist.
 func (e *entry) empty() bool {
 	return e.clock == noTTL && len(e.wakeups) == 0 && len(e.timers) == 0 && e.state == nil
 }
 
+// appendTo appends the stored form, which the comment of entry describes.
 func (e *entry) appendTo(dst []byte) []byte {
 	dst = append(dst, byte(e.clock))
 	if e.clock != noTTL {

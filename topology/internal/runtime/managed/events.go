@@ -17,7 +17,7 @@ import (
 
 // Events turns the records of an operator into events. It belongs to one goroutine.
 type Events struct {
-	// encoder is nil for JSON and for raw bytes.
+	// encoder converts a value to JSON. It is nil for JSON and for raw bytes.
 	encoder *format.Encoder
 	raw     bool
 	// topics has the topic of each source. It is nil if offsets do not identify the records.
@@ -30,7 +30,10 @@ type Events struct {
 
 // Input describes the records that an operator receives.
 type Input struct {
-	Shape      format.Shape
+	// Shape has the format and the fields of the records.
+	Shape format.Shape
+	// identified is true if topic, partition, offset and flat_map indexes tell each record from all
+	// others. indexes is the number of flat_map operators upstream.
 	identified bool
 	indexes    int
 }
@@ -80,10 +83,12 @@ func (e *Events) Value(b *record.Batch, r *record.Record) ([]byte, error) {
 	return encoded.Value, err
 }
 
+// indexSize is the number of bytes that each flat_map appends to the origin of a record.
 const indexSize = 4
 
-// Identify returns the parts of the idempotency key of r that r lacks. The topic is empty if r has no
-// such key.
+// Identify returns the parts of the ID of r, its idempotency key, besides the partition and the
+// offset. suffix has the flat_map indexes, such as "/2/0". topic is empty if r has no ID: offsets
+// do not identify the input, r comes from no source, or its origin lacks the indexes.
 func (e *Events) Identify(r *record.Record) (topic, suffix string) {
 	if r.Source < 0 || int(r.Source) >= len(e.topics) {
 		return "", ""

@@ -18,8 +18,8 @@ import (
 // Branches are the declared branches of an operator.
 type Branches []verb.Arg
 
-// side returns the number that marks the records of a branch, and reports whether the branch is
-// declared.
+// side returns the record.Record.Side that marks the records of a branch, and reports whether the
+// branch is declared. The empty name is the main output, which has the side 0.
 func (b Branches) side(name string) (uint8, bool) {
 	if name == "" {
 		return 0, true
@@ -48,16 +48,17 @@ func (b Branches) Check(results []invoke.Result) error {
 	return nil
 }
 
-// Emit adds a checked result of an operator with key. The result gets the due time of c, so that
-// the result of a late record is not late.
+// Emit emits a result that has passed Check, for an operator with key. The due time of c becomes
+// the event time of the result, so that the result of a late record is not late.
 func (b Branches) Emit(c *keyed.Call, cause *record.Record, result *invoke.Result) {
 	r := b.Record(c.Batch, cause, result)
 	r.Timestamp = c.Time
 	c.EmitTo(r.Side, r)
 }
 
-// Record returns a checked result as a record in the memory of batch. The record inherits from
-// cause. A header of the result replaces the inherited headers of the same name.
+// Record returns a result that has passed Check as a record in the memory of batch. cause is the
+// record for which the function was invoked, and supplies all fields that the result does not set.
+// A header of the result replaces the inherited headers of the same name.
 func (b Branches) Record(batch *record.Batch, cause *record.Record, result *invoke.Result) record.Record {
 	r := *cause
 	r.Side, _ = b.side(result.To)

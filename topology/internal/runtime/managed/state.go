@@ -23,6 +23,7 @@ import (
 
 // State is the verb.State of an operator that runs a function. The type entry describes the bytes.
 type State struct {
+	// Form is the version of the stored bytes: plainForm or retryForm.
 	Form int `json:"form"`
 	// Timed is true if timers run on event time, and false if they run on the wall clock.
 	Timed bool `json:"timed"`
@@ -33,6 +34,7 @@ type State struct {
 	ProcessingTTL bool  `json:"processing_ttl,omitempty"`
 }
 
+// keysTable has the entry of each key.
 const keysTable = "keys"
 
 // The state has one of two forms. retryForm adds the tables of package retry, and only an operator
@@ -93,6 +95,7 @@ func (s *State) Tables() []verb.TableSpec {
 // render returns {"state":VALUE,"timers":{NAME:TIME}}, without timers if there are none.
 func render(stored verb.Entry, _ verb.GroupValues) (verb.Rendered, error) {
 	var e entry
+	// An entry that only records queue items has nothing to show.
 	if err := e.decode(stored.Value); err != nil || e.state == nil && len(e.timers) == 0 {
 		return verb.Rendered{}, err
 	}
@@ -111,7 +114,8 @@ func render(stored verb.Entry, _ verb.GroupValues) (verb.Rendered, error) {
 	return verb.Rendered{JSON: append(text, '}')}, nil
 }
 
-// Reshaped implements keyed.Reshaper.
+// Reshaped implements keyed.Reshaper. It describes the state after an edit has changed the columns
+// of the input.
 func (s *State) Reshaped(inputs []*keyed.Reshaping) verb.State {
 	reshaped := *s
 	if s.StoresRecords() {
@@ -120,7 +124,8 @@ func (s *State) Reshaped(inputs []*keyed.Reshaping) verb.State {
 	return &reshaped
 }
 
-// Reshape implements keyed.Reshaper.
+// Reshape implements keyed.Reshaper. It converts the records that wait for the watermark or for a
+// retry to the new columns. The value of a wake-up is a tag and not a row, so it stays.
 func (*State) Reshape(inputs []*keyed.Reshaping) verb.Migration {
 	rewrite := keyed.Rewrite(func(r *record.Record) ([]byte, error) {
 		if IsWakeup(r) {
@@ -131,7 +136,9 @@ func (*State) Reshape(inputs []*keyed.Reshaping) verb.Migration {
 	return rewrite.Migration(func(e verb.Entry) ([]byte, error) { return retry.Rewrite(e, rewrite) })
 }
 
-// Compare implements verb.Comparer.
+// Compare implements verb.Comparer. It refuses stored state whose timers ran on the other clock, or
+// whose waiting records have another format than the new input. A change of the TTL is accepted.
+// The removal of retry is accepted too, but the restore then fails if an event still waits.
 func (s *State) Compare(stored verb.State) verb.Comparison {
 	was, ok := stored.(*State)
 	switch {

@@ -21,6 +21,8 @@ type Store struct {
 	table  verb.Table
 	expiry expiry.Timers
 
+	// call and entry belong to the loaded key. now is the time that the function sees, in
+	// milliseconds: the due time of the call with event time, and otherwise the wall clock.
 	call  *keyed.Call
 	now   int64
 	entry entry
@@ -60,7 +62,8 @@ func (s *Store) Load(c *keyed.Call) error {
 	return s.entry.decode(s.stored)
 }
 
-// Describe sets the state and the clock of an event of the loaded key.
+// Describe gives an event of the loaded key its state and the current time, before the function is
+// invoked. State whose TTL has passed is dropped here, since its queue item may not have fired yet.
 func (s *Store) Describe(e *invoke.Event) {
 	if s.expired(e) {
 		s.entry.state = nil
@@ -77,6 +80,7 @@ func (s *Store) Apply(e *invoke.Event, effects *invoke.Effects) error {
 	if err := s.changeTimers(e, effects.Timers); err != nil {
 		return err
 	}
+	// The JSON null deletes the state, and a nil State leaves it unchanged.
 	if string(effects.State) == "null" {
 		s.entry.state = nil
 	} else if effects.State != nil {
@@ -104,8 +108,9 @@ func (s *Store) Save() error {
 	return step.Fatal(s.table.Put(s.call.Group, s.call.Key, s.encoded))
 }
 
-// Wake handles a queue item of the loaded key. It removes each timer that is due and passes it to
-// fire, which may change the key. An error from fire ends the loop.
+// Wake handles a queue item of the loaded key. An item with a tag is for the expiry of the state,
+// and the tag is its ttlClock. For any other item, Wake removes the due timers of the earliest time
+// and passes each to fire, which may change the key. An error from fire ends the loop.
 func (s *Store) Wake(tag []byte, fire func(name string, at int64) error) error {
 	if len(tag) > 0 {
 		return s.expire(ttlClock(tag[0]))

@@ -21,7 +21,9 @@ import (
 // further moves. A key thus has at most about 50, the logarithm of the range of times.
 const exactWakeups = 4
 
-// changeTimers applies all changes, or none.
+// changeTimers sets and cancels timers as the invocation for e demands. It applies all changes, or
+// none after an error. A change replaces the timer of the same name. A time in the past is raised
+// to the present, and a timer that is thereby raised beyond record.MaxTime is dropped.
 func (s *Store) changeTimers(e *invoke.Event, changes []invoke.Timer) error {
 	if len(changes) == 0 {
 		return nil
@@ -106,7 +108,9 @@ func (s *Store) takeTimer(greatest int64, ended bool) (name string, at int64, ok
 func (s *Store) Postpone() {
 	e := &s.entry
 	e.timers = slices.Insert(e.timers, 0, s.taken)
-	if s.spec.Timed { // the same queue item continues the numbering of its results
+	// With event time, the current queue item is resumed. A new item would number its results from
+	// the start again.
+	if s.spec.Timed {
 		e.wakeups = append(e.wakeups, s.call.Time)
 		s.call.Resume([]byte(Postponed))
 	}

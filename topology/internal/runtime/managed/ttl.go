@@ -53,6 +53,8 @@ func (s *Store) ttlTime(e *invoke.Event) (int64, bool) {
 	return e.Time, e.Timer == "" && e.Time >= 0 && e.Time <= record.MaxTime
 }
 
+// expired reports whether the TTL of the loaded key has passed at the event e. It is false if e has
+// no time, or if the stored last use was measured on another clock, as after an edit of ttl_time.
 func (s *Store) expired(e *invoke.Event) bool {
 	now, ok := s.ttlTime(e)
 	return ok && s.entry.clock == s.spec.ttlClock() && now-s.entry.used >= s.spec.TTL
@@ -70,9 +72,12 @@ func (s *Store) renew(e *invoke.Event) error {
 	switch {
 	case !ok && e.Timer == "":
 		return nil
+	// A timer has created the state in an input without event time. The wall clock stands in for
+	// the Kafka timestamp that a timer lacks.
 	case !ok:
 		now = s.now
 	}
+	// The key already has its queue item, which will find the later use when it fires.
 	if s.entry.clock == clock {
 		s.entry.used = max(s.entry.used, now)
 		return s.expiry.Renew(s.call, s.entry.used)

@@ -47,7 +47,8 @@ func IsWakeup(r *record.Record) bool { return r.Side >= alarmSide }
 // DueTimer is a timer that must fire.
 type DueTimer struct {
 	Name string
-	// At is the time of the timer, and FiredAt that of its results.
+	// At is the time for which the timer was set. FiredAt is the time of its results. It equals At
+	// with event time, and is otherwise the time of the wake-up.
 	At, FiredAt int64
 }
 
@@ -63,6 +64,8 @@ func (s *Store) TimerBefore(c *keyed.Call, r *record.Record) (DueTimer, error) {
 			return DueTimer{}, nil
 		}
 
+		// The key is loaded again for the time at which the timer fires, because takeTimer goes by
+		// the time of the call.
 		if !s.spec.Timed {
 			firedAt = r.Timestamp
 		}
@@ -77,7 +80,8 @@ func (s *Store) TimerBefore(c *keyed.Call, r *record.Record) (DueTimer, error) {
 			return DueTimer{Name: name, At: at, FiredAt: firedAt}, nil
 		}
 
-		// takeTimer has skipped the timers of that time.
+		// The input has ended, and takeTimer has dropped all timers of that time. Save that, and
+		// look at the next timer.
 		if err := s.Save(); err != nil {
 			return DueTimer{}, err
 		}

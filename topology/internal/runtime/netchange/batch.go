@@ -58,13 +58,16 @@ func (m *Batch) Release(b *record.Batch) error {
 // changeBatch is a Batch of the changes of a table, as an operator.
 type changeBatch struct {
 	*Batch
-	// passesInserts is the argument of NewChangeBatch.
+	// passesInserts is true if the insertion of a key without a held change passes at once.
 	passesInserts bool
 }
 
-// NewChangeBatch returns an operator that merges the changes of a table whose rows are input records. A
-// merged change keeps the position of the last one, which has brought its row. With passesInserts, a new
-// row does not wait.
+// NewChangeBatch returns an operator that merges the changes of a table whose rows are input
+// records. A merged change keeps the partition and offset of the last one, which has brought its
+// row.
+//
+// With passesInserts, a new row does not wait. That serves the right side of a join, whose left
+// rows would otherwise first be joined without the new row.
 func NewChangeBatch(sources []string, passesInserts bool) verb.Operator {
 	return &changeBatch{NewBatch(sources, changeBytes), passesInserts}
 }

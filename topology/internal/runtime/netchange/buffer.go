@@ -16,7 +16,7 @@ const (
 )
 
 // buffer has one value for each key, and returns them in the order of their last put. Beyond its
-// limit, it spills the values that were put longest ago.
+// limit in bytes, it moves the values that were put longest ago to a state table; see spill.go.
 type buffer struct {
 	// log has the entries in the order of their put. Those before the offset first are removed.
 	log   []byte
@@ -32,6 +32,7 @@ type buffer struct {
 // entry (4 bytes), and a byte that is 1 if it is removed. The key and the value follow.
 type entry []byte
 
+// lengthAt and removedAt are offsets in the head of an entry, and headBytes is its size.
 const lengthAt, removedAt, headBytes = 4, 8, 9
 
 func (e entry) key() []byte     { return e[headBytes:binary.LittleEndian.Uint32(e)] }
@@ -51,8 +52,8 @@ func (b *buffer) entryAt(offset int) entry {
 
 func (b *buffer) isEmpty() bool { return b.live == 0 && b.spill.values == 0 }
 
-// prefetch prepares find and put for the first records. A buffer that has not spilled is small enough
-// for the caches.
+// prefetch prepares find and put for the first records. A buffer that has not spilled is small
+// enough for the processor's caches, and needs no prefetch.
 func (b *buffer) prefetch(records []record.Record) {
 	if b.spill.values == 0 {
 		return
@@ -69,7 +70,8 @@ type slot struct {
 	key, value []byte
 	// inMemory is nil if the value is in the spill.
 	inMemory entry
-	place    keyindex.Place
+	// place is where the index has the key, or would put it.
+	place keyindex.Place
 }
 
 // find looks key up in memory, and then in the spill.
@@ -109,13 +111,15 @@ func (b *buffer) put(s *slot, value []byte) error {
 	b.bytes += length + indexBytes
 	b.live += length + indexBytes
 
+	// Shrink once the log exceeds the limit, or consists mostly of removed entries.
 	if b.bytes <= min(b.limit, 2*b.live+slackBytes) {
 		return nil
 	}
 	return b.shrink()
 }
 
-// shrink frees at least half of the limit.
+// shrink spills the oldest entries until the others take at most half of the limit, and then
+// compacts the log.
 func (b *buffer) shrink() error {
 	for n := 0; b.live > b.limit/2; n++ {
 		if n%prefetchKeys == 0 {
@@ -171,8 +175,10 @@ func (b *buffer) take() (key, value []byte, err error) {
 
 	key, value = b.takeFromMemory()
 	if b.live == 0 {
-		isOversized := cap(b.log) > 8*len(b.log)+slackBytes // as after a backlog
-		b.compact()                                         // which has nothing to copy over the results
+		// The log is empty, so compact copies nothing, and key and value stay intact. A log that
+		// has grown far beyond its recent use, as during a backlog, is freed.
+		isOversized := cap(b.log) > 8*len(b.log)+slackBytes
+		b.compact()
 		if isOversized {
 			b.log = nil
 		}

@@ -15,9 +15,11 @@ var filterSeed = maphash.MakeSeed()
 // the first key.
 type keyFilter struct {
 	words *[filterWords]uint64
+	// added counts the calls of add since the words were last cleared.
 	added int
 }
 
+// bitsOf returns the index of the word for key, and the mask of its bits in that word.
 func bitsOf(key []byte) (word, bits uint64) {
 	hash := maphash.Bytes(filterSeed, key)
 	return (hash >> 32) % filterWords, 1<<(hash&63) | 1<<(hash>>6&63) | 1<<(hash>>12&63)
@@ -44,7 +46,8 @@ func (f *keyFilter) prefetch(key []byte) {
 	}
 }
 
-// forget says that no key is needed any more. A few stay, because clearing would cost more than they do.
+// forget declares that no added key is needed any more. It clears the filter only once many keys
+// were added. A few stale keys cause only a rare needless lookup, which costs less than clearing.
 func (f *keyFilter) forget() {
 	if f.added >= filterWords/16 {
 		clear(f.words[:])

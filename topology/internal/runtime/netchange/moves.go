@@ -6,7 +6,7 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// moves holds only the deletions with the mark of change.MarkMoved.
+// moves is the step of NewMoves. It holds only the deletions with the mark of change.MarkMoved.
 type moves struct {
 	*operator
 	// spare is the memory for the next results.
@@ -37,6 +37,8 @@ func (m *moves) Process(b *record.Batch) error {
 	return nil
 }
 
+// apply holds r if it is a marked deletion. Any other change goes to b at once, after it was merged
+// with the held deletion of its key if there is one.
 func (m *moves) apply(b *record.Batch, r *record.Record) error {
 	_, after, err := change.Rows(r.Value)
 	switch {

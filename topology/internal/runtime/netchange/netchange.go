@@ -4,7 +4,11 @@
 // hold only some changes.
 //
 // The step passes everything on before its state is frozen, so no checkpoint holds an entry of it.
-// It is therefore not in the blueprint, and a job can gain or lose it at any restart.
+// It is therefore not in the blueprint, the description of the pipeline in a checkpoint, and a job
+// can gain or lose it at any restart.
+//
+// A change is a record whose value has the old and the new row of a key; see package change. To
+// release a held change is to pass it downstream.
 package netchange
 
 import (
@@ -30,7 +34,9 @@ const (
 type Options struct {
 	// Table is true if the records are the changes of a table. Otherwise they are rows and tombstones.
 	Table bool
-	// Backfills is true if the step may get scanned rows, which replace unknown rows in the topic.
+	// Backfills is true if the step may get scanned rows: stored rows that a table sends again
+	// after an edit. They replace unknown rows in the topic, and have a negative
+	// record.Record.Source.
 	Backfills bool
 	// OutputsAhead is true if the topic may have rows from a checkpoint that has failed or was rolled back.
 	OutputsAhead bool
@@ -43,6 +49,7 @@ type Options struct {
 	SpillGroup record.KeyGroup
 }
 
+// operator is the step that New returns. Batch and moves embed it for its buffer and its merging.
 type operator struct {
 	opts Options
 	held *buffer
@@ -125,6 +132,8 @@ func (o *operator) merge(b *record.Batch, r *record.Record) error {
 // b instead. It returns ifChanged or always for the change in r.
 func (o *operator) combine(b *record.Batch, at *slot, r *record.Record) (when byte, err error) {
 	when = ifChanged
+	// The topic may have another row than the old row of r: one from a failed checkpoint, or one
+	// that a scanned row replaces. The change must then be written even if it has no net effect.
 	if o.opts.OutputsAhead || o.opts.Backfills && r.Source < 0 {
 		when = always
 	}
@@ -142,8 +151,9 @@ func (o *operator) combine(b *record.Batch, at *slot, r *record.Record) (when by
 		return when, err
 	}
 
-	// The row between the two changes may concern a topic that neither end does. That topic may have
-	// the row already, or must keep it because it is final.
+	// With routing, the row between the two changes may concern a topic that neither end does. That
+	// topic may have the row already, if the held change is marked always. Or it must keep the row
+	// because the row became final, in which case r does not start from the held new row.
 	if o.opts.Routed && (earlier[groupBytes] == always || !change.Same(last, before)) {
 		return when, o.release(b, r.Key, earlier)
 	}
@@ -153,6 +163,7 @@ func (o *operator) combine(b *record.Batch, at *slot, r *record.Record) (when by
 	return max(when, earlier[groupBytes]), nil
 }
 
+// heldRows returns the old and the new row of a change that encode has written.
 func heldRows(held []byte) (before, after []byte, err error) {
 	_, value, err := keyed.ReadValue(held[groupBytes+1:])
 	if err != nil {
@@ -161,7 +172,8 @@ func heldRows(held []byte) (before, after []byte, err error) {
 	return change.Rows(value)
 }
 
-// Barrier implements verb.Operator.
+// Barrier implements verb.Operator. It releases the oldest held changes, a limited number in each
+// call, and reports whether more are left.
 func (o *operator) Barrier(_ record.CheckpointID, b *record.Batch) (more bool, err error) {
 	for taken, size := 0, 0; taken < partRecords && size < partBytes && !o.held.isEmpty(); taken++ {
 		key, held, err := o.held.take()

@@ -12,10 +12,11 @@ import (
 )
 
 const (
+	// numberBytes is the size of the number of a push.
 	numberBytes = 8
 	// pageBytes is the size at which a page of keys is stored.
 	pageBytes = 4 << 10
-	// prefetchKeys is the number of keys whose waits for memory overlap.
+	// prefetchKeys is the number of keys that are prefetched together.
 	prefetchKeys = 32
 )
 
@@ -33,7 +34,7 @@ type spill struct {
 	group record.KeyGroup
 	// values counts the keys that the queue has.
 	values uint64
-	// pushed spares most new keys a lookup in the table.
+	// pushed is a Bloom filter of the pushed keys. It spares most new keys a lookup in the table.
 	pushed keyFilter
 
 	// The pushes with the numbers from first up to next are in head, in the stored pages from
@@ -48,6 +49,8 @@ type spill struct {
 	name, page, value []byte
 }
 
+// byPage and byKey return the two kinds of table keys. A result is valid until the next call of
+// either.
 func (s *spill) byPage(n uint64) []byte {
 	s.name = binary.BigEndian.AppendUint64(append(s.name[:0], 'p'), n)
 	return s.name
@@ -67,7 +70,8 @@ func (s *spill) get(key []byte) ([]byte, error) {
 	return value, err
 }
 
-// load is get for a key that was probably pushed.
+// load reads key from the table without asking the filter. It returns the number of the key's last
+// push and its value, which is nil if the queue lacks the key.
 func (s *spill) load(key []byte) (number uint64, value []byte, err error) {
 	stored, found, err := s.table.Get(s.group, s.byKey(key))
 	if err != nil || !found {
@@ -130,7 +134,7 @@ func (s *spill) reset() error {
 	return nil
 }
 
-// take removes the oldest key of a queue that is not empty.
+// take removes the oldest key of a queue that is not empty, and returns the key and its value.
 func (s *spill) take() ([]byte, []byte, error) {
 	for s.first < s.next {
 		push := s.first
@@ -143,6 +147,7 @@ func (s *spill) take() ([]byte, []byte, error) {
 		if err != nil {
 			return nil, nil, err
 		}
+		// A push is outdated if its key was dropped since, or was pushed again later.
 		if value != nil && lastPush == push {
 			return key, value, s.drop(key)
 		}
@@ -182,7 +187,7 @@ func (s *spill) prefetchHead() {
 	s.prefetch()
 }
 
-// takePage moves the oldest page into s.page.
+// takePage moves the oldest page into s.page. If no page is stored, that is the unfinished tail.
 func (s *spill) takePage() error {
 	if s.firstPage == s.nextPage {
 		s.page, s.tail = s.tail, s.page[:0]

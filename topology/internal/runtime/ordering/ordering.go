@@ -1,4 +1,6 @@
-// Package ordering defines the option order, which several verbs share.
+// Package ordering defines the option order, which several verbs share. It chooses whether an
+// operator sorts its records by event time, and so waits for the watermark, or takes them as they
+// arrive. Sorter and Waiting tell the planner what an operator does with the order of its records.
 package ordering
 
 import "github.com/weirstream/weir/topology/verb"
@@ -25,8 +27,9 @@ func Property() verb.Property {
 	}
 }
 
-// OnArrival reports whether the operator processes an input with event time on arrival. It reports a
-// validation error if the operator asks for event time and its input has none.
+// OnArrival reports whether the operator processes an input with event time on arrival. It reports
+// a validation error if the operator asks for event time and its input has none. It also refuses
+// on_demand, so an operator that supports that value must check OnDemand first.
 func OnArrival(c *verb.Compiler) bool {
 	a := c.Args.Get(Option)
 	if a.Text == eventTime && !c.In.Timed {

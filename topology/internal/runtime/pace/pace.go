@@ -14,10 +14,12 @@ import "github.com/weirstream/weir/topology/internal/eval/scalar"
 
 // Needs describes a built-in verb. With the zero value, a verb follows only the watermark.
 type Needs struct {
-	// Flexible is true if the verb can take a record of any time, unless it reports late ones.
+	// Flexible is true if no record can be too late for the verb, so that it need not follow the
+	// watermark strictly. The planner ignores the field for an operator that reports late records.
 	Flexible bool
 	// TTL is the shortest TTL of the verb in milliseconds, or 0.
-	TTL   int64
+	TTL int64
+	// Order is the order in which the verb needs a backlog.
 	Order Order
 	// Picks lists the values for which ByArrival is needed, such as day for first(day). It is nil
 	// if the verb cannot narrow its need down to such a list.
@@ -49,11 +51,12 @@ type Step struct {
 	TTL int64
 	// Sorts is true if the step sorts a backlog, although it takes live records on arrival.
 	Sorts bool
-	// Resumes is true if the step sorts only if it is restored with records, as after an edit that
-	// has moved the sorting to the stage before it.
+	// Resumes is true for a verb with a TTL whose sorting is done by the stage before it. The verb
+	// then sorts only if its own queue is restored with records from before an edit.
 	Resumes bool
-	Order   Order
-	// Mixes is always false. Programs can name it through verb.Context.
+	// Order is the order in which the step sorts a backlog.
+	Order Order
+	// Mixes is always false. It remains because users' programs can name it through verb.Context.
 	Mixes bool
 	// BothTimes is true for a deduplication that forgets a key only once its TTL has passed both by
 	// event time and by Kafka timestamps.

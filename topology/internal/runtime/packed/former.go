@@ -41,7 +41,7 @@ const (
 	InChange Carrier = "change"
 	// InRightSide is the envelope of a join. The rows of its left side need no conversion.
 	InRightSide Carrier = "right side"
-	// InUpdate is a stage.Update.
+	// InUpdate is a stage.Update, the message within a foreign-key join.
 	InUpdate Carrier = "update"
 )
 
@@ -51,7 +51,8 @@ const VersionSize = 33
 
 // FormerRows describes stored values that become the results of top.output: rows.
 type FormerRows struct {
-	Form RowForm      `json:"form"`
+	Form RowForm `json:"form"`
+	// From describes the stored values, and To the rows that they become.
 	From keyed.Values `json:"from"`
 	To   keyed.Values `json:"to"`
 	// Arrays is the number of wrapped columns, for InArrays.
@@ -83,6 +84,8 @@ func (f FormerRows) Inputs() []*keyed.Reshaping {
 // Records returns the conversion of records without a Carrier, or with InChange.
 func (f FormerRows) Records() keyed.Rewrite { return f.Inputs()[0].Records(f.Carrier == InChange) }
 
+// unwrapper converts a stored value in two steps: to the JSON object that it wraps, and from that
+// object to a row.
 type unwrapper struct {
 	FormerRows
 	from       row.Schema
@@ -105,6 +108,7 @@ func (u *unwrapper) object(stored []byte) ([]byte, error) {
 		return stored, nil
 	case u.Form == InArrays:
 		return u.withoutArrays(stored)
+	// InVersion and InList, which remain, keep the object in the text of a single column.
 	case len(u.from.Columns) != 1:
 		return nil, errCorrupt
 	}
@@ -121,6 +125,8 @@ func (u *unwrapper) object(stored []byte) ([]byte, error) {
 	return nil, errCorrupt
 }
 
+// withoutArrays returns a row of the form InArrays as a JSON object. The first u.Arrays columns
+// lose the brackets around their values.
 func (u *unwrapper) withoutArrays(stored []byte) ([]byte, error) {
 	var members [][]byte
 	for i, c := range u.from.Columns {

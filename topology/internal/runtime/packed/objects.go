@@ -24,7 +24,8 @@ func (o *Objects) AppendRow(dst, object []byte) ([]byte, error) {
 	clear(o.values)
 	columns, i := o.schema.Columns, -1
 	err := lazyjson.Members(object, func(name, text []byte) (err error) {
-		i++ // most objects have the order of the columns
+		// Most objects have the order of the columns, so the next column is tried first.
+		i++
 		if i == len(columns) || columns[i].Name != string(name) {
 			i = o.schema.Index(string(name))
 		}
@@ -44,6 +45,8 @@ func valueOf(text []byte, t row.Type) (row.Value, error) {
 	switch {
 	case len(text) == 0, text[0] == '"' && len(text) == 1:
 		return row.Value{}, errCorrupt
+	// A number without an exponent is taken as it is. The characters rule out a string, null and an
+	// exponent.
 	case t == row.Decimal && (decimal.IsPlain(text) || !bytes.ContainsAny(text, `"neE`)):
 		return row.OfDecimal(text), nil
 	}

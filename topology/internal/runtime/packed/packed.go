@@ -1,4 +1,6 @@
-// Package packed stores rows without their names and without fixed slots, and turns them back into rows or JSON.
+// Package packed stores rows in a compact form, and turns them back into rows or JSON. An ordinary
+// row (package row) has a slot of fixed size for each column, followed by a tail with its texts. A
+// packed row has neither slots nor column names.
 //
 // Each column begins with a uvarint. Its lowest two bits are the kind, and the others are the number of
 // bytes that follow.
@@ -38,7 +40,7 @@ var errCorrupt = errors.New("a packed row in the state is corrupt")
 // Codec packs the rows of one schema, which has at least one column. It belongs to one goroutine.
 type Codec struct {
 	schema row.Schema
-	// read has the indexes of the columns that are not Unread.
+	// read has the indexes of the columns that something downstream reads; see row.Column.Unread.
 	read []int
 	// members are in the order in which they are written.
 	members []member
@@ -61,8 +63,9 @@ type member struct {
 // column locates a value in a packed row.
 type column struct{ kind, start, end int }
 
-// NewCodec returns the codec of a schema. If normalized is true, it writes what typed.Normalizer would
-// make of each object.
+// NewCodec returns the codec of a schema. If normalized is true, AppendJSON writes an object as it
+// would appear inside the result of an expression: with sorted members, and with its values written
+// by typed.Normalizer.
 func NewCodec(schema row.Schema, normalized bool) *Codec {
 	c := &Codec{schema: schema, columns: make([]column, len(schema.Columns))}
 	c.values = make([]row.Value, len(schema.Columns))
@@ -97,6 +100,9 @@ func (c *Codec) Pack(dst, value []byte) (_ []byte, err error) {
 	}
 
 	slots, tail := rowlayout.Cut(value, len(c.columns))
+	// A string is plain if it needs no JSON escape and has no markup (&, < or >), which the
+	// normalizer escapes. One check of the whole tail usually settles that for all strings. The
+	// common cases below read the slots directly, and packColumn handles the rest.
 	hasMarkup := typed.HasMarkup(tail)
 	allPlain := !hasMarkup && lazyjson.IsPlain(tail)
 	for i := 0; i < len(c.columns) && err == nil; i++ {
@@ -136,6 +142,8 @@ func (c *Codec) packColumn(dst, value []byte, i int) ([]byte, error) {
 	return appendColumn(dst, jsonKind, text), err
 }
 
+// appendInt appends an integer column. A varint has at most ten bytes, so the uvarint before it
+// fits into one byte.
 func appendInt(dst []byte, n int64) []byte {
 	head := len(dst)
 	dst = binary.AppendVarint(append(dst, 0), n)
@@ -164,6 +172,7 @@ func (c *Codec) Restores(value []byte) bool {
 			ok = bits == 0
 		case t == row.String, t == row.Decimal:
 			start, next := rowlayout.Text(bits)
+			// The text must begin where the previous one ended, and not inside a character.
 			ok = start == end && (end >= uint64(len(tail)) || utf8.RuneStart(tail[end]))
 			end = next
 		default:
@@ -242,6 +251,8 @@ func (c *Codec) AppendJSON(dst, packed []byte) (_ []byte, err error) {
 	return append(dst, '}'), nil
 }
 
+// appendValue appends the JSON text of a value, normalized if the codec asks for that. An empty
+// text or a lone quote can only come from corrupt state.
 func (c *Codec) appendValue(dst, text []byte) ([]byte, error) {
 	switch {
 	case len(text) == 0, text[0] == '"' && len(text) == 1:
@@ -252,7 +263,8 @@ func (c *Codec) appendValue(dst, text []byte) ([]byte, error) {
 	return c.normalizer.Append(dst, text)
 }
 
-// locate fills c.columns, and reports whether the row has exactly those.
+// locate sets c.columns to the positions of the values in a packed row. It reports whether the row
+// has exactly the columns of the schema, with no bytes missing or left over.
 func (c *Codec) locate(packed []byte) bool {
 	at, columns := 0, c.columns
 	for i := range columns {
@@ -260,7 +272,8 @@ func (c *Codec) locate(packed []byte) bool {
 			return false
 		}
 		head, n := uint64(packed[at]), 1
-		if head >= 0x80 { // most columns are shorter
+		// The uvarint has several bytes, which is rare.
+		if head >= 0x80 {
 			head, n = binary.Uvarint(packed[at:])
 		}
 		if n <= 0 || head>>kindBits > uint64(len(packed)-at-n) {

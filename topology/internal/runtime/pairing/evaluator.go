@@ -21,11 +21,16 @@ type Row struct{ Key, Value []byte }
 // Evaluator runs the expressions of a Plan. It belongs to one goroutine.
 type Evaluator struct {
 	Plan
+	// sides evaluates the expressions on one row, and pairs those on both rows. Side 0 is the left
+	// one, and side 1 the right one.
 	sides [2]*expression.Frame
 	pairs *expression.Frame
-	rows  [2]record.Record
-	pair  record.Record
-	seed  maphash.Seed
+	// rows and pair are scratch records for those frames.
+	rows [2]record.Record
+	pair record.Record
+	// seed serves the hashes of strings and the priorities of tree nodes. No checkpoint stores
+	// either.
+	seed maphash.Seed
 }
 
 // NewEvaluator returns the evaluator of p. A nil plan permits any pair.
@@ -72,7 +77,8 @@ func (e *Evaluator) admits(side uint8, r Row) bool {
 	return passesAll(e.RowFilters[side], e.sides[side])
 }
 
-// passesAll counts an error as true, so that the later step reports it.
+// passesAll reports whether all filters are true. It counts an error as true, so that the later
+// step from which the filter comes gets the row and reports the error.
 func passesAll(filters []*expression.Program, frame *expression.Frame) bool {
 	for _, filter := range filters {
 		if v, err := filter.Eval(frame); err == nil && v != row.OfBool(true) {
@@ -85,7 +91,8 @@ func passesAll(filters []*expression.Program, frame *expression.Frame) bool {
 // keyMark precedes each part of a key.
 const keyMark = '='
 
-// AppendKey appends the Key of a row, or nothing if a part is null. Checkpoints store these bytes.
+// AppendKey appends the values of Plan.Key for a row, or nothing if one of them is null.
+// Checkpoints store these bytes.
 func (e *Evaluator) AppendKey(dst []byte, side uint8, r Row) ([]byte, error) {
 	frame, start := e.sides[side], len(dst)
 	frame.Load(e.recordOf(side, r))
@@ -106,7 +113,8 @@ func (e *Evaluator) AppendKey(dst []byte, side uint8, r Row) ([]byte, error) {
 	return dst, nil
 }
 
-// number is the same for equal values. It keeps the order of all values but strings.
+// number maps a value to its place in a span. Equal values get the same number. The numbers keep
+// the order of all values but strings, which are hashed.
 func (e *Evaluator) number(v row.Value) float64 {
 	switch v.Kind() {
 	case row.IsString:
@@ -120,8 +128,9 @@ func (e *Evaluator) number(v row.Value) float64 {
 	return 0 // without a sign
 }
 
-// spanOf returns the span of a row. If a bound fails, the span overlaps all others, so that the join
-// reports the same errors as without an index. A null bound overlaps only such spans.
+// spanOf returns the span of a row for the term t. If the evaluation of a bound fails, the span
+// overlaps all others, so that the join reports the same errors as without an index. A row with a
+// null bound can match nothing, so its span overlaps only the spans of such failures.
 func (e *Evaluator) spanOf(t Term, side uint8, r Row) span {
 	if t.Low[side] == nil {
 		return span{}
@@ -168,6 +177,8 @@ func (e *Evaluator) appendProbes(dst []span, t Term, c *Change) []span {
 	switch {
 	case !t.OneSided:
 		return dst
+	// A right row has changed from one value to another. isPoint is false after an error or a null,
+	// and the general rule below then applies.
 	case e.OnlyCrossings && c.Side == 1 && len(own) == 2 && own[0].isPoint() && own[1].isPoint():
 		return append(dst[:start], span{min(own[0].low, own[1].low), max(own[0].high, own[1].high)})
 	}
@@ -182,7 +193,7 @@ func (e *Evaluator) appendProbes(dst []span, t Term, c *Change) []span {
 	return dst
 }
 
-// ShownKey returns a result of AppendKey for a message, or nil for a null key.
+// ShownKey formats a result of AppendKey for a message. It returns nil for a null key.
 func ShownKey(key []byte) []byte {
 	if len(key) == 0 {
 		return nil

@@ -10,12 +10,13 @@ import "github.com/weirstream/weir/topology/expression"
 // Plan is what the optimizer knows about the pairs of one join. All subtasks share it. Each array has
 // the left side first.
 type Plan struct {
-	// Sides has the scope of each side's rows, in which Terms, Key and RowFilters are compiled.
+	// Sides has the scope of each side's rows, which is the set of names that an expression can
+	// read. Terms, Key and RowFilters are compiled in these scopes.
 	Sides [2]*expression.Scope
 	// Terms are the alternatives of the condition, as in a OR b. Each gives a row one span, and two
 	// rows can only match if their spans overlap for at least one term. Nil permits any pair.
 	Terms []Term
-	// CannotFail is true if join.on has a result for each pair.
+	// CannotFail is true if the condition join.on gives no error for any pair.
 	CannotFail bool
 	// Key has expressions whose values are equal on both sides of each match. A lookup that would
 	// otherwise broadcast its table to all subtasks can store and find the rows by these values.

@@ -2,7 +2,8 @@ package pairing
 
 import "cmp"
 
-// span includes both bounds. low may exceed high, since they come from different comparisons.
+// span is the range of numbers that a row compares in the join's condition. It includes both
+// bounds. low may exceed high, since they come from different comparisons.
 type span struct{ low, high float64 }
 
 func (s span) isPoint() bool { return s.low == s.high }
@@ -12,6 +13,8 @@ func (s span) overlaps(other span) bool { return s.low <= other.high && other.lo
 // node is an interval tree in the form of a treap. It is sorted by low and id. nil is the empty tree.
 type node struct {
 	span
+	// id identifies the row. priority is a hash of id, and no child has a greater one than its
+	// parent.
 	id       string
 	priority uint64
 	// highest is the greatest high in the tree.
@@ -38,7 +41,8 @@ func (n *node) measured() *node {
 	return n
 }
 
-// split returns the nodes before a place, the one at it, and those after it.
+// split divides the tree at the sort key (low, id). It returns the tree before that key, the node
+// with that key or nil, and the tree after it.
 func (n *node) split(low float64, id string) (before, at, after *node) {
 	if n == nil {
 		return nil, nil, nil
@@ -68,7 +72,8 @@ func concat(a, b *node) *node {
 	return b.measured()
 }
 
-// visit calls f for the nodes that overlap s. It reports false once f has.
+// visit calls f for the nodes that overlap s. It stops and returns false as soon as f returns
+// false.
 func (n *node) visit(s span, f func(id string) bool) bool {
 	switch {
 	case n == nil || n.highest < s.low:

@@ -25,7 +25,7 @@ type place struct {
 // items. The bytes of a released item stay valid until its chunk is taken from retired.
 type arena struct {
 	chunks []chunk
-	// unused lists the empty places in chunks. open is the chunk that takes new items.
+	// unused lists the free indexes of chunks. open is the index of the chunk that takes new items.
 	unused []int32
 	open   int32
 	// retired holds up to maxRetired chunks whose items have all left.
@@ -36,6 +36,7 @@ type arena struct {
 
 type chunk struct {
 	bytes []byte
+	// items counts the items in the chunk that are not released.
 	items int
 }
 
@@ -77,6 +78,8 @@ func (a *arena) openChunk(size int) {
 	a.held += int64(cap(a.chunks[a.open].bytes))
 }
 
+// drop frees the index of a chunk whose items have all left. A chunk of the usual size goes to
+// retired, from which Queue.Recycle hands it on for reuse.
 func (a *arena) drop(i int32) {
 	a.held -= int64(cap(a.chunks[i].bytes))
 	if b := a.chunks[i].bytes; cap(b) == chunkBytes && len(a.retired) < maxRetired {
@@ -85,6 +88,7 @@ func (a *arena) drop(i int32) {
 	a.chunks[i], a.unused = chunk{}, append(a.unused, i)
 }
 
+// get returns the sort key and the value of an item, in the memory of its chunk.
 func (a *arena) get(at place) (sort, value []byte) {
 	b := a.chunks[at.chunk].bytes[at.offset:]
 	middle := headerBytes + int(binary.LittleEndian.Uint32(b))
@@ -112,5 +116,6 @@ func (a *arena) release(at place) (sort, value []byte) {
 	return sort, value
 }
 
-// sparse reports whether most of the chunks' memory belongs to released items.
+// sparse reports whether the chunks take more than three times the memory of their items. An
+// allowance of 32 chunks keeps a small queue from being compacted again and again.
 func (a *arena) sparse() bool { return a.held > 3*a.live+32*chunkBytes }

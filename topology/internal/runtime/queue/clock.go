@@ -11,11 +11,12 @@ import "github.com/weirstream/weir/record"
 type Clock struct {
 	// Estimate is the estimated watermark.
 	Estimate int64
-	// Renewed is the latest time at which a record has counted although its own time was far behind
-	// the estimate. With event time, it is the latest time at which a record was queued behind an
-	// earlier offset.
+	// Renewed is the latest time from which a record has kept its key alive although the record's
+	// own time was far behind the estimate. With event time, it is the latest time under which a
+	// record was queued in order to follow an earlier offset. See keyed.Call.NoteRenewed.
 	Renewed int64
-	// Skew is how far apart the clocks of the sources were. Only plan version 1 has set it.
+	// Skew is how far apart the clocks of the sources were, in milliseconds. Only releases with
+	// plan version 1 have set it; see keyed/former_skew.go.
 	Skew int64
 	// Slowest is the last record of the partition whose event times are furthest behind.
 	Slowest Times
@@ -27,7 +28,7 @@ type Times struct {
 	At             record.SourcePartition
 }
 
-// Lag returns how far the event time is behind.
+// Lag returns how many milliseconds the event time is behind the Kafka timestamp.
 func (t Times) Lag() int64 { return t.Written - t.Event }
 
 func (t Times) slower(other Times) Times {
@@ -37,6 +38,8 @@ func (t Times) slower(other Times) Times {
 	return t
 }
 
+// later combines two clocks: it has the greater of each number, and the Slowest with the greater
+// lag.
 func (c Clock) later(other Clock) Clock {
 	return Clock{
 		Estimate: max(c.Estimate, other.Estimate), Renewed: max(c.Renewed, other.Renewed), Skew: max(c.Skew, other.Skew),

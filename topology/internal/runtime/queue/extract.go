@@ -5,7 +5,8 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// extractor is a regrouper that omits the clocks and some items.
+// extractor copies selected items of a stored queue into a new one during a restore. It leaves out
+// the clocks. Like the regrouper of table.go, it writes the items to inboxes.
 type extractor struct {
 	regrouper
 	pick func(Item) ([]byte, error)
@@ -27,6 +28,7 @@ func (x *extractor) Add(e verb.Entry, emit func(verb.Entry) error) error {
 		return err
 	}
 	if len(items) == 0 {
+		// The entry is a summary or an inner node of a tree.
 		return x.regrouper.Add(e, emit)
 	}
 

@@ -10,8 +10,9 @@ import (
 	"github.com/weirstream/weir/topology/internal/runtime/btree"
 )
 
-// Item is an element of a queue. The items of a record key leave the queue in the order of their
-// times and then of their Order. An item replaces one that equals it in these three.
+// Item is an element of a queue. Besides its time and its record key it has an order, a byte string
+// that the caller chooses to break ties. The items of a record key leave the queue by time and then
+// by order. An item replaces one with the same time, key and order.
 type Item struct {
 	Time  int64
 	Group record.KeyGroup
@@ -36,6 +37,8 @@ func (it *Item) SetOrder(order []byte) {
 
 func (it *Item) size() int64 { return int64(len(it.sort) + len(it.Value)) }
 
+// itemOf returns the item in an entry of a tree, after it has checked the sort key. The item shares
+// the memory of e.
 func itemOf(group record.KeyGroup, e btree.Entry) (Item, error) {
 	if len(e.Key) < timeSize {
 		return Item{}, btree.ErrCorrupt
@@ -74,11 +77,12 @@ const (
 type summary struct {
 	// inbox is the number of leaves in the inbox, and bytes is the size of all stored items.
 	inbox, bytes uint64
-	// sequence is above every number from Queue.Sequence that the stored items contain.
+	// sequence is at least every number from Queue.Sequence that the stored items contain.
 	sequence uint64
 	clock    Clock
 }
 
+// encode returns the stored form. It leaves out the trailing groups of fields that are zero.
 func (s summary) encode() []byte {
 	b := binary.AppendUvarint(binary.AppendUvarint(binary.AppendUvarint(nil, s.inbox), s.bytes), s.sequence)
 	if s.clock == (Clock{}) {
@@ -98,6 +102,7 @@ func (s summary) encode() []byte {
 	return b
 }
 
+// decodeSummary reads what summary.encode has written.
 func decodeSummary(stored []byte) (s summary, err error) {
 	var estimate, renewed, skew, event, written, source, partition uint64
 	for _, field := range []*uint64{

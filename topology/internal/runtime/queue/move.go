@@ -54,8 +54,9 @@ func (q *Queue) MoveToFront(
 	return rest, q.readHeads()
 }
 
-// Visit passes the items after record.Beginning that selects reports true for to visit. The items of a
-// key come in their order. Visit reads the whole queue.
+// Visit calls visit for each item whose time is after record.Beginning, and for whose order selects
+// reports true. The items of a key come in the order in which they would leave. Visit reads the
+// whole queue, and removes nothing.
 func (q *Queue) Visit(selects func(order []byte) bool, visit func(Item) error) error {
 	groups, err := q.storeAll()
 	for i := 0; i < len(groups) && err == nil; i++ {

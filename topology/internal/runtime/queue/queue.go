@@ -39,17 +39,19 @@ type Queue struct {
 	// memory holds the items that are not in the state. heads holds the first item of each tree,
 	// without its value.
 	memory, heads sorter
-	// limit bounds the items in memory, apart from one leaf for each key group. They may keep three
-	// times as much memory alive.
+	// limit bounds the bytes of the items in memory, apart from one leaf for each key group. The
+	// chunks that hold the items may take three times as much; see arena.sparse.
 	limit int64
 	// summaries are those of the key groups with stored items, and dirty marks the changed ones.
 	summaries map[record.KeyGroup]summary
 	dirty     map[record.KeyGroup]bool
-	// clocks is nil, or has an element for each of the groups.
+	// clocks is indexed by key group, and nil until a clock is set. groups is the number of key
+	// groups in the job.
 	clocks []Clock
 	groups int
 	// inboxes lists the key groups whose inbox is not empty.
-	inboxes  []record.KeyGroup
+	inboxes []record.KeyGroup
+	// sequence is the last number that Sequence has returned, or the greatest restored one.
 	sequence uint64
 	// bytes is the size of all items.
 	bytes int64
@@ -78,6 +80,8 @@ func Open(ctx *verb.Context, name string) (*Queue, error) {
 	return q, nil
 }
 
+// restore reads the summary of a key group and the head of its tree. A key group without a summary
+// has no items.
 func (q *Queue) restore(ctx *verb.Context, group record.KeyGroup) error {
 	stored, found, err := q.table.Get(group, []byte{summaryKey})
 	if err != nil || !found {
@@ -87,8 +91,10 @@ func (q *Queue) restore(ctx *verb.Context, group record.KeyGroup) error {
 	if err != nil {
 		return err
 	}
+	// With event time, a stored estimate far ahead of the wall clock is taken to be wrong, and the
+	// clock is not restored. The sources recover from such a watermark too.
 	if !ctx.Timed || s.clock.Estimate == 0 || s.clock.Estimate <= ctx.Now().UnixMilli()+record.FarFuture {
-		q.raiseClock(group, s.clock) // the sources heal a watermark in the far future
+		q.raiseClock(group, s.clock)
 	}
 	q.summaries[group], q.bytes, q.sequence = s, q.bytes+int64(s.bytes), max(q.sequence, s.sequence)
 	if s.inbox > 0 {
@@ -116,7 +122,8 @@ func (q *Queue) readHead(group record.KeyGroup) error {
 // its key group is empty.
 func (q *Queue) Bytes() int64 { return q.bytes }
 
-// Sequence returns a number that is greater than those in the stored items, and than those before.
+// Sequence returns a number for the caller to put into the order of an item. It is greater than all
+// such numbers in the stored items, and than all earlier results.
 func (q *Queue) Sequence() uint64 {
 	q.sequence++
 	return q.sequence
@@ -129,6 +136,8 @@ func (q *Queue) Push(time int64, group record.KeyGroup, key, order, value []byte
 
 // PushParts adds an item whose value consists of head and tail. It copies all its arguments.
 func (q *Queue) PushParts(time int64, group record.KeyGroup, key, order, head, tail []byte) error {
+	// The sort key is written straight into the arena. lengthSize is the size of the uvarint with
+	// the length of key.
 	lengthSize := (bits.Len(uint(len(key))|1) + 6) / 7
 	sortSize, valueSize := timeSize+lengthSize+len(key)+len(order), len(head)+len(tail)
 	at, b := q.memory.reserve(sortSize, valueSize)
@@ -213,7 +222,7 @@ func (q *Queue) loadFirst() (err error) {
 	return err
 }
 
-// loadLeaf moves the leaf with the first stored item to memory.
+// loadLeaf moves the leaf with the first stored item to memory, and reads the new head of its tree.
 func (q *Queue) loadLeaf() error {
 	var head Item
 	q.heads.pop(&head)
@@ -222,7 +231,9 @@ func (q *Queue) loadLeaf() error {
 	if err == nil {
 		err = cmp.Or(q.load(group, entries), q.readHead(group))
 	}
-	if s := q.summaries[group]; err == nil && q.heads.len() == heads { // what is left was counted twice
+	// If readHead has added no head, the tree is empty. Any bytes left in the summary are those of
+	// items that were replaced, and so counted twice.
+	if s := q.summaries[group]; err == nil && q.heads.len() == heads {
 		q.bytes -= int64(s.bytes)
 		q.summaries[group] = summary{}
 	}
@@ -247,6 +258,8 @@ func (q *Queue) Pop() (*Item, error) {
 	if err := q.loadFirst(); err != nil {
 		return nil, err
 	}
+	// Memory can have several items with the same time, key and order, as when a timer was set
+	// twice. They leave as one.
 	for repeated := true; repeated; {
 		repeated = q.memory.pop(&q.popped)
 		q.bytes -= q.popped.size()
@@ -268,7 +281,9 @@ func (q *Queue) Recycle(b *record.Batch) {
 // Flush moves all items to the state. It must be called before the state is frozen.
 func (q *Queue) Flush() error { return q.flush(record.NoTime) }
 
-// flush moves the items from a time on to the state.
+// flush moves the items whose time is at least from to the trees, and stores the changed summaries.
+// A moved item may become the first of its tree, so the heads are taken out and put back
+// afterwards.
 func (q *Queue) flush(from int64) error {
 	if q.memory.len() == 0 {
 		return q.storeSummaries()
@@ -297,7 +312,8 @@ func (q *Queue) flush(from int64) error {
 	return q.storeSummaries()
 }
 
-// gather appends the entries for the sorted items of one key group.
+// gather appends the tree entries for the sorted items of one key group, and adds their size to its
+// summary. Of several items with the same time, key and order, it keeps one.
 func (q *Queue) gather(entries []btree.Entry, items []Item) []btree.Entry {
 	group := items[0].Group
 	s := q.summaries[group]
@@ -313,6 +329,8 @@ func (q *Queue) gather(entries []btree.Entry, items []Item) []btree.Entry {
 	return entries
 }
 
+// storeSummaries writes the summaries of the dirty key groups. A key group without stored items
+// keeps only its clock, and has no summary if that is zero too.
 func (q *Queue) storeSummaries() (err error) {
 	for group := range q.dirty {
 		s := q.summaries[group]

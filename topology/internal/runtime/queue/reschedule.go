@@ -8,7 +8,8 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// rescheduler is a regrouper that changes items.
+// rescheduler edits the items of a stored queue during a restore. A new time changes the place of
+// an item in its tree, so the items go to inboxes, as with the regrouper of table.go.
 type rescheduler struct {
 	regrouper
 	edit func(*Item) error
@@ -27,6 +28,7 @@ func (r *rescheduler) Add(e verb.Entry, emit func(verb.Entry) error) error {
 		return err
 	}
 	if len(items) == 0 {
+		// The entry is a summary or an inner node of a tree.
 		return r.regrouper.Add(e, emit)
 	}
 
@@ -35,6 +37,7 @@ func (r *rescheduler) Add(e verb.Entry, emit func(verb.Entry) error) error {
 		if err := r.edit(it); err != nil {
 			return err
 		}
+		// The sort key begins with the time, which edit may have changed.
 		it.sort = append(record.AppendTime(nil, it.Time), it.sort[timeSize:]...)
 	}
 	slices.SortFunc(items, func(a, b Item) int { return bytes.Compare(a.sort, b.sort) })

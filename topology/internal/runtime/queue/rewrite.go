@@ -15,8 +15,10 @@ import (
 // group without a summary. A size that is too small would thus lose items. Entries arrive in any
 // order, so the Rewriter holds the summaries back until it knows the new sizes.
 type Rewriter struct {
-	table     string
-	rewrite   func(Item) ([]byte, error)
+	table   string
+	rewrite func(Item) ([]byte, error)
+	// summaries are those that were held back, and sizes has the bytes of each key group's new
+	// items.
 	summaries map[record.KeyGroup]summary
 	sizes     map[record.KeyGroup]uint64
 }

@@ -72,7 +72,8 @@ func (a *arena) sortTies(slots []slot) {
 	}
 }
 
-// sortFew sorts slots of one time.
+// sortFew is an insertion sort for slots of one time. It compares the key groups itself, which
+// saves most calls of compare.
 func (a *arena) sortFew(slots []slot) {
 	for i := 1; i < len(slots); i++ {
 		s, j := slots[i], i

@@ -18,6 +18,7 @@ type sorter struct {
 	// run is sorted. The slots before the index read have left.
 	run  []slot
 	read int
+	// late is that heap. The name has nothing to do with late records.
 	late heap
 }
 
@@ -43,7 +44,7 @@ func (m *sorter) next() int64 {
 	return next
 }
 
-// push adds a copy of it.
+// push adds a copy of an item.
 func (m *sorter) push(it Item) {
 	at, b := m.reserve(len(it.sort), len(it.Value))
 	copy(b[copy(b, it.sort):], it.Value)
@@ -59,6 +60,7 @@ func (m *sorter) reserve(sortSize, valueSize int) (place, []byte) {
 	return m.arena.reserve(sortSize, valueSize)
 }
 
+// add puts a slot into the wheel, the run or the heap, as the comment of sorter describes.
 func (m *sorter) add(s slot) {
 	switch {
 	case !m.wheel.reached(s.time):
@@ -78,8 +80,8 @@ func (m *sorter) trimRun() {
 	}
 }
 
-// extend moves items up to the time last from the wheel to the run, until count items are sorted.
-// The items of one time move together.
+// extend moves items whose time is at most last from the wheel to the run, until count items are
+// sorted. The items of one time move together.
 func (m *sorter) extend(last int64, count int) {
 	m.trimRun()
 	from := len(m.run)
@@ -115,14 +117,14 @@ func (m *sorter) item(s slot) (it Item) {
 	return it
 }
 
-// view sets it to the item of s. That is much cheaper than a copy of a new Item.
+// view sets *it to the item of s. That is much cheaper than a copy of a new Item.
 func (m *sorter) view(it *Item, s slot) {
 	it.Time, it.Group = s.time, s.group
 	it.sort, it.Value = m.arena.get(s.at)
 }
 
-// pop moves the first item of a sorter that is not empty to it. It reports whether the next item
-// equals that one.
+// pop removes the first item of a sorter that is not empty, and stores it in *it. repeated is true
+// if the next item has the same time, key and order.
 func (m *sorter) pop(it *Item) (repeated bool) {
 	s, late := m.front()
 	if late {
@@ -130,6 +132,7 @@ func (m *sorter) pop(it *Item) (repeated bool) {
 	} else {
 		m.read++
 	}
+	// An equal item cannot be in the wheel, which has only later times.
 	if m.sorted() > 0 {
 		next, _ := m.front()
 		repeated = s.lead == next.lead && s.time == next.time && m.arena.compare(s, next) == 0

@@ -31,6 +31,8 @@ func ShownTable(name string, render func(*Item) ([]byte, error)) verb.TableSpec 
 	return t
 }
 
+// parts splits a stored leaf into its items, so that "weir state" can show each under its own
+// record key.
 func parts(e verb.Entry, render func(*Item) ([]byte, error)) ([]verb.Part, error) {
 	items, err := Items(e)
 	if err != nil {
@@ -47,7 +49,8 @@ func parts(e verb.Entry, render func(*Item) ([]byte, error)) ([]verb.Part, error
 	return list, nil
 }
 
-// Items returns the items in a stored entry of a queue's table.
+// Items returns the items in a stored entry of a queue's table. A summary and an inner node of a
+// tree have none.
 func Items(e verb.Entry) ([]Item, error) {
 	if len(e.Key) == 0 || e.Key[0] == summaryKey {
 		return nil, nil
@@ -67,8 +70,10 @@ type regrouper struct {
 	table     string
 	groups    int
 	summaries map[record.KeyGroup]summary
-	sequence  uint64
-	clock     Clock
+	// sequence and clock combine those of all old key groups. A new key group can get keys from any
+	// of them, so it gets the combined values.
+	sequence uint64
+	clock    Clock
 }
 
 // Add implements verb.Regrouper.
@@ -86,7 +91,8 @@ func (r *regrouper) Add(e verb.Entry, emit func(verb.Entry) error) error {
 	return r.divide(items, emit)
 }
 
-// divide emits the items of one leaf.
+// divide splits the items of one leaf by their new key groups, and emits a leaf for the inbox of
+// each.
 func (r *regrouper) divide(items []Item, emit func(verb.Entry) error) error {
 	leaves := map[record.KeyGroup][]btree.Entry{}
 	for i := range items {
@@ -110,7 +116,8 @@ func (r *regrouper) divide(items []Item, emit func(verb.Entry) error) error {
 	return nil
 }
 
-// Finish implements verb.Regrouper.
+// Finish implements verb.Regrouper. It emits the summaries of the new key groups. A key group
+// without items gets one only if there is a clock to keep.
 func (r *regrouper) Finish(emit func(verb.Entry) error) error {
 	for group := range record.KeyGroup(r.groups) {
 		s, hasItems := r.summaries[group]

@@ -1,5 +1,8 @@
 package queue
 
+// This file lets an operator see the next items before it pops them, so that it can prefetch the
+// state of their keys. sorter.go explains the wheel and the run.
+
 // One call of Prepare sorts about preparedItems items, and loads about preparedBytes from the state.
 const preparedItems, preparedBytes = 1024, 1 << 20
 
@@ -12,6 +15,8 @@ func (q *Queue) Prepare(limit int64) (int, error) {
 		if end := min(limit, q.heads.next()); m.next() < end {
 			m.extend(end-1, preparedItems)
 		}
+		// Load no further leaf if enough items are sorted, no stored item is before limit, or this
+		// call has used up its memory.
 		if m.sorted() >= preparedItems || q.heads.next() >= limit || m.size() >= most {
 			m.extend(min(limit-1, q.heads.next()), preparedItems)
 			break

@@ -22,7 +22,7 @@ const (
 // When the position reaches a bucket, the slots of the bucket move to lower levels. A slot that waits
 // for four seconds moves at most twice.
 type wheel struct {
-	// position is the last time that has left the wheel, as unsigned returns it.
+	// position is the last time that has left the wheel, converted by the function unsigned.
 	position uint64
 	// first is the least time in a wheel that is not empty.
 	first int64
@@ -30,17 +30,20 @@ type wheel struct {
 	// occupied has a bit for each bucket with slots. The buckets of a level are allocated on first use.
 	occupied [levels]uint64
 	buckets  [levels]*[1 << digitBits]bucket
-	spare    *block
+	// spare is the list of free blocks.
+	spare *block
 }
 
 // bucket is a list of slots in their order of arrival.
 type bucket struct {
 	head, tail *block
-	first      int64
+	// first is the least time in the bucket.
+	first int64
 	// used repeats tail.used, so that adding a slot does not wait for the memory of the block.
 	used int
 }
 
+// block is a piece of the list of a bucket. used counts its filled slots.
 type block struct {
 	next  *block
 	used  int

@@ -9,7 +9,9 @@ import (
 
 // Writer makes the entries of a queue during a restore. The table must get no other entries.
 type Writer struct {
-	table   string
+	table string
+	// inboxes puts each item into the inbox of its key group, from which the restored queue takes
+	// it.
 	inboxes verb.Regrouper
 	emit    func(verb.Entry) error
 }
@@ -19,7 +21,8 @@ func NewWriter(table string, groups int, emit func(verb.Entry) error) *Writer {
 	return &Writer{table, Table(table).Regroup(groups), emit}
 }
 
-// Push adds an item without a value.
+// Push adds an item without a value. at is its time. The item is wrapped in a stored leaf, because
+// that is the input which the Regrouper takes.
 func (w *Writer) Push(at int64, key, order []byte) error {
 	item := btree.Entry{Key: append(sized.Append(record.AppendTime(nil, at), key), order...)}
 	leaf := verb.Entry{Key: inboxKey(0), Value: btree.AppendLeaf(nil, []btree.Entry{item})}

@@ -7,7 +7,9 @@
 // removes an event only together with its effects. So a checkpoint may be taken at any moment, and
 // the results on event time are those of a run without retries.
 //
-// The events are only in the state. The description of each held key is also in memory.
+// An event is a record or a wake-up, which is a timer that has become due; see package managed. The
+// events are only in the state. The head of each held key, which has its counters and the time of
+// its next try, is also in memory.
 package retry
 
 import (
@@ -22,7 +24,7 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// maxReason limits the stored reason of a retry.
+// maxReason limits the length of the stored reason of a retry.
 const maxReason = 200
 
 // Key is a held key.
@@ -32,6 +34,7 @@ type Key struct {
 	Lent int
 
 	head
+	// name is the record key.
 	name  []byte
 	group record.KeyGroup
 	// index is the position in Keys.byHold.
@@ -57,6 +60,8 @@ type Keys struct {
 	heads, events verb.Table
 	schedule      *schedule
 
+	// byName and byHold both have all held keys: by record key, and by the time to which each holds
+	// the watermark back.
 	byName map[string]*Key
 	byHold holdHeap
 	// changed has the keys whose head differs from the stored one.
@@ -90,7 +95,7 @@ func Open(ctx *verb.Context, policy *Policy) (ks *Keys, err error) {
 	}
 
 	for _, k := range ks.byHold {
-		// The pipeline may have a shorter schedule now.
+		// An edit may have shortened the pauses, and no key waits longer than its new pause.
 		if latest := ks.monitor.Now() + policy.pause(k.tries); latest < k.next {
 			k.next, ks.changed[k] = latest, true
 		}
@@ -101,6 +106,8 @@ func Open(ctx *verb.Context, policy *Policy) (ks *Keys, err error) {
 	return ks, nil
 }
 
+// restore loads the head of a key that the restored schedule names. The schedule may have outdated
+// items, so the key may no longer be held, or may have been loaded already.
 func (ks *Keys) restore(group record.KeyGroup, name []byte) error {
 	stored, found, err := ks.heads.Get(group, name)
 	if err != nil || !found || ks.Find(name) != nil {
@@ -122,7 +129,8 @@ func (ks *Keys) add(group record.KeyGroup, name []byte, h head) *Key {
 	return k
 }
 
-// count changes the totals. A run that cannot wait, such as a test, has no limit.
+// count adds to the monitor's totals of waiting events and bytes, and marks the operator as full
+// once a total reaches its limit. A run that cannot wait, such as a test, has no limit.
 func (ks *Keys) count(events, size int64) {
 	m := ks.monitor
 	events, size = m.Events.Add(events), m.Bytes.Add(size)
@@ -176,6 +184,8 @@ func (ks *Keys) Handled(k *Key, at int64) {
 	ks.reach(k, at)
 }
 
+// reach notes that an event of k with the time at was tried, so that the watermark may advance to
+// that time.
 func (ks *Keys) reach(k *Key, at int64) {
 	k.hold = max(k.hold, at)
 	heap.Fix(&ks.byHold, k.index)
@@ -231,6 +241,7 @@ func (ks *Keys) Pop(k *Key) error {
 	return ks.remove(k)
 }
 
+// remove ends the hold of a key that has no event left.
 func (ks *Keys) remove(k *Key) error {
 	delete(ks.byName, string(k.name))
 	delete(ks.changed, k)

@@ -7,7 +7,9 @@ import (
 )
 
 const (
-	maxPauses                 = 100
+	// maxPauses limits the length of retry.after.
+	maxPauses = 100
+	// These are the default and the greatest value of retry.max_waiting.
 	defaultEvents, mostEvents = 100_000, 1_000_000
 	// maxBytes limits the waiting events of one operator in one subtask.
 	maxBytes = 256 << 20
@@ -66,7 +68,8 @@ func ParsePolicy(c *verb.Compiler) *Policy {
 	return p
 }
 
-// pause returns the wait after a number of failed tries, which may come from a longer schedule.
+// pause returns the milliseconds to wait after a number of failed tries. A restored key may have
+// had more tries than an edited policy has pauses, and then gets the last pause.
 func (p *Policy) pause(tries int64) int64 {
 	if tries == 0 {
 		return 0

@@ -17,8 +17,9 @@ import (
 // also bounds how long the timer of an attempt outlives that attempt.
 const maxSleep = 10_000
 
-// schedule orders the held keys by their next try. A table cannot be scanned, so the queue also tells
-// a restore which keys are held. It may have outdated items besides.
+// schedule orders the held keys by their next try. A table cannot be scanned, so the queue also
+// tells a restore which keys are held. The queue cannot remove an item early, so it may have
+// outdated items too.
 type schedule struct {
 	queue   *queue.Queue
 	monitor *keyretry.Monitor
@@ -30,9 +31,11 @@ type schedule struct {
 	// timer wakes the subtask. verb.Progress.Alarm cannot do that, because the subtask does not advance
 	// an operator that is full.
 	timer *time.Timer
+	// armed is true while the timer runs. The timer's goroutine clears it.
 	armed atomic.Bool
 }
 
+// openSchedule restores the queue, and creates the timer in a stopped state. arm starts it.
 func openSchedule(ctx *verb.Context, monitor *keyretry.Monitor) (*schedule, error) {
 	q, err := queue.Open(ctx, scheduleTable)
 	if err != nil {
@@ -107,13 +110,15 @@ func (s *schedule) next(find func([]byte) *Key) (*Key, error) {
 	return k, nil
 }
 
+// resume lets next return k again, unless k has been postponed or removed since next returned it.
 func (s *schedule) resume(k *Key) {
 	if s.released[k] {
 		s.ready = append(s.ready, k)
 	}
 }
 
-// arm sets the timer for the first item of the queue.
+// arm sets the timer for the first item of the queue, and publishes the time of that item in the
+// monitor. It leaves a running timer alone if that time has not changed.
 func (s *schedule) arm() {
 	next := s.queue.Next()
 	moved := s.monitor.Next.Swap(next) != next
@@ -125,7 +130,8 @@ func (s *schedule) arm() {
 	s.timer.Reset(time.Duration(min(next-s.monitor.Now(), maxSleep)) * time.Millisecond)
 }
 
-// flush stores an item for every held key.
+// flush stores an item for every held key, so that a restore finds them all. The released keys have
+// left the queue, and are therefore pushed again.
 func (s *schedule) flush() error {
 	for k := range s.released {
 		if err := s.push(k); err != nil {

@@ -43,6 +43,8 @@ func (h *head) appendTo(dst []byte) []byte {
 	return append(dst, h.reason...)
 }
 
+// decodeHead reads what head.appendTo has written. A held key has at least one event, so a head
+// with an empty range is corrupt.
 func decodeHead(stored []byte) (h head, err error) {
 	for _, number := range h.numbers() {
 		value, size := binary.Varint(stored)
@@ -59,6 +61,7 @@ func decodeHead(stored []byte) (h head, err error) {
 	return h, nil
 }
 
+// eventKey returns the key in eventTable for an event of the record key name.
 func eventKey(name []byte, sequence int64) []byte {
 	return binary.BigEndian.AppendUint64(verb.AppendKey(nil, name, nil), uint64(sequence))
 }
@@ -105,7 +108,8 @@ func renderHead(e verb.Entry, _ verb.GroupValues) (verb.Rendered, error) {
 	return verb.Rendered{JSON: fmt.Appendf(nil, members, h.end-h.first, h.tries, eventtime.Format(h.next), reason)}, nil
 }
 
-// Rewrite returns the new value of an entry of any table. It changes only waiting events.
+// Rewrite returns the new value of an entry of any table. It applies f to the record of a waiting
+// event, which follows the stored origin, and leaves all other entries unchanged.
 func Rewrite(e verb.Entry, f keyed.Rewrite) ([]byte, error) {
 	if e.Table != eventTable {
 		return e.Value, nil

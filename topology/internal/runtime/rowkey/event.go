@@ -36,13 +36,16 @@ const (
 // travels from the decoder to the stored rows as the last header of the record.
 type Event struct {
 	Kind Kind
-	// KafkaKey is a hash of the Kafka key. It is 0 if that key is the bare value of the primary key.
+	// KafkaKey is a hash of the Kafka key. It is 0 if that key is the bare value of the primary
+	// key.
 	KafkaKey uint64
 	// Written is the Kafka timestamp.
 	Written int64
 }
 
 const (
+	// The value of the header is record.InternalPrefix, Kind (1 byte), KafkaKey (8 bytes) and
+	// Written (8 bytes). The prefix tells it from a user's header of the same name.
 	headerName = "event.1"
 	headerSize = len(record.InternalPrefix) + 1 + 8 + 8
 )

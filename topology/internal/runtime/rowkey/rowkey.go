@@ -36,6 +36,7 @@ func (c Columns) Append(dst []byte, values [][]byte) ([]byte, error) {
 	}
 	dst = logical.CloseWith(dst, '}')
 
+	// The canonical form is appended after the draft of the object, and then moved over it.
 	end := len(dst)
 	dst, err := appendText(dst, dst[start:end])
 	if err != nil {
@@ -75,12 +76,14 @@ func (c Columns) Identifies(key, object []byte) bool {
 	c.Find(object, inRow)
 
 	if len(c) == 1 {
+		// The key of one column is the bare text of its value.
 		inKey[0] = lazyjson.AppendQuoted(nil, key)
 	} else if c.Find(key, inKey) > 0 {
 		return false
 	}
 
 	for i := range c {
+		// The key must have each column, with the value that the row has for it.
 		if inKey[i] == nil || inRow[i] != nil && !Same(inKey[i], inRow[i]) {
 			return false
 		}
@@ -103,7 +106,9 @@ func Same(inKey, inRow []byte) bool {
 // sameTime reports whether a key and a row spell the same time. The row has it as text. The key has
 // text too, or a number of days, milliseconds, microseconds or nanoseconds since 1970.
 func sameTime(inKey, inRow string) bool {
-	if inRow == logical.Infinity || inRow == logical.NegativeInfinity { // a key has a remote time
+	// Debezium writes an infinite time as some very distant time, which the row shows as a word.
+	// Any key is accepted for it.
+	if inRow == logical.Infinity || inRow == logical.NegativeInfinity {
 		return true
 	}
 

@@ -22,7 +22,8 @@ type Unchanged struct {
 
 const unchangedHeader = "unchanged.1"
 
-// AttachUnchanged adds a header with the columns to r, in the memory of b.
+// AttachUnchanged adds a header with the columns to r, in the memory of b. Its value is
+// record.InternalPrefix, and for each column a byte for Needed and the name after its length.
 func AttachUnchanged(b *record.Batch, r *record.Record, columns []Unchanged) {
 	value := []byte(record.InternalPrefix)
 	for _, c := range columns {
@@ -37,7 +38,8 @@ func AttachUnchanged(b *record.Batch, r *record.Record, columns []Unchanged) {
 	r.Headers = append(slices.Clip(r.Headers), header)
 }
 
-// DetachUnchanged removes that header from r, and returns its columns. Call Detach first.
+// DetachUnchanged removes the header of AttachUnchanged from r, and returns its columns. It returns
+// nil if the last header of r is another one, so the caller must call Detach first.
 func DetachUnchanged(r *record.Record) (columns []Unchanged) {
 	last := len(r.Headers) - 1
 	if last < 0 || string(r.Headers[last].Key) != unchangedHeader || !r.Headers[last].Internal() {

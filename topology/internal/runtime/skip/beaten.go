@@ -25,6 +25,7 @@ type Beaten struct {
 	// Value is an integer or a decimal. With Least, the lower value is the better one.
 	Value *expression.Program
 	Least bool
+	// Group has the expressions whose values are equal for the rows that compete.
 	Group []*expression.Program
 	Windows
 }
@@ -68,7 +69,8 @@ type contest struct {
 	key  []byte
 }
 
-// Apply implements step.Func.
+// Apply implements step.Func. It reports whether r is kept. A row that equals the best value is
+// kept, because it may win too.
 func (c *contest) Apply(_ *record.Batch, r *record.Record) (bool, error) {
 	if mustPass(r) {
 		return true, nil
@@ -95,7 +97,8 @@ func (c *contest) beats(a, b row.Value) bool {
 	return a.Order(b) > 0
 }
 
-// read sets c.key, and returns the value of r if it has one.
+// read sets c.key to the window and the group of r, and returns the value of r. It returns false if
+// an expression fails, or if the value is neither an integer nor a decimal, such as null.
 func (c *contest) read(r *record.Record, window int64) (row.Value, bool) {
 	c.frame.Load(r)
 	c.key = binary.AppendVarint(c.key[:0], window)
@@ -116,6 +119,8 @@ func (c *contest) read(r *record.Record, window int64) (row.Value, bool) {
 	return v, err == nil && (v.Kind() == row.IsInt || v.Kind() == row.IsDecimal)
 }
 
+// remember stores v as the best value for c.key. At the memory limit it first forgets all values,
+// which only lets more rows pass.
 func (c *contest) remember(v row.Value) {
 	if c.size >= maxBytes {
 		clear(c.best)

@@ -32,11 +32,13 @@ func (u ChangesUnless) New(f *expression.Frame) step.Func {
 		if err != nil {
 			return false, err
 		}
+		// A final change declares that a row can no longer change. It has that row on both sides.
 		if change.IsFinal(r.Value) {
 			return !fails(before), nil
 		}
 
 		switch failed, failsNow := fails(before), fails(after); {
+		// No row is left on either side of the change.
 		case failed && (failsNow || after == nil), failsNow && before == nil:
 			return false, nil
 		case failed:

@@ -13,15 +13,16 @@ import (
 // Version is the value of Rows.Version that this binary reads and writes.
 const Version = 1
 
-// Rows identifies the rows that a join does not store. Checkpoints store it as JSON. It has one of the
-// members after Side.
+// Rows identifies the rows that a join does not store. Checkpoints store it as JSON. One of Unless,
+// Best, Copies, Pairs and Updates is set.
 type Rows struct {
 	Version int `json:"version"`
 	// Side is left or right.
 	Side string `json:"side"`
 	// Unless is the condition that the rows fail, in the canonical form that sql("...") stores.
 	Unless string `json:"unless,omitempty"`
-	Best   *Best  `json:"best,omitempty"`
+	// Best describes the rows that the test Beaten drops.
+	Best *Best `json:"best,omitempty"`
 	// Copies describes a lookup that would otherwise copy its whole table to each subtask. It lists the
 	// equalities of the condition by which the lookup stores each row under a key instead. It is a
 	// pointer, so that Rows stays comparable.
@@ -43,7 +44,8 @@ func (r *Rows) OfInput() bool { return r.Unless != "" || r.Best != nil }
 
 // Best identifies the rows that are dropped because their window and group have a better value.
 type Best struct {
-	// Function is max or min.
+	// Function is max or min, and Field is its argument. The rows that agree in Group compete
+	// within each of Windows.
 	Function string   `json:"function"`
 	Field    string   `json:"field"`
 	Group    []string `json:"group,omitempty"`

@@ -16,13 +16,15 @@ type Test interface {
 	New(f *expression.Frame) step.Func
 }
 
-// mustPass reports whether r is a tombstone, or may have to be reported as late.
+// mustPass reports whether r must not be dropped, because it is a tombstone or may have to be
+// reported as late. A record that was behind the watermark is due after its event time.
 func mustPass(r *record.Record) bool { return r.Value == nil || r.Due() > r.Timestamp }
 
 // Unless drops the rows for which a condition is false or null.
 type Unless struct{ Condition *expression.Program }
 
-// New implements Test. The step from which the condition comes reports its errors.
+// New implements Test. A row for which the condition gives an error is kept. The condition is a
+// copy of one in a later step, which then reports the error.
 func (u Unless) New(f *expression.Frame) step.Func {
 	return verb.Func(func(_ *record.Batch, r *record.Record) (bool, error) {
 		if mustPass(r) {

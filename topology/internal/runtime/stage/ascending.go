@@ -17,23 +17,30 @@ type lastChange struct {
 }
 
 // ascend sets the due time of the change that r causes, so that it is not before that of the row's
-// previous change.
+// previous change. It does nothing for a record that is due before all event times, such as a
+// preloaded row.
 func (h *rows) ascend(c *keyed.Call, r *record.Record, s *storedRow) {
 	if !h.ascends || c.Time < record.MinTime {
 		return
 	}
-	if c.Carried() { // so are the earlier changes that still wait
+	// The record has its time from a clock that an edit has replaced, and so have the earlier
+	// changes that still wait. Such a time must not delay later changes; see keyed/carried.go.
+	if c.Carried() {
 		s.changed = lastChange{}
 		return
 	}
 
 	due := r.Due()
-	if h.ofSource && s.changed.known { // only the first row of a key is record.Initial
+	// The initial rows of a source without event time are due at record.Initial. That holds only
+	// for the first row of a key, so a further one gets the time of the call.
+	if h.ofSource && s.changed.known {
 		due = c.Time
 	}
 	switch {
 	case s.changed.known:
 		due = max(due, s.changed.due)
+	// No earlier change is known, but one may have been forgotten. The estimated watermark, if
+	// there is one, stands in for its time.
 	case due != record.Initial:
 		due = max(due, c.Estimate())
 	}
@@ -42,7 +49,8 @@ func (h *rows) ascend(c *keyed.Call, r *record.Record, s *storedRow) {
 	c.SetDue(due)
 }
 
-// remove deletes the entry of a key without a row, or keeps it until no earlier change can come.
+// remove deletes the entry of a key without a row. It keeps the entry until keptUntil if the table
+// still needs it: to reject an older change by its offset, or to keep the due times ascending.
 func (h *rows) remove(c *keyed.Call, s *storedRow) error {
 	if !h.byOffset && (!h.ascends || !s.changed.known) {
 		return h.table.Delete(c.Group, c.Key)

@@ -38,7 +38,9 @@ func Assemble(stage verb.Operator, a Assembler) {
 	}
 }
 
-// assemble handles a piece of a row.
+// assemble gives a piece to the assembler, and emits a change for each new row that results. It
+// then stores the last row and the parts, unless both are unchanged. A key without parts has no
+// row, and keeps its entry only while a backfill has yet to scan it.
 func (h *rows) assemble(c *keyed.Call, r *record.Record) error {
 	s, err := h.load(c.Group, c.Key)
 	if err == nil {
@@ -73,7 +75,8 @@ func (h *rows) assemble(c *keyed.Call, r *record.Record) error {
 	return h.save(c, &s)
 }
 
-// Barrier implements verb.Operator.
+// Barrier implements verb.Operator. Once the keyed operator has finished, it stores the parts that
+// the assembler has only in memory, so that the checkpoint has them.
 func (o *rowsOperator) Barrier(id record.CheckpointID, b *record.Batch) (more bool, err error) {
 	more, err = o.Operator.Barrier(id, b)
 	if more || err != nil || o.handler.assembler == nil {
@@ -131,6 +134,7 @@ func SettledRow(group record.KeyGroup, key, value []byte) verb.Entry {
 }
 
 // SettledOwner returns the entry of the stage Merge for a left row whose result has been emitted.
+// owner identifies the foreign key of that row; see merge.go.
 func SettledOwner(group record.KeyGroup, key, owner []byte) verb.Entry {
 	o := owners{live: []Update{{Owner: owner, emitted: true}}}
 	return verb.Entry{Table: mergeTable, Group: group, Key: key, Value: o.append(nil)}

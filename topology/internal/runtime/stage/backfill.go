@@ -26,6 +26,7 @@ import (
 // The watermark reports Loading until the list is empty. Lookups wait for that, and so does a
 // recomputed table before its own scan.
 
+// unscannedTable has the list of the keys that the scan has yet to visit.
 const unscannedTable = "unscanned"
 
 // One call of Advance scans at most scanKeys keys, and ends once their rows have scanBytes.
@@ -36,8 +37,9 @@ type rowsOperator struct {
 	*keyed.Operator
 	ctx     *verb.Context
 	handler *rows
-	// floor is the least watermark once the table is loaded. It is set for a scanned source, so that
-	// the readers finish even if a partition has no event time yet.
+	// floor is the least watermark once the table is loaded. It is set for a scanned source, so
+	// that the watermark passes the scanned rows, which are due at record.Beginning. The readers
+	// thus finish even if a partition has no event time yet.
 	floor int64
 }
 
@@ -50,10 +52,12 @@ type scan struct {
 	// recomputed is true if all readers start empty, and the table too. filling is true while such a
 	// table may still receive results of the scans upstream.
 	recomputed, filling bool
-	stamps              record.Stamps
-	origin              []byte
-	dates               *Dates
-	// notations may be nil.
+	// stamps and origin are memory for the due times and origins of the scanned rows.
+	stamps record.Stamps
+	origin []byte
+	// dates is nil unless the scanned rows carry the time of their last change; see dates.go.
+	dates *Dates
+	// notations is nil unless WatchNotations has set it.
 	notations *notation.Set
 }
 
@@ -78,7 +82,7 @@ func (o *rowsOperator) StartBackfill(recomputed bool, out *record.Batch) error {
 // and thus before it scans the first one.
 func (o *rowsOperator) WatchNotations(s *notation.Set) { o.handler.scan.notations = s }
 
-// noteKey serves WatchNotations. s may be nil.
+// noteKey adds a key that has a row to the set of WatchNotations, if there is one. s may be nil.
 func (s *scan) noteKey(key []byte, row *storedRow) {
 	if s != nil && s.notations != nil && row.row != nil {
 		s.notations.Add(key)
@@ -113,6 +117,8 @@ func (o *rowsOperator) Advance(w record.Watermark, b *record.Batch) (verb.Progre
 	if err != nil {
 		return p, err
 	}
+	// The table is full once the scans upstream have ended. If it sorts its input, it must also
+	// have taken their rows from its queue, where they are due at Beginning.
 	sorts := o.ctx.Timed && !o.ctx.Immediate
 	s.filling = s.filling && (p.Watermark.Loading || sorts && p.Watermark.Time <= record.Beginning)
 	p.Watermark = record.NoWatermark()
@@ -152,6 +158,7 @@ func (h *rows) scanKey(group record.KeyGroup, key []byte) (size int, err error) 
 		return size, err
 	}
 	h.scan.emit(group, key, &row)
+	// The entry of a key without a row existed only for its mark.
 	if row.row == nil && !row.pending && len(row.parts) == 0 {
 		return size, h.table.Delete(group, key)
 	}
@@ -165,11 +172,14 @@ func (s *scan) admit(c *keyed.Call, row *storedRow) (bool, error) {
 	s.noteKey(c.Key, row)
 	switch {
 	case s == nil:
+	// The readers have nothing for this key, and the scan will send them its latest row.
 	case row.unscanned && s.recomputed:
 		return false, nil
 	case row.unscanned: // the new readers must have the row that the change takes back
 		s.emit(c.Group, c.Key, row)
-	case s.filling && row.emitted == nil: // a key with a row was scanned before a restart
+	// A new key of a filling table waits for the scan. A key that has an emitted row was scanned
+	// before a restart, so its change passes.
+	case s.filling && row.emitted == nil:
 		row.unscanned = true
 		return false, s.keys.Push(c.Group, c.Key)
 	}
@@ -186,6 +196,8 @@ func (s *scan) emit(group record.KeyGroup, key []byte, row *storedRow) {
 	if s.dates != nil {
 		r.Headers = []record.Header{s.dates.of(key, row).Header(s.out)}
 	}
+	// A scanned row precedes the live changes in each reader that sorts, by event time or for a
+	// TTL.
 	if s.ctx.Timed { // this origin sorts before that of a preloaded change, which has the same due time
 		s.origin = btree.AppendTerminated(append(s.origin[:0], 0), key)
 		r.Stamp = s.stamps.New(record.Beginning, s.origin)

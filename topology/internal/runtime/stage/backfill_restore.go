@@ -38,7 +38,8 @@ func NewMarker(m Marking) *Marker {
 	return &Marker{marking: m, keys: keylist.NewWriter(unscannedTable)}
 }
 
-// Add emits the entries that e becomes.
+// Add emits the entries that e becomes. The key list of an earlier backfill is dropped, and
+// MarkKeys also drops all other tables but that of the rows.
 func (m *Marker) Add(e verb.Entry, emit func(verb.Entry) error) error {
 	switch {
 	case e.Table == rowsTable:
@@ -72,7 +73,8 @@ func (m *Marker) addRow(e verb.Entry, emit func(verb.Entry) error) error {
 	return m.keys.Push(e.Group, e.Key, emit)
 }
 
-// Seed gives a recomputed table a row that the scan of its input lacks. Add must not get its key.
+// Seed gives a recomputed table, which starts empty and is filled by the scans upstream, a row that
+// those scans lack. Add must not get the same key.
 func (m *Marker) Seed(group record.KeyGroup, key, value []byte, emit func(verb.Entry) error) error {
 	row := storedRow{version: noVersion, row: value, unscanned: true}
 	if err := emit(verb.Entry{Table: rowsTable, Group: group, Key: key, Value: row.append(nil)}); err != nil {

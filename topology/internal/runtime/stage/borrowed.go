@@ -20,7 +20,8 @@ import (
 // ChangeSide is the record.Record.Side of a record for the stage Rows whose value is a change.
 const ChangeSide = record.PartialSide - 1
 
-// copiedVersion is the version of a copied row that has had no change since.
+// copiedVersion is the version of a copied row that has had no change since. Its partition is a
+// marker that differs from those of noVersion and datePartition.
 var copiedVersion = version{partition: -3, offset: -1}
 
 // Borrow tells the operator of a stage Rows that the operator before it stores the rows.
@@ -51,7 +52,9 @@ func (h *rows) applyBorrowed(c *keyed.Call, r *record.Record) error {
 	if err != nil {
 		return err
 	}
-	if before == nil && s.version != copiedVersion { // the operator may have lost the row that the readers have
+	// An operator that has started empty sends an insertion, although the readers still have the
+	// stage's own row. The change must take that row back.
+	if before == nil && s.version != copiedVersion {
 		before = s.emitted
 	}
 	s.emitted, s.unscanned = before, s.unscanned && before != nil
@@ -93,7 +96,8 @@ func (o *rowsOperator) Process(b *record.Batch) error {
 	return err
 }
 
-// ProcessPart implements topology.Parted.
+// ProcessPart implements topology.Parted. A stage that stores its rows itself gets whole changes
+// only from a checkpoint of a pipeline in which it borrowed them. It rewinds those first.
 func (o *rowsOperator) ProcessPart(b *record.Batch, bytes int) (rest []record.Record, err error) {
 	for i := 0; i < len(b.Records) && !o.handler.borrowed; i++ {
 		if r := &b.Records[i]; r.Side == ChangeSide {

@@ -18,16 +18,19 @@ func CheckKeys(source string, primaryKey rowkey.Columns) verb.Migration {
 	return keyed.Inspect(check.buffered, check.stored)
 }
 
+// keyCheck has the arguments of CheckKeys.
 type keyCheck struct {
 	source     string
 	primaryKey rowkey.Columns
 }
 
+// buffered checks a change that waits in the queue of the stage.
 func (k keyCheck) buffered(r *record.Record) error {
 	e, _ := rowkey.Detach(r)
 	return k.check(r.Key, r.Value, e.KafkaKey != 0)
 }
 
+// stored checks a stored row. Its claims tell under which Kafka keys it has come; see claims.go.
 func (k keyCheck) stored(e verb.Entry) error {
 	if e.Table != rowsTable {
 		return nil

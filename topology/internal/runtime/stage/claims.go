@@ -26,6 +26,7 @@ var errNotUnique = fmt.Errorf("more than %d Kafka keys have a row with this PRIM
 // claim is the row that one Kafka key has for a primary key.
 type claim struct {
 	version
+	// kafkaKey is the hash of the Kafka key; see rowkey.Event.
 	kafkaKey uint64
 	// written is the greatest Kafka timestamp of the claim's changes.
 	written int64
@@ -37,11 +38,13 @@ type claim struct {
 type claims struct {
 	list []claim
 	// since is the Kafka timestamp of the last update or delete that came under a new Kafka key, as
-	// after a change of the connector's key columns. No delete will end the claims before that.
+	// after a change of the connector's key columns. No delete will come for the claims that were
+	// written before that time, so storeClaims removes them.
 	since int64
 }
 
-// shown returns the claim whose row the table has. Without a row, it returns the last delete.
+// shown returns the claim whose row the table has: of the claims with a row, the one that was
+// written last. If no claim has a row, it returns the delete with the latest due time.
 func (all *claims) shown() claim {
 	best := claim{version: noVersion}
 	for i, c := range all.list {
@@ -90,8 +93,11 @@ func (h *rows) applyClaimed(c *keyed.Call, r *record.Record, s *storedRow, e row
 	i := slices.IndexFunc(all.list, func(c claim) bool { return c.kafkaKey == e.KafkaKey })
 	switch {
 	case i >= 0:
+	// This Kafka key has no claim, so its tombstone has nothing to end.
 	case e.Kind == rowkey.Tombstone:
 		return nil
+	// No row has this empty or zero key, so the event probably lacks its real key. An event from
+	// before all.since is exempt, because its claim may have been removed.
 	case e.Kind == rowkey.BlankDelete && e.Written > all.since:
 		return fmt.Errorf("the deleted row with the key %q does not exist, so probably %w; "+
 			"if the row really had that key, skip the event with on_error", c.Key, rowkey.ErrNoOldKey)
@@ -118,6 +124,8 @@ func (h *rows) applyClaimed(c *keyed.Call, r *record.Record, s *storedRow, e row
 	}
 
 	h.storeClaims(c, s, all)
+	// The copied values and the overtaken row belong to the shown row, so a change of a hidden
+	// claim leaves them alone.
 	if wasShown || all.shown().kafkaKey == e.KafkaKey {
 		s.origins = copied
 		h.noteOvertaken(c, r, s, newer)
@@ -137,6 +145,7 @@ func (h *rows) claimsOf(c *keyed.Call, s *storedRow, e rowkey.Event) (*claims, e
 	case s.row != nil:
 		all.list = append(all.list, claim{s.version, e.KafkaKey, e.Written, s.row})
 	default:
+		// storeClaims keeps the field since of a deleted key among the recent deletions.
 		if v := h.deleted.find(c.Key); v != noVersion {
 			all.since = v.due
 		}
@@ -144,7 +153,9 @@ func (h *rows) claimsOf(c *keyed.Call, s *storedRow, e rowkey.Event) (*claims, e
 	return all, nil
 }
 
-// storeClaims removes the claims that have ended, and puts the others into s.
+// storeClaims removes the claims that have ended, and puts the others into s, together with the
+// shown row. A deleted claim stays only while an older change of its Kafka key can still come,
+// which requires a source with event time.
 func (h *rows) storeClaims(c *keyed.Call, s *storedRow, all *claims) {
 	all.list = slices.DeleteFunc(all.list, func(old claim) bool {
 		if old.row == nil {

@@ -16,7 +16,8 @@ import (
 
 // Dates makes the stage Rows store the dates of its rows.
 type Dates struct {
-	// ByKey is nil unless the keys contain the times of their rows.
+	// ByKey returns the time that a key contains. It is nil unless the keys contain the times of
+	// their rows.
 	ByKey latest.Dating
 	// Inherited is true if each row is computed from one row of another table with dates.
 	Inherited bool
@@ -36,6 +37,8 @@ const datePartition = -2
 
 func (s *storedRow) dated() bool { return s.date != latest.Version{} }
 
+// extendsDate reports whether the date is stored in the extension, because the row also has a
+// version.
 func (s *storedRow) extendsDate() bool { return s.dated() && s.version != noVersion }
 
 // storedVersion returns the three numbers with which the stored form begins.
@@ -48,6 +51,7 @@ func (s *storedRow) storedVersion() version {
 	return version{partition: datePartition, offset: offset, due: time}
 }
 
+// timeIn returns the time that key contains, or 0.
 func (d *Dates) timeIn(key []byte) uint64 {
 	if d.ByKey == nil {
 		return 0
@@ -69,6 +73,8 @@ func (h *rows) redate(c *keyed.Call, r *record.Record, s *storedRow) {
 		s.date = latest.ScannedVersion(r)
 		return
 	}
+	// The date stays if a recomputed table is only refilling the key, or if the row has not
+	// changed.
 	if h.scan != nil && h.scan.filling && s.unscanned || change.Same(s.emitted, s.row) {
 		return
 	}
@@ -94,7 +100,8 @@ func (d *Dates) of(key []byte, s *storedRow) latest.Version {
 	return date.Oldest()
 }
 
-// AgeDates is the verb.Migration.Value that applies latest.Version.Aged to the rows of a table.
+// AgeDates is the verb.Migration.Value for an edit that changes where the times come from. It makes
+// the date of each stored row precede those of all new rows; see latest.Version.Aged.
 func AgeDates(e verb.Entry) (value []byte, keep bool, err error) {
 	if e.Table != rowsTable {
 		return e.Value, true, nil

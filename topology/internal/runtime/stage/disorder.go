@@ -15,6 +15,8 @@ import (
 // them.
 const disorderTable = "disorder"
 
+// greater merges two entries of disorderTable when the number of key groups changes. Encoded times
+// sort as bytes.
 func greater(a, b []byte) []byte {
 	if bytes.Compare(a, b) < 0 {
 		return b

@@ -18,8 +18,8 @@ const hashBytes = 4
 
 var errNotEncoded = errors.New("a record that waits for its topic is damaged")
 
-// AppendEncoded appends the wrapped form of r. hash selects the partition for any number of key
-// groups.
+// AppendEncoded appends the wrapped form of r: hash (4 bytes), a byte that is 1 if r has a key, the
+// key after its length, and the record. hash selects the partition for any number of key groups.
 func AppendEncoded(dst []byte, r *record.Record, hash uint32) []byte {
 	written := record.Record{Value: r.Value, Headers: r.Headers, Timestamp: r.Visible(), Side: r.Side, Source: -1}
 

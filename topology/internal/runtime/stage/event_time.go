@@ -2,6 +2,9 @@ package stage
 
 import "github.com/weirstream/weir/topology/verb"
 
+// An edit can add event time to a source or remove it. These methods implement dag.TimeNeutral, by
+// which the stages Rows and Merge keep their entries through such an edit.
+
 // HasEventTime reports whether the state is that of an input with event time.
 func (s *State) HasEventTime() bool { return s.Timed }
 

@@ -19,9 +19,11 @@ type extension struct {
 	// claims has the claims on the row in their stored form, or is empty.
 	claims []byte
 	// overtaken is the row that joins by event time have in place of the current one, or nil.
-	// emittedOvertaken is its value before a pending step.
+	// emittedOvertaken is the one that those joins have got so far. The two differ only while the
+	// row is pending, that is, while further changes of the key with the same due time follow.
 	overtaken, emittedOvertaken []byte
-	overtakenOffset             int64
+	// overtakenOffset is the offset of the record that has brought the overtaken row.
+	overtakenOffset int64
 }
 
 const extensionVersion = 1

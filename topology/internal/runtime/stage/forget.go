@@ -59,7 +59,9 @@ func (h *rows) forget(c *keyed.Call, r *record.Record, s *storedRow) error {
 		h.ascend(c, r, s)
 		c.Emit(change.PackFinal(c.Batch, s.row), c.Time)
 	}
-	if s.changed.known && s.changed.due > c.Time { // the verb emits no row of the key before c.Time
+	// A new row of the key must not be due before the last emitted change; see ascending.go. The
+	// verb emits no row before c.Time, so only a later due time must be remembered.
+	if s.changed.known && s.changed.due > c.Time {
 		return h.remove(c, &storedRow{version: noVersion, changed: s.changed})
 	}
 	return h.table.Delete(c.Group, c.Key)

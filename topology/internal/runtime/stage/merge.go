@@ -50,6 +50,7 @@ func AppendOwner(dst, foreignKey []byte) []byte { return append(append(dst, 1), 
 // OwnedKey returns the foreign key in a result of AppendOwner.
 func OwnedKey(owner []byte) []byte { return owner[min(len(owner), 1):] }
 
+// The flags with which a stored Update begins. movedFlag without hashFlag stands for AnyMove.
 const endsFlag, movedFlag, rowFlag, finalFlag, emittedFlag, hashFlag = 1, 2, 4, 8, 16, 32
 
 // Append appends a byte of flags, the owner with its length, Move if it has a hash, and the row.
@@ -83,6 +84,7 @@ func (u *Update) Append(dst []byte) []byte {
 
 var errCorruptUpdate = step.Fatal(errors.New("an update of a foreign-key join is corrupt"))
 
+// readUpdate reads what Update.Append has written. The result shares the memory of b.
 func readUpdate(b []byte) (Update, error) {
 	if len(b) == 0 {
 		return Update{}, errCorruptUpdate
@@ -137,7 +139,8 @@ func newMerge(ctx *verb.Context, final bool) (verb.Operator, error) {
 	return keyed.New(ctx, keyed.Options{Ordered: ctx.Timed}, &merge{table: table, group: ctx.Group, final: final})
 }
 
-// Record implements keyed.Handler.
+// Record implements keyed.Handler. It applies one update to the owners of a left row. It emits the
+// results that have become final, and then the current result unless a move is still open.
 func (h *merge) Record(c *keyed.Call, r *record.Record) error {
 	u, err := readUpdate(r.Value)
 	if err != nil {
@@ -170,6 +173,8 @@ func (h *merge) Record(c *keyed.Call, r *record.Record) error {
 	return h.table.Put(c.Group, c.Key, h.buf)
 }
 
+// passResult emits the row of u, or a tombstone if it has none. It emits nothing if the stage Rows
+// already has that result.
 func passResult(c *keyed.Call, u Update) {
 	switch {
 	case u.emitted:

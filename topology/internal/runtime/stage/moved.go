@@ -12,8 +12,8 @@ import (
 )
 
 // Keys move to other partitions when a topic grows, and a key's old partition may be read last. Due
-// times cannot order such changes if the source has no event time, or while it is preloaded. The
-// functions of this file order them by their timestamps.
+// times cannot order such changes if the source has no event time, or while it is preloaded, when
+// all rows have the same due time. The functions of this file order them by their timestamps.
 
 // version tells which record of a source has made a row, so that an older record cannot replace it.
 // Usually it has that record's partition, offset and due time.
@@ -52,6 +52,7 @@ func (h *rows) advanceByTimestamp(r *record.Record, s *version) bool {
 		v.offset = h.topicTags[r.Source]
 	}
 	switch place := cmp.Or(cmp.Compare(v.partition, s.partition), cmp.Compare(v.offset, s.offset)); {
+	// The key has no stored version, so any change is newer.
 	case s.partition < 0:
 	case s.offset >= 0 && s.partition == v.partition: // the source had event time when it stored the row
 	case place == 0:

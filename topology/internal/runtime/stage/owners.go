@@ -40,6 +40,7 @@ func (o *owners) append(dst []byte) []byte {
 	return dst
 }
 
+// read replaces o by its stored form. The flags of each update tell which list it belongs to.
 func (o *owners) read(stored []byte) error {
 	o.openMoves, o.live, o.replaced, o.final = 0, o.live[:0], o.replaced[:0], o.final[:0]
 	if len(stored) == 0 {
@@ -71,7 +72,9 @@ func (o *owners) read(stored []byte) error {
 
 func (o *owners) isEmpty() bool { return o.openMoves == 0 && len(o.live)+len(o.replaced) == 0 }
 
-// apply replaces the last update of an owner by u, or removes the owner if u ends it.
+// apply replaces the last update of an owner by u, or removes the owner if u ends it. It adds the
+// move of u to openMoves, and queues the results that become final. An update with Final has no
+// row, and keeps the owner's last one.
 func (o *owners) apply(u Update) {
 	sameOwner := func(other Update) bool { return bytes.Equal(other.Owner, u.Owner) }
 	if slices.ContainsFunc(o.replaced, sameOwner) {
@@ -156,6 +159,8 @@ func (o *owners) takeCurrent(keepRow bool) (result Update, settled bool) {
 	return result, true
 }
 
+// renderOwners shows an entry for "weir state". It omits the results that only the stage Rows
+// stores.
 func (s *State) renderOwners(e verb.Entry, _ verb.GroupValues) (_ verb.Rendered, err error) {
 	var o owners
 	if err := o.read(e.Value); err != nil {

@@ -47,6 +47,7 @@ func ReshapeUpdates(in *keyed.Reshaping) keyed.Rewrite {
 	}
 }
 
+// reshapeOwners converts the rows in an entry of the stage Merge; see owners.go.
 func reshapeOwners(in *keyed.Reshaping, stored []byte) ([]byte, error) {
 	var o owners
 	err := o.read(stored)
@@ -68,6 +69,8 @@ func eachRow(convert func(row []byte) ([]byte, error)) func(verb.Entry) ([]byte,
 		if err == nil && stored.row != nil {
 			stored.row, err = convert(stored.row)
 		}
+		// The row that the readers have is stored separately only while further changes are
+		// pending.
 		if err == nil && stored.pending && stored.emitted != nil {
 			stored.emitted, err = convert(stored.emitted)
 		}
@@ -76,7 +79,8 @@ func eachRow(convert func(row []byte) ([]byte, error)) func(verb.Entry) ([]byte,
 }
 
 // CopyRows returns the migration that fills a stage Rows downstream from the entries of this one.
-// convert does what the steps between them do to a row, and returns nil if they drop it.
+// It copies the rows that were emitted, since only those have gone downstream. convert does what
+// the steps between the two stages do to a row, and returns nil if they drop it.
 func CopyRows(convert func(*record.Record) ([]byte, error)) verb.Migration {
 	return verb.Migration{Value: func(e verb.Entry) ([]byte, bool, error) {
 		if e.Table != rowsTable {

@@ -43,18 +43,22 @@ type storedRow struct {
 	// unscanned is true until the readers of a backfill have the row. It occurs only in checkpoints
 	// whose blueprint has that backfill.
 	unscanned bool
-	// date is zero in a table without Dates.
-	date    latest.Version
+	// date is the time and the offset of the last change. It is zero in a table without Dates.
+	date latest.Version
+	// changed is the due time of the last emitted change; see ascending.go.
 	changed lastChange
-	// origins is empty unless row has values that its change event left out.
+	// origins is empty unless row has values that its change event left out; see unchanged.go.
 	origins origins
-	// parts is empty in a table without an Assembler.
+	// parts is what an Assembler stores beside the row, and otherwise empty; see assembled.go.
 	parts []byte
 	extension
 }
 
+// The bits in the byte of flags of a storedRow.
 const pendingFlag, unscannedFlag, extendedFlag, changedFlag, originsFlag, partsFlag = 1, 2, 4, 8, 16, 32
 
+// append appends the stored form. The emitted row is stored only while the row is pending, because
+// it otherwise equals the row.
 func (s *storedRow) append(dst []byte) []byte {
 	v := s.storedVersion()
 	dst = binary.AppendVarint(binary.AppendVarint(binary.AppendVarint(dst, v.partition), v.offset), v.due)
@@ -62,6 +66,7 @@ func (s *storedRow) append(dst []byte) []byte {
 	if s.unscanned {
 		flags = unscannedFlag
 	}
+	// Only the extension has room for claims, an overtaken row, or a date beside a version.
 	if len(s.claims) > 0 || s.overtaken != nil || s.pending && s.diverges() || s.extendsDate() {
 		return s.appendExtended(dst, flags)
 	}
@@ -71,6 +76,8 @@ func (s *storedRow) append(dst []byte) []byte {
 	return change.Append(s.appendFlags(dst, flags), nil, s.row)
 }
 
+// appendFlags appends the byte of flags and the optional fields after it, and sets the flag of each
+// such field.
 func (s *storedRow) appendFlags(dst []byte, flags byte) []byte {
 	at := len(dst)
 	dst = append(dst, flags)
@@ -89,10 +96,12 @@ func (s *storedRow) appendFlags(dst []byte, flags byte) []byte {
 	return dst
 }
 
-// settledResult begins the stored form of an operator's result that is not pending. The row follows.
+// settledResult begins the stored form of an operator's result that has no flags and no date. The
+// row follows.
 var settledResult = (&storedRow{version: noVersion, row: []byte{}}).append(nil)
 
-// repeats reports whether an operator's result would leave the stored row as it is, and emit nothing.
+// repeats reports whether an operator's result would leave the stored row as it is, and emit
+// nothing. It is a shortcut that does not decode the entry, and so may miss a repetition.
 func repeats(stored, row []byte) bool {
 	rest, ok := bytes.CutPrefix(stored, settledResult)
 	return ok && row != nil && bytes.Equal(rest, row)
@@ -100,6 +109,7 @@ func repeats(stored, row []byte) bool {
 
 var errCorrupt = step.Fatal(errors.New("a row of a table in the state is corrupt"))
 
+// readRow reads what storedRow.append has written. The result shares the memory of stored.
 func readRow(stored []byte) (s storedRow, err error) {
 	for _, field := range [...]*int64{&s.partition, &s.offset, &s.due} {
 		var n int
@@ -109,6 +119,7 @@ func readRow(stored []byte) (s storedRow, err error) {
 		}
 		stored = stored[n:]
 	}
+	// The three numbers hold a date in place of a version; see dates.go.
 	if s.partition == datePartition {
 		s.date = latest.NewVersion(s.due, s.offset)
 		s.version = noVersion
@@ -161,7 +172,8 @@ type rows struct {
 	// disorder is the greatest distance that the source has had between its event times and its
 	// watermark; see disorder.go. No change is due more than that after one with a higher offset.
 	disorder int64
-	timed    bool
+	// timed is true if the input has event time.
+	timed bool
 	// arrival is true if the changes of a source with event time are not buffered.
 	arrival bool
 	// ascends is true if a reader sorts changes that were made on arrival; see ascending.go.
@@ -173,19 +185,23 @@ type rows struct {
 	// claims and encodedClaims are scratch memory.
 	claims        claims
 	encodedClaims []byte
-	// forgets enables Forget, and final passes it on as a final change.
+	// forgets is true if a record with the side Forget removes its row from the state. final is
+	// true if the readers then get a final change; see forget.go.
 	forgets, final bool
 	// borrowed is true if the operator upstream of the stage stores the rows; see borrowed.go.
 	borrowed bool
 	// assembler is nil if the stage gets whole rows; see assembled.go.
 	assembler Assembler
-	// ofSource is false after an operator.
-	ofSource  bool
-	reject    step.Reject
-	notices   *notice.Counters
+	// ofSource is true if the stage follows a source, and false if it follows an operator.
+	ofSource bool
+	// reject applies on_error to a change that cannot be applied.
+	reject  step.Reject
+	notices *notice.Counters
+	// topicTags identify the topics in stored versions; see moved.go.
 	topicTags []int64
-	deleted   deletions
-	buf       []byte
+	// deleted has the recent deletions of a source without event time.
+	deleted deletions
+	buf     []byte
 	// scan is nil outside a backfill.
 	scan *scan
 	// dates is nil unless a reader needs the order of the rows.
@@ -199,13 +215,15 @@ func NewRows(ctx *verb.Context) (verb.Operator, error) { return newRows(ctx, &ro
 
 // SourceOptions describe the table of a source with event time.
 type SourceOptions struct {
+	// Disorder is how far the watermark stays behind the event times of the source.
 	Disorder time.Duration
 	// Arrival keeps the changes from waiting for the watermark. The rows end up the same.
 	Arrival bool
 	// Versions makes the table emit changes for both kinds of Readers.
 	Versions bool
-	// DatedDeletes declares that a tombstone may be due long after the changes that follow it. Its
-	// timestamp then tells how far its partition had got.
+	// DatedDeletes declares that a tombstone may be due at its own Kafka timestamp, which can be
+	// long after the changes that follow it. Its record.Record.Timestamp then tells how far the
+	// event times of its partition had got.
 	DatedDeletes bool
 }
 
@@ -235,6 +253,8 @@ func newRows(ctx *verb.Context, h *rows) (_ verb.Operator, err error) {
 	h.timed, h.notices, h.group = ctx.Timed, ctx.Notices, ctx.Group
 	h.reject = ctx.Reject
 	options := keyed.Options{Ordered: ctx.Timed && !h.arrival, Arrival: h.arrival, NoKey: scriptnames.ErrKeylessRow}
+	// The due times must ascend if a step with a TTL may sort the changes, and this stage does not
+	// sort them itself. Without event time, that needs an estimate of the watermark.
 	h.ascends = ctx.Pace.TTL > 0 && (!options.Ordered || ctx.Immediate)
 	options.Estimates = h.ascends && !ctx.Timed
 
@@ -250,7 +270,8 @@ func (h *rows) load(group record.KeyGroup, key []byte) (storedRow, error) {
 	return readRow(stored)
 }
 
-// Record implements keyed.Handler.
+// Record implements keyed.Handler. r is a new row or a tombstone, unless the stage has an assembler
+// or r has a whole change.
 func (h *rows) Record(c *keyed.Call, r *record.Record) error {
 	if h.assembler != nil {
 		return h.assemble(c, r)
@@ -258,12 +279,16 @@ func (h *rows) Record(c *keyed.Call, r *record.Record) error {
 	if r.Side == ChangeSide {
 		return h.applyBorrowed(c, r)
 	}
+	// The change was queued before an edit removed the event time of the source. Such changes leave
+	// the queue by due time, so their offsets must still decide.
 	if h.ofSource && !h.timed && c.WasSorted() {
 		h.byOffset = true
 		defer func() { h.byOffset = false }()
 	}
+	// The later due time of a tombstone is meant for the sorted copy of the table, which serves the
+	// readers that go by time. On arrival, the tombstone counts at its event time.
 	if h.arrival && h.datedDeletes && r.Value == nil && c.Time > r.Timestamp {
-		c.Time, r.Stamp = r.Timestamp, nil // the date is meant for the sorted copy of the table
+		c.Time, r.Stamp = r.Timestamp, nil
 	}
 
 	last, err := c.LastOfStep()
@@ -271,6 +296,7 @@ func (h *rows) Record(c *keyed.Call, r *record.Record) error {
 		return err
 	}
 	stored, found, err := h.table.Get(c.Group, c.Key)
+	// An operator often emits the same result again, which needs neither a change nor a write.
 	if err != nil || !h.ofSource && r.Side != Forget && repeats(stored, r.Value) {
 		return err
 	}
@@ -301,11 +327,15 @@ func (h *rows) apply(c *keyed.Call, r *record.Record, s *storedRow, last bool) e
 	}
 
 	s.pending = !last
+	// Only the end of a step emits. Joins by event time may need a change even if the current row
+	// has stayed the same.
 	if last && (!change.Same(s.emitted, s.row) || h.versions && s.diverges()) {
 		if err := h.emit(c, r, s); err != nil {
 			return err
 		}
 	}
+	// A key without a row keeps its entry while its step goes on, or while a backfill has marked
+	// it.
 	if s.row == nil && last && !s.unscanned {
 		return h.remove(c, s)
 	}
@@ -317,7 +347,9 @@ func (h *rows) save(c *keyed.Call, s *storedRow) error {
 	return h.table.Put(c.Group, c.Key, h.buf)
 }
 
-// applyFromSource makes r the row of its key, unless the key has a newer one.
+// applyFromSource makes r the row of its key, unless the key has a newer one. A change whose Kafka
+// key is not its primary key goes to applyClaimed. Without event time, the version of a deleted key
+// is kept in h.deleted instead of the state.
 func (h *rows) applyFromSource(c *keyed.Call, r *record.Record, s *storedRow) error {
 	if h.prune != nil {
 		h.prune(c.Batch, r)
@@ -350,7 +382,9 @@ func (h *rows) applyFromSource(c *keyed.Call, r *record.Record, s *storedRow) er
 
 // advance reports whether the change r is newer than the version v, and then sets v to that of r.
 func (h *rows) advance(c *keyed.Call, r *record.Record, v *version) bool {
-	preloaded := c.Time == record.Beginning && v.offset < 0 // and the key has no later change so far
+	// All preloaded changes have the same due time, so their timestamps order them. A negative
+	// offset tells that the key has had no change since the preloading.
+	preloaded := c.Time == record.Beginning && v.offset < 0
 	if !h.byOffset || preloaded {
 		return h.advanceByTimestamp(r, v)
 	}
@@ -371,6 +405,7 @@ func (h *rows) advance(c *keyed.Call, r *record.Record, v *version) bool {
 func (h *rows) replaces(c *keyed.Call, r *record.Record, s *version) bool {
 	partition := int64(r.Partition)
 	switch {
+	// The due time of such a tombstone can be far ahead, so its event time is compared instead.
 	case s.partition == partition && h.datedDeletes && r.Value == nil:
 		return s.offset < r.Offset || r.Timestamp > s.due+h.disorder
 	case s.partition == partition:
@@ -381,7 +416,7 @@ func (h *rows) replaces(c *keyed.Call, r *record.Record, s *version) bool {
 	return true
 }
 
-// emit gives the readers the result of a step.
+// emit gives the readers the result of a step, unless a backfill will send them the row later.
 func (h *rows) emit(c *keyed.Call, r *record.Record, s *storedRow) error {
 	emits, err := h.scan.admit(c, s)
 	h.redate(c, r, s)
@@ -403,6 +438,7 @@ func (h *rows) pass(c *keyed.Call, r *record.Record, before, after []byte) {
 	h.passChange(c, r, change.Pack(c.Batch, before, after))
 }
 
+// passChange is pass for a change that is already packed.
 func (h *rows) passChange(c *keyed.Call, r *record.Record, value []byte) {
 	if h.timed && c.Time > r.Timestamp {
 		c.Emit(value, c.Time)

@@ -69,7 +69,9 @@ func (h *sequence) latest(c *keyed.Call) ([]byte, error) {
 	return stored, nil
 }
 
-// Record implements keyed.Handler.
+// Record implements keyed.Handler. It gives r a position after that of the previous row of its key,
+// and passes it on. If the position of r is not greater, r gets the previous one with the count
+// raised by one. The first row of a key sets the timer that forgets the key.
 func (h *sequence) Record(c *keyed.Call, r *record.Record) error {
 	latest, err := h.latest(c)
 	if err != nil {
@@ -77,6 +79,8 @@ func (h *sequence) Record(c *keyed.Call, r *record.Record) error {
 	}
 
 	at := c.Time
+	// A record from before an edit of the clock keeps the due time that marks it; see
+	// keyed/carried.go.
 	if c.Carried() {
 		at = r.Due()
 	}

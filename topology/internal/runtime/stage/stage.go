@@ -8,7 +8,9 @@
 //
 // The due time of a record is the time by which steps sort it: its event time, or later if it was
 // behind the watermark. A backfill sends all stored rows to readers that an edit has added or
-// changed. ../../compile/doc.go defines the other terms.
+// changed. A source is preloaded if the rows that it has at the job's first start count as valid
+// since the beginning of time, so that they are due at record.Beginning. ../../compile/doc.go
+// defines the other terms.
 package stage
 
 import (
@@ -40,7 +42,8 @@ type State struct {
 	Form int `json:"form"`
 	// Values describes the values that the stage stores.
 	Values keyed.Values `json:"values"`
-	Timed  bool         `json:"timed,omitempty"`
+	// Timed is true if the input has event time.
+	Timed bool `json:"timed,omitempty"`
 	// Changes is true if each buffered value holds the old and the new row of a table.
 	Changes bool `json:"changes,omitempty"`
 	// Pairs is true for the results of a regular join, whose columns may change.
@@ -58,7 +61,7 @@ type State struct {
 	DeliveredTable string `json:"delivered_table,omitempty"`
 }
 
-// Forgets reports whether rows leave the stage while its readers keep them.
+// Forgets reports whether rows leave the stage while its readers keep them, as final rows do.
 func (s *State) Forgets() bool { return s.Final }
 
 // NewState describes the state of a stage that receives records of the given shape.
@@ -149,6 +152,8 @@ func NewArrivalOrder(ctx *verb.Context) (verb.Operator, error) {
 	return keyed.New(ctx, keyed.Options{Arrival: true}, pass{})
 }
 
+// pass is the handler of the stage Order. The keyed operator does the sorting, so the handler only
+// passes each record on.
 type pass struct{}
 
 // Record implements keyed.Handler.

@@ -16,8 +16,9 @@ import (
 // from the stored row.
 //
 // Changes may be applied out of order, by their event times or from two partitions. The change that
-// really wrote the value may thus come after the copy. The row therefore remembers the origin of each
-// copy, and an overtaken change that is newer than the origin corrects the value.
+// really wrote the value may thus come after the copy. Such a change is overtaken: a newer one was
+// applied first. The row therefore remembers the origin of each copy, and an overtaken change that
+// is newer than the origin corrects the value.
 
 // origin is the change that has written the value of a column.
 type origin struct {
@@ -111,6 +112,7 @@ func (b baseRow) correct(r *record.Record, unchanged []rowkey.Unchanged, known [
 	row, corrected := b.row, origins(nil)
 	for _, o := range known {
 		leftOut := slices.ContainsFunc(unchanged, func(u rowkey.Unchanged) bool { return u.Column == o.column })
+		// r has a value of its own for the column, and was written after the source of the copy.
 		if value := member(r.Value, o.column); value != nil && !leftOut && b.isAfter(r, o) {
 			row = withMember(row, o.column, value)
 			o.partition, o.offset = int64(r.Partition), r.Offset
@@ -120,6 +122,8 @@ func (b baseRow) correct(r *record.Record, unchanged []rowkey.Unchanged, known [
 	return row, corrected
 }
 
+// originOf returns the change that has written the stored value of a column. Unless the value is a
+// copy, that is the change that made the row.
 func (b baseRow) originOf(column string, known []origin) origin {
 	if i := slices.IndexFunc(known, func(o origin) bool { return o.column == column }); i >= 0 {
 		return known[i]
@@ -127,7 +131,8 @@ func (b baseRow) originOf(column string, known []origin) origin {
 	return origin{column, b.partition, b.offset}
 }
 
-// isAfter reports whether r was written after o. A key that has moved is now in the partition of its row.
+// isAfter reports whether r was written after o. Within a partition, the offsets tell. Otherwise
+// the key has moved, and r is the later one if it is in the partition of the current row.
 func (b baseRow) isAfter(r *record.Record, o origin) bool {
 	if int64(r.Partition) == o.partition {
 		return r.Offset > o.offset
@@ -150,6 +155,7 @@ func withMember(object []byte, name string, value []byte) []byte {
 	if old == nil {
 		return object
 	}
+	// old is a view into object, so the difference of the capacities is its offset.
 	at := cap(object) - cap(old)
 	return slices.Concat(object[:at], value, object[at+len(old):])
 }

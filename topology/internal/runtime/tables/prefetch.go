@@ -6,7 +6,8 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
-// Warmer is the part of a table that prefetches.
+// Warmer is the part of a table that prefetches. Warm prefetches the entries for the keys of the
+// first records, and returns how many records it has covered.
 type Warmer interface {
 	Warm(records []record.Record, group func(*record.Record) record.KeyGroup) int
 }
@@ -32,11 +33,13 @@ const maxKeys, maxKeyBytes = 2048, 256 << 10
 
 // Keys collects keys that are not those of records, to prefetch them together.
 type Keys struct {
+	// shadows has a stand-in record for each key, because Warm takes records. bytes holds their
+	// keys.
 	shadows []record.Record
 	bytes   []byte
 }
 
-// Add adds a copy of key.
+// Add adds a copy of key, unless k is full.
 func (k *Keys) Add(group record.KeyGroup, key []byte) {
 	if from := len(k.bytes); len(k.shadows) < maxKeys && from+len(key) <= maxKeyBytes {
 		k.bytes = append(k.bytes, key...)

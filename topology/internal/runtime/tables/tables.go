@@ -1,4 +1,6 @@
-// Package tables makes the state tables of a verb follow their declarations.
+// Package tables has helpers for the state tables of a verb. Checked makes a table follow its
+// declaration. The other files prefetch keys, reach the optional methods of a table, and size the
+// buffers in front of one.
 package tables
 
 import (
@@ -18,9 +20,10 @@ func Find(tables []verb.TableSpec, name string) *verb.TableSpec {
 	return nil
 }
 
-// Checked returns a table that refuses entries that a restore would put into another key
-// group than their records. Its errors are fatal, so on_error cannot drop a record because the
-// state has failed.
+// Checked returns a table that refuses to write an entry under a key group that does not fit its
+// key, or that another subtask owns. A restore could separate such an entry from the records of its
+// key. The errors of the table are fatal, so on_error cannot drop a record because the state has
+// failed.
 func Checked(t verb.Table, spec *verb.TableSpec, groups int, owns func(record.KeyGroup) bool) verb.Table {
 	return &checkedTable{Table: t, spec: spec, groups: groups, owns: owns}
 }

@@ -36,7 +36,10 @@ func (h *packed) Ahead(records []record.Record) int {
 	return h.warm(h.packs, records, false)
 }
 
-// warm prefetches the entries of the first records. If named is true, a key ends with a pane's name.
+// warm prefetches the entries of the first records, keeps their keys for keyOf, and returns the
+// number of records that it has covered. If named is true, a key ends with the name of the record's
+// pane, as in cellsTable. Otherwise it is the key of a pack, the entry that has several panes of a
+// hopping window.
 func (h *fixed) warm(table verb.Table, records []record.Record, named bool) int {
 	a := &h.ahead
 	records = records[:min(len(records), warmAhead)]

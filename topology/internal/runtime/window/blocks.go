@@ -42,7 +42,7 @@ type keyBlocks struct {
 	cells map[blockID][]byte
 	// closed is the last window that was emitted. All blocks begin after it.
 	closed int64
-	// last is the greatest Last of the panes.
+	// last is the greatest Pane.Last of the panes.
 	last  int64
 	bytes int
 }
@@ -53,8 +53,10 @@ type blockCache struct {
 	// merger is nil if the contents permit no blocks.
 	merger CellMerger
 	// topShift is the blockID.shift of the highest level.
-	topShift            int64
-	byKey               map[string]*keyBlocks
+	topShift int64
+	byKey    map[string]*keyBlocks
+	// bytes is the memory of all blocks, and limit its bound. pause counts the calls of build that
+	// are still to be skipped since the limit was exceeded.
 	bytes, limit, pause int
 }
 
@@ -107,7 +109,9 @@ func (b *blockCache) build(key []byte, tree *btree.Tree, window int64, panes int
 	})
 }
 
-// add notes a pane that enters the tree of a key.
+// add merges a pane that enters the tree of a key into its block on each level. last is its
+// Pane.Last. Blocks that begin at or before the last closed window are left out, because they lose
+// panes. If the cache exceeds its limit, the key loses all its blocks.
 func (b *blockCache) add(key []byte, last int64, cell []byte) (err error) {
 	k := b.byKey[string(key)]
 	if k == nil {
@@ -140,6 +144,7 @@ func (b *blockCache) advance(key []byte, window int64) *keyBlocks {
 	if k == nil {
 		return nil
 	}
+	// The blocks are of no use if a window was skipped, or if no pane lies in a later block.
 	if window != k.closed+1 || k.last < firstBlocked(window) {
 		b.forget(key)
 		return nil
@@ -156,7 +161,8 @@ func (b *blockCache) advance(key []byte, window int64) *keyBlocks {
 	return k
 }
 
-// each calls f with cells that together have all panes from firstBlocked on.
+// each calls f with cells that together have all panes from firstBlocked on. At each position it
+// takes the largest block that begins there.
 func (b *blockCache) each(k *keyBlocks, f func(cell []byte) error) error {
 	shift := int64(blockBits)
 	for from := firstBlocked(k.closed); from <= k.last; from += 1 << shift {

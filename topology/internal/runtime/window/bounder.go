@@ -10,6 +10,9 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// Some verbs do not aggregate a window, but emit their input rows with the columns window_start and
+// window_end added. This file describes and builds such rows.
+
 // RowsWithBounds returns the output of a verb that adds the bounds of a window to its input rows. It
 // reports an unsuitable input at the argument at.
 func RowsWithBounds(c *verb.Compiler, at verb.Arg) *verb.Output {
@@ -22,6 +25,8 @@ func RowsWithBounds(c *verb.Compiler, at verb.Arg) *verb.Output {
 
 	output := &verb.Output{Format: format.Row}
 	for _, column := range c.In.Fields.Columns {
+		// The origin of a column tells how its value is computed, so that an edit of it can be
+		// detected.
 		origin := &verb.Origin{Means: "window row with " + cmp.Or(c.In.Made[column.Name], column.Name)}
 		origin.Recipe = &recipe.Recipe{Field: column.Name}
 		output.Columns = append(output.Columns, verb.Column{Name: column.Name, Type: column.Type, Origin: origin})

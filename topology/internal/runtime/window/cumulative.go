@@ -22,7 +22,10 @@ type cumulative struct {
 	closedCell []byte
 }
 
-// Timer implements keyed.Handler. The state moves on even if the row cannot be made.
+// Timer implements keyed.Handler. The timer of a pane moves that pane into the total. The timer of
+// a window emits the total and sets the timer of the next window. The last window of a period
+// removes the total instead. The state is updated first, so it is right even if the row cannot be
+// made.
 func (h *cumulative) Timer(c *keyed.Call, tag []byte) (err error) {
 	if len(tag) <= numberSize {
 		return errCorrupt
@@ -43,7 +46,9 @@ func (h *cumulative) Timer(c *keyed.Call, tag []byte) (err error) {
 	return h.emitWindow(c, window)
 }
 
-// readSteps reads the tag of a timer. Both kinds end with the number of further windows.
+// readSteps reads the tag of a pane's or a window's timer; see paneTimer. It returns the window of
+// the timer and the last window of its period. Here both kinds of tags end with the distance
+// between the two.
 func readSteps(tag []byte) (window, last int64) {
 	further, _ := binary.Uvarint(tag[numberSize+1:]) // a corrupt number names a pane that does not exist
 	window = record.ReadTime(tag)

@@ -18,7 +18,9 @@ import (
 // into the key's tree, and sets the timer of the window.
 type fixed struct {
 	store
-	grid        *grid
+	grid *grid
+	// provisional is true if each record emits the rows of its windows, and their close emits
+	// nothing.
 	provisional bool
 	// sealed and blocks are nil unless results are merged from several panes.
 	sealed *btree.Tree
@@ -54,6 +56,7 @@ func (h *fixed) Record(c *keyed.Call, r *record.Record) error {
 	}
 	s := h.grid.windowsOf(r.Timestamp)
 	h.noteCut(s.opens)
+	// A record that is due at or after the end of its first window is late for that window.
 	if h.provisional || c.Time >= s.closes {
 		return h.addToOpen(c, r, s)
 	}
@@ -68,6 +71,8 @@ func (h *fixed) Record(c *keyed.Call, r *record.Record) error {
 // may be late, and those that have provisional rows.
 func (h *fixed) addToOpen(c *keyed.Call, r *record.Record, s *span) error {
 	first, last := s.first, s.last
+	// The cursor is the window at which updateEach has paused. Lateness was reported in the first
+	// call.
 	if c.Cursor != nil {
 		first = record.ReadTime(c.Cursor)
 	} else if c.Time >= s.closes {
@@ -111,6 +116,7 @@ func (h *fixed) setPaneTimer(c *keyed.Call) error {
 }
 
 // updateEach adds a record to each of its windows, which have one pane each, and emits their rows.
+// If the output is full, it asks to be resumed at the next window.
 func (h *fixed) updateEach(c *keyed.Call, r *record.Record, first, last int64) error {
 	for i := first; i <= last; i++ {
 		if i > first && c.Full() {
@@ -128,7 +134,8 @@ func (h *fixed) updateEach(c *keyed.Call, r *record.Record, first, last int64) e
 	return nil
 }
 
-// Timer implements keyed.Handler.
+// Timer implements keyed.Handler. It handles the timer of a pane, as the comment of fixed
+// describes. Provisional rows were emitted with their records, so their pane is only removed.
 func (h *fixed) Timer(c *keyed.Call, tag []byte) error {
 	if len(tag) <= numberSize {
 		return errCorrupt

@@ -7,8 +7,9 @@ import (
 	"github.com/weirstream/weir/internal/testhook/planted"
 )
 
-// grid numbers fixed windows. Neither start nor end ever falls from one number to the next.
-// steps.go has the numbers of cumulative windows.
+// grid numbers fixed windows. A window with a greater number never starts or ends earlier. steps.go
+// has the numbers of cumulative windows. A wall time here is a local date and time, counted in
+// milliseconds as if it were UTC.
 type grid struct {
 	Spec
 	// zone is nil if the windows follow UTC.
@@ -21,7 +22,7 @@ type grid struct {
 	newest uint
 }
 
-// span tells that the times from from up to but not including to are in the windows first to last.
+// span tells that the times in [from, to) are in the windows numbered first to last.
 type span struct {
 	from, to    int64
 	first, last int64
@@ -42,6 +43,7 @@ func newGrid(s Spec) (g *grid, err error) {
 	if s.Zone == "" {
 		return g, nil
 	}
+	// With a zone, weeks start on Monday, but 1970-01-01 was a Thursday.
 	if !s.Months && s.Every%week == 0 {
 		g.origin += firstMonday
 	}
@@ -74,6 +76,7 @@ func (g *grid) wall(n int64) int64 {
 	return g.origin + n
 }
 
+// instant converts a wall time to epoch milliseconds.
 func (g *grid) instant(wall int64) int64 {
 	if g.zone == nil {
 		return wall
@@ -81,7 +84,8 @@ func (g *grid) instant(wall int64) int64 {
 	return zone.Instant(g.zone, wall)
 }
 
-// after returns the first window i for which at(i*Every+shift) is after t.
+// after returns the first window that starts after t if shift is 0, and the first that ends after t
+// if shift is Size. For cumulative windows, it counts whole periods.
 func (g *grid) after(t, shift int64) int64 {
 	n := t - g.origin
 	if g.Months {
@@ -131,6 +135,7 @@ func (g *grid) locate(s *span, t int64) {
 	if g.Hopping() {
 		s.to = min(s.to, g.start(s.last+1))
 	}
+	// A deliberate bug that can be switched on to check that the tests find it.
 	if planted.Is(planted.WindowEndInclusive) {
 		s.to, s.closes = s.to+1, s.closes+1
 	}

@@ -11,7 +11,8 @@ type lateError struct {
 	time, watermark int64
 	// start and end are those of the first window that the record has missed.
 	start, end int64
-	// missed counts the record's closed windows, and of counts all of them. Both are 0 for sessions.
+	// missed counts the record's closed windows, and the field of counts all its windows. Both are
+	// 0 for sessions.
 	missed, of int64
 }
 

@@ -69,7 +69,8 @@ type Options struct {
 // Merges reports whether a result is made of several panes.
 func (o *Options) Merges() bool { return o.Hopping() && !o.Provisional }
 
-// Form returns the version of the stored bytes.
+// Form returns the version of the stored bytes. It is 2 for the windows that keep their panes in
+// packs; see pack.go.
 func (o *Options) Form() int {
 	if o.Merges() {
 		return 2
@@ -180,7 +181,8 @@ func (s *store) remove(merge bool) error {
 	return step.Fatal(s.cells.Delete(s.pane.Group, s.key))
 }
 
-// emit emits the merged panes with the event time at.
+// emit emits the result of the merged panes for the window [start, end). at becomes its event time.
+// Nothing is emitted if the source has skipped records of the window; see cutoff.go.
 func (s *store) emit(c *keyed.Call, start, end, at int64) error {
 	value, err := s.contents.Result(c, start, end)
 	if err != nil {
@@ -212,7 +214,7 @@ func describe(start, end int64) string {
 	return "[" + eventtime.Format(start) + ", " + eventtime.Format(end) + ")"
 }
 
-// openTree opens a table of ordered maps.
+// openTree opens a table that holds B+ trees.
 func openTree(ctx *verb.Context, name string) (*btree.Tree, error) {
 	table, err := ctx.Table(name)
 	return btree.New(table), err

@@ -51,8 +51,8 @@ func (k pack) setHeader(cellsUntil, treeUntil int64) {
 	binary.BigEndian.PutUint64(k[numberSize:], uint64(treeUntil))
 }
 
-// pane returns the windows of the pane at an offset, and the offset of its end. That offset is beyond
-// the pack if the pane is cut short.
+// pane returns the windows of the pane at an offset, and the offset of its end. That offset is
+// beyond the pack if the pane is cut short. The comment of pack gives the layout.
 func (k pack) pane(at int) (first, last int64, end int) {
 	if len(k)-at < paneHeader {
 		return 0, 0, math.MaxInt
@@ -74,6 +74,7 @@ func (k pack) find(p *Pane) (from, to int, err error) {
 			return 0, 0, errCorrupt
 		case first == p.First && last == p.Last:
 			return from, end, nil
+		// The panes descend, so p would have come before this one.
 		case first < p.First || first == p.First && last < p.Last:
 			return from, from, nil
 		}
@@ -106,7 +107,7 @@ func appendPaneHeader(dst []byte, p *Pane, cellSize int) []byte {
 	return binary.BigEndian.AppendUint32(dst, uint32(cellSize))
 }
 
-// rewrite returns the pack after rewrite was applied to each of its cells.
+// rewrite returns a copy of the pack in which each cell was converted by the given function.
 func (k pack) rewrite(rewrite func(dst, cell []byte) ([]byte, error)) ([]byte, error) {
 	out := append([]byte(nil), k[:min(len(k), packHeader)]...)
 	err := k.each(func(p *Pane, cell []byte) error {

@@ -29,7 +29,8 @@ type packed struct {
 }
 
 const (
-	// packBytes is the size beyond which a pack does not grow. cellBytes is that size for one cell.
+	// packBytes is the size beyond which a pack does not grow. cellBytes is the largest cell that a
+	// pack takes.
 	packBytes, cellBytes = 4 << 10, 512
 	// A checkpoint stores a changed pack whole. If a window closes at least every briefSlide
 	// milliseconds, most checkpoints store the sealed panes anyway. Otherwise a pack keeps only a few.
@@ -76,6 +77,7 @@ func (h *packed) addToPack(c *keyed.Call, key []byte) error {
 		return err
 	}
 	k, p := pack(stored), &h.pane
+	// Upsert has made room for the header and one empty pane, which are written in place.
 	if !found {
 		k.setHeader(noWindow, noWindow)
 		k.setSealedUntil(noWindow)
@@ -100,6 +102,7 @@ func (h *packed) addToPack(c *keyed.Call, key []byte) error {
 
 // addToAbsent adds the record to a pane that is not in the pack, where it would have the offset at.
 func (h *packed) addToAbsent(c *keyed.Call, key []byte, k pack, at int) error {
+	// The pane may already be in cellsTable, and must not be in two places.
 	if h.pane.First <= k.cellsUntil() {
 		h.chooseOutside(k)
 		return h.addToPane(c, h.key)
@@ -109,7 +112,9 @@ func (h *packed) addToAbsent(c *keyed.Call, key []byte, k pack, at int) error {
 	if cell == nil {
 		cell = h.fresh
 	}
-	if err == nil && at == len(k) { // otherwise the timers of an earlier pane lead to this one
+	// A pane at the end of the pack is the earliest one, and needs the timer of its first window.
+	// Otherwise the timers of an earlier pane lead to this one.
+	if err == nil && at == len(k) {
 		err = h.setWindowTimer(c, h.pane.First)
 	}
 	if err != nil {
@@ -141,7 +146,9 @@ func (h *packed) place(c *keyed.Call, key []byte, k pack, from, to int, cell []b
 	return h.setPaneTimer(c)
 }
 
-// Timer implements keyed.Handler. The state moves on even if the row cannot be made.
+// Timer implements keyed.Handler. The timer of a window closes and emits that window. The timer of
+// a pane outside the pack goes to the embedded handler. The state is updated first, so it is right
+// even if the row cannot be made.
 func (h *packed) Timer(c *keyed.Call, tag []byte) error {
 	if len(tag) <= numberSize || tag[numberSize] != windowTimer {
 		return h.fixed.Timer(c, tag)
@@ -161,6 +168,7 @@ func (h *packed) closeWindow(c *keyed.Call, window int64) error {
 	if err == nil {
 		k, err = h.sealPack(k, window)
 	}
+	// more is true if the tree still has panes for later windows.
 	more := false
 	if err == nil && window <= k.treeUntil() {
 		h.usedTree = true
@@ -176,8 +184,11 @@ func (h *packed) closeWindow(c *keyed.Call, window int64) error {
 		err = h.trim(c, k, window, from)
 	}
 	switch {
+	// Neither the tree nor the pack has a pane left, so the key needs no timer.
 	case err != nil || !more && next == math.MaxInt64:
 		return err
+	// A remaining pane has begun already, so it counts in the very next window. Otherwise the timer
+	// skips the empty windows before the next pane.
 	case more || next <= window:
 		next = window + 1
 	}
@@ -240,6 +251,7 @@ func (h *packed) sealPack(k pack, window int64) (_ pack, err error) {
 	if err != nil || !sealed {
 		return k, err
 	}
+	// The pack came from Get, and may be changed in place only after Upsert.
 	if k, _, err = h.packs.Upsert(p.Group, h.packKey, len(k)); err == nil {
 		k.setSealedUntil(window)
 	}
@@ -276,5 +288,6 @@ func (h *packed) moveSealed(c *keyed.Call, k pack, window int64) error {
 	if err != nil {
 		return err
 	}
+	// The sealed panes are the earliest ones, and so lie at the end of the pack.
 	return h.packs.Put(c.Group, h.packKey, k[:size])
 }

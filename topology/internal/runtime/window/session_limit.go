@@ -12,6 +12,7 @@ const defaultSessionRows, defaultSessionBytes = 1_000_000, 1 << 30
 
 // SessionLimit bounds a session that stores its rows.
 type SessionLimit struct {
+	// verb is the name of the section with the limits, for the error message.
 	verb        string
 	rows, bytes uint64
 }

@@ -14,9 +14,13 @@ import (
 // session. The session has one timer, which is set again if it fires before the session's end.
 type sessions struct {
 	store
-	bounds      verb.Table
+	// bounds has the start and the end of each key's open session. The end is a gap after its last
+	// record.
+	bounds verb.Table
+	// provisional is true if each record emits the row of its session, and the close emits nothing.
 	provisional bool
-	upcoming    tables.Keys
+	// upcoming collects the keys of the cells that Ahead prefetches.
+	upcoming tables.Keys
 }
 
 func newSessions(s store, o Options) (*sessions, error) {
@@ -25,7 +29,8 @@ func newSessions(s store, o Options) (*sessions, error) {
 	return &sessions{store: s, bounds: bounds, provisional: o.Provisional}, err
 }
 
-// Ahead implements step.Ahead.
+// Ahead implements step.Ahead. It prefetches the bounds of the sessions, and their cells too if the
+// state often misses the cache.
 func (h *sessions) Ahead(records []record.Record) int {
 	n := h.bounds.Warm(records, h.ctx.Group)
 	if tables.Fetching(h.bounds) {
@@ -67,7 +72,9 @@ func (h *sessions) Record(c *keyed.Call, r *record.Record) error {
 	return h.emitProvisional(c, r, start, end)
 }
 
-// isLate reports whether a session from the time t on has closed, and does not reach the open one.
+// isLate reports whether a record with the event time t is late. It is if a session of that record
+// alone would have closed by now, and the record is also more than the gap before the start of the
+// key's open session, if there is one.
 func (h *sessions) isLate(c *keyed.Call, t int64) (bool, error) {
 	if t+h.gap >= c.Time {
 		return false, nil

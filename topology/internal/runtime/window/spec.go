@@ -38,9 +38,11 @@ const (
 const (
 	// maxOverlap is the greatest number of windows that one record may belong to.
 	maxOverlap = 10_000
-	maxMonths  = 1200
-	day        = 24 * 60 * 60 * 1000
-	week       = 7 * day
+	// maxMonths limits each length and offset that is given in months.
+	maxMonths = 1200
+	// day and week are in milliseconds.
+	day  = 24 * 60 * 60 * 1000
+	week = 7 * day
 )
 
 // Property returns the definition of the option window.
@@ -148,6 +150,8 @@ func checkInput(c *verb.Compiler, arg verb.Arg) {
 	}
 }
 
+// compileFixed reads and checks the keys of fixed windows: tumbling, hopping with every, or
+// cumulative with step.
 func compileFixed(c *verb.Compiler, arg verb.Arg) Spec {
 	size, every := arg.Get("size"), arg.Get("every")
 	var s Spec
@@ -206,6 +210,8 @@ func milliseconds(c *verb.Compiler, a verb.Arg) int64 {
 
 const fractionMessage = "%q has a fraction of a millisecond, expected whole milliseconds, the unit of event time"
 
+// compileOffset reads the key offset. It may be in months only if the size is, so s.Months must be
+// set.
 func (s *Spec) compileOffset(c *verb.Compiler, a verb.Arg) {
 	if !a.Given() {
 		return
@@ -229,6 +235,7 @@ func (s *Spec) compileOffset(c *verb.Compiler, a verb.Arg) {
 	s.Offset = d.Milliseconds()
 }
 
+// compileZone reads the key zone. s must already have its size and its distance between windows.
 func (s *Spec) compileZone(c *verb.Compiler, arg verb.Arg) {
 	name := arg.Get("zone")
 	s.Zone = name.Text

@@ -18,6 +18,9 @@ func stepZero(window int64) int64 { return periodOf(window) << stepBits }
 // Cumulative reports whether the windows grow in steps from a common start.
 func (s *Spec) Cumulative() bool { return s.Step > 0 }
 
+// compileStep reads and checks the key step, which makes the windows cumulative. A step must divide
+// the size. If the size is in months and the step is not, the step must divide a day, and the limit
+// on the number of steps assumes months of 31 days.
 func (s *Spec) compileStep(c *verb.Compiler, arg verb.Arg) {
 	a, size := arg.Get("step"), arg.Get("size").Text
 	if !a.Given() {

@@ -23,8 +23,8 @@ const (
 	// cellsTable has the cell of each pane that still gets records. The suffix of the composite key
 	// is Pane.AppendName.
 	cellsTable = "windows"
-	// sealedTable has a tree without a name for each key. It maps appendSealedKey to the cell.
-	// It also has a pack for each key.
+	// sealedTable has a B+ tree for each key, which maps appendSealedKey to the cell of a sealed
+	// pane. It also has the pack of each key, an entry with several panes; see pack.go.
 	sealedTable = "panes"
 	// sessionsTable has the start and the end of each key's session, as two big-endian int64.
 	sessionsTable = "sessions"
@@ -40,6 +40,8 @@ func appendSealedKey(dst []byte, p *Pane) []byte {
 	return binary.AppendUvarint(record.AppendTime(dst, p.Last), uint64(p.Last-p.First))
 }
 
+// readSealedKey sets First and Last from a result of appendSealedKey, and reports whether it is
+// valid.
 func (p *Pane) readSealedKey(key []byte) (ok bool) {
 	if len(key) <= numberSize {
 		return false
@@ -110,6 +112,7 @@ func RewriteCells(e verb.Entry, rewrite func(dst, cell []byte) ([]byte, error)) 
 	return e.Value, nil
 }
 
+// renderer shows the entries of the tables as JSON. contents renders a cell.
 type renderer struct {
 	sessions bool
 	grid     func() (*grid, error)
@@ -135,6 +138,7 @@ func (r *renderer) appendPane(dst []byte, p *Pane, stored []byte) ([]byte, error
 	if err != nil {
 		return nil, err
 	}
+	// This pane is the running total of a period; see cumulative.go.
 	if g.Cumulative() && p.First == stepZero(p.First) {
 		return fmt.Appendf(appendBounds(dst, g.start(p.Last), g.end(p.Last)), `,"closed_steps":%s}`, contents), nil
 	}
@@ -149,6 +153,7 @@ func appendBounds(dst []byte, start, end int64) []byte {
 	return fmt.Appendf(dst, `{%q:%q,%q:%q`, StartColumn, eventtime.Format(start), EndColumn, eventtime.Format(end))
 }
 
+// named renders an entry whose key has the name of a pane.
 func (r *renderer) named(e verb.Entry, _ verb.GroupValues) (verb.Rendered, error) {
 	var p Pane
 	if !p.readName(e.Key) {
@@ -171,6 +176,8 @@ func panesOf(e verb.Entry) (entries []btree.Entry, err error) {
 	return entries, err
 }
 
+// sealed renders an entry of sealedTable, which is a pack or a node of a tree, as an array of
+// panes.
 func (r *renderer) sealed(e verb.Entry, _ verb.GroupValues) (verb.Rendered, error) {
 	entries, err := panesOf(e)
 	if err != nil || len(entries) == 0 {

@@ -30,6 +30,8 @@ func shownCells(stored verb.Scan, visit func(verb.Entry) error) error {
 	})
 	defer stop()
 	cell, more := next()
+	// Both tables are scanned in the order of their keys. visitCellsBefore visits the stored cells
+	// that precede limit, or all remaining ones for nil.
 	visitCellsBefore := func(limit *verb.Entry) error {
 		for ; more && (limit == nil || compareEntries(cell, *limit) < 0); cell, more = next() {
 			if err := visit(cell); err != nil {
@@ -70,7 +72,8 @@ func shownSealed(stored verb.Scan, visit func(verb.Entry) error) error {
 	}, visit)
 }
 
-// addAsNode passes on an entry of sealedTable. A pack becomes a leaf with the key of the root.
+// addAsNode passes on an entry of sealedTable. The sealed panes of a pack become a leaf with the
+// key of the tree's root, which is the key of the pack followed by the node number 0.
 func addAsNode(e verb.Entry, add func(verb.Entry) error) error {
 	if !isPack(e.Key) {
 		return add(e)

@@ -43,7 +43,8 @@ type until struct {
 	end     *expression.Program
 }
 
-// Record implements keyed.Handler.
+// Record implements keyed.Handler. The computed end must be an integer within the range of event
+// times. A record whose end has already passed is late.
 func (h *until) Record(c *keyed.Call, r *record.Record) error {
 	if r.Value == nil {
 		return nil
