@@ -55,8 +55,8 @@ func bestBeforeJoin(g *graph, o *dag.OperatorNode) (offers []offer) {
 	return offers
 }
 
-// bestOf returns a shortcut for each MAX or MIN of s that a row of side must reach to match. Only
-// integers and decimals qualify.
+// bestOf returns a shortcut for each MAX or MIN of the aggregate s that a row of the given side
+// must reach in order to match. Only integers and decimals qualify.
 func bestOf(g *graph, j *storingJoin, side int, s *summary) (offers []offer) {
 	compared := comparisons(g, j, side)
 	group, matched := groupOfRow(s, compared)
@@ -105,6 +105,7 @@ var mirrored = map[string]string{"=": "=", "<=": ">=", ">=": "<="}
 // comparisons returns the comparisons (=, <= or >=) of two fields that each result of j meets. They
 // come from the join key and from the conditions. side is the one whose rows may be skipped.
 func comparisons(g *graph, j *storingJoin, side int) (all []comparison) {
+	// add keeps c if both operands are bare fields, and no earlier comparison has the same two.
 	add := func(c comparison) {
 		repeats := func(earlier comparison) bool { return same(earlier.row, c.row) && same(earlier.result, c.result) }
 		if fieldOf(c.row) != "" && fieldOf(c.result) != "" && !slices.ContainsFunc(all, repeats) {
@@ -118,6 +119,8 @@ func comparisons(g *graph, j *storingJoin, side int) (all []comparison) {
 		add(comparison{row: ofRows[i], result: ofResults[i], op: "="})
 	}
 
+	// A condition may name the row first or second, so both orders are tried. In the wrong order,
+	// ofSide returns nil, and add ignores the comparison.
 	for _, c := range g.conditions(j) {
 		if c.Op == expr.Call && mirrored[c.Name] != "" {
 			add(comparison{ofSide(c.Args[0], side), ofSide(c.Args[1], 1-side), c.Name, c.afterError})
@@ -158,6 +161,7 @@ func readsKeyPart(e *expr.Expr, i int) bool {
 // the maximum of its own window. With an interval of two windows, an order that is beaten in its
 // own window could still equal the maximum of the next, and nothing could be skipped.
 func windowsOf(g *graph, j *storingJoin, side int, s *summary) (w skip.Windows, ok bool) {
+	// Without an interval, j is a regular join. maker is the operator that has made the rows.
 	if !j.state.HasInterval() {
 		maker := g.Operator(g.longestPathTo(s.toRows.start).start)
 		return skip.SameTime(), s.Out.Table && s.Compiled.Traits.Results == verb.RunningRows &&

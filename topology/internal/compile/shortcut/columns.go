@@ -44,7 +44,8 @@ func fieldOf(e *expr.Expr) string {
 	return e.Name
 }
 
-// keyParts returns the parts of a key of the form ROW(...). ok is false for any other key.
+// keyParts returns a and b for a key of the form ROW(a, b), which is how SQL writes the key of
+// GROUP BY a, b or of a join. ok is false for any other key, and if k is nil.
 func keyParts(k *dag.KeyChange) (parts []*expr.Expr, ok bool) {
 	if k == nil {
 		return nil, false

@@ -43,6 +43,8 @@ import (
 //	report-group <- report-join-b.rows
 //	report-group.rows <- report-group
 func filterFact(g *graph, o *dag.OperatorNode) (offers []offer) {
+	// o must be the first join of the clause, so only maps and filters lie between a source and its
+	// left input. They must be repeatable, and no TTL may expire the rows of any joined table.
 	if !joinsByRowKey(o) || !g.repeatsSourceRows(o.From) || !g.isMadeOfSourceTables(g.lastJoin(o)) {
 		return nil
 	}
@@ -51,6 +53,7 @@ func filterFact(g *graph, o *dag.OperatorNode) (offers []offer) {
 	j.passesTables = true
 	for _, c := range g.conditionsOn(j, verb.Left) {
 		s, programs, ok := j.skipping(verb.Left, c.Expr)
+		// The early test must neither hide an error nor cause one of its own.
 		if !ok || c.afterError || c.CanFail() {
 			continue
 		}
@@ -124,6 +127,8 @@ func (g *graph) isMadeOfSourceTables(o *dag.OperatorNode) bool {
 	for i := 0; i < len(streams); i++ {
 		before := g.Operator(streams[i])
 		switch {
+		// The stream is either a source that stores no table, or an operator whose results are no
+		// table.
 		case before == nil && g.RowsOf(streams[i]) == nil, before != nil && !before.Out.Table:
 			return false
 		case before != nil:

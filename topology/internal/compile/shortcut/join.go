@@ -76,8 +76,9 @@ func (j *storingJoin) takesRows(side int) bool {
 }
 
 // needsAllRows reports whether skipping a row of a side could be noticed, even if the row is in no
-// output. Its key may fail, and so may a column of select that is more than a copy. Without event
-// time, the row also advances the clock of the join's TTL.
+// output. There are three cases. The join key may fail for the row. A column of select that is more
+// than a copy may fail too. Or the join has a TTL and does not sort by time (Ordered), so that the
+// row advances the clock of the TTL.
 func (j *storingJoin) needsAllRows(side int) bool {
 	key := j.Sides[side].Key
 	return key != nil && key.Program.CanFail() || len(j.copies) < len(j.Outputs) || j.state.HasTTL() && !j.state.Ordered
@@ -95,6 +96,7 @@ type condition struct {
 
 // conditionList gathers conditions in the order in which they are computed.
 type conditionList struct {
+	// all has the conditions so far. mayFail is true once anything computed so far can fail.
 	all     []condition
 	mayFail bool
 }
@@ -146,9 +148,12 @@ func (g *graph) conditions(j *storingJoin) []condition {
 	return list.all
 }
 
-// conditionsOfReader returns the conditions on the rows of o, if only a join reads them.
+// conditionsOfReader returns the conditions that the results of o must meet in the join that reads
+// them. It returns nil unless that join is the only reader of o. passesTables is as in storingJoin.
 func (g *graph) conditionsOfReader(o *dag.OperatorNode, passesTables bool) []condition {
 	j := anyJoin(g.onlyReader(o))
+	// The search continues only through an interval or a regular join (StoresStreams), or through a
+	// join by the key of the right table if the caller has asked for that.
 	if j == nil || !j.state.StoresStreams() && !(passesTables && j.state.JoinsByRowKey()) {
 		return nil
 	}

@@ -62,6 +62,8 @@ func filterInJoin(g *graph, o *dag.OperatorNode) []offer {
 	conditions := slices.Clone(j.inOn)
 	var texts []string
 	for _, c := range j.later {
+		// The join takes over a condition unless that could hide an error, the join key implies the
+		// condition, or the condition does not compile over the two sides.
 		if !c.afterError && !j.hasInKey(c.Expr) && f.addFilter(c.Expr) {
 			conditions = append(conditions, c.Expr)
 			texts = append(texts, c.Text)
@@ -87,6 +89,7 @@ func (j *scanningJoin) hasInKey(e *expr.Expr) bool {
 		return false
 	}
 
+	// places has, for each side, the position of the operand among the parts of its key, or -1.
 	places := [2]int{-1, -1}
 	for side := range places {
 		parts, _ := keyParts(j.Sides[side].Key)

@@ -45,6 +45,8 @@ func (g *graph) netColumns(o *dag.OperatorNode) []string {
 		last = g.onlyReader(last)
 		row = row.through(last, key)
 	}
+	// Give up if a map does more than copy, if no map follows the top, or if the last map feeds
+	// anything but one sink with net changes.
 	if row == nil || last == o || !g.goesOnlyToNetSink(last) {
 		return nil
 	}
@@ -78,7 +80,8 @@ type copied struct {
 	of string
 }
 
-// through returns the columns of the map o over c, or nil if o does more than copy.
+// through returns the columns of the map o, whose input has the columns c. It returns nil if o does
+// more than copy. key has the parts of the row's key.
 func (c copies) through(o *dag.OperatorNode, key []*expr.Expr) copies {
 	next := copies{}
 	for name, value := range columnsOf(o) {
@@ -105,6 +108,7 @@ func (c copies) original(e *expr.Expr, key []*expr.Expr) (of string, ok bool) {
 		return read.of, read.value != nil && read.value.Type.String() == e.Type.String()
 	}
 
+	// KEY(n) copies the nth part of the key, counted from 1, if it reads that part in its own type.
 	for i, part := range key {
 		if e.Op == expr.Part && e.Name == "KEY" && len(e.Args) == 1 && e.Args[0].Text == strconv.Itoa(i+1) {
 			return "", e.Type.String() == part.Type.String()

@@ -27,6 +27,7 @@ func (g *graph) orderMatters(from *dag.OperatorNode) bool {
 
 	for i := range g.Operators {
 		switch o := &g.Operators[i]; {
+		// The disorder does not reach o, or it ends there.
 		case !slices.ContainsFunc(inputs(o), isShuffled), o.FollowsTime(), foldsInAnyOrder(o):
 		case passesOrderOn(o):
 			shuffled[o.Name] = true
@@ -46,10 +47,13 @@ func (g *graph) orderMatters(from *dag.OperatorNode) bool {
 // are then spread over its keys, and only their offsets tell which came first.
 func (g *graph) followOffsets(streams []string, seen map[string]bool) bool {
 	for _, name := range streams {
+		// The walk reaches this stream for the second time, or the stream is a table.
 		if seen[name] || g.RowsOf(name) != nil {
 			return false
 		}
 		seen[name] = true
+		// The results of a lookup have the offsets of its left records, so the walk follows only
+		// that side. It ends at a source.
 		if o := g.Operator(name); o != nil && (!keepsOffsets(o) || !g.followOffsets(o.InputsBySide()[verb.Left], seen)) {
 			return false
 		}
@@ -58,6 +62,8 @@ func (g *graph) followOffsets(streams []string, seen map[string]bool) bool {
 }
 
 // keepsOffsets reports whether o gives a record at most one result, on arrival and with its offset.
+// That holds for a lookup of a single row, and for a stateless verb such as map or filter that has
+// no stage Order before it.
 func keepsOffsets(o *dag.OperatorNode) bool {
 	if state, joins := o.Compiled.State.(*join.State); joins {
 		return state.LooksUpOneRow()
@@ -86,6 +92,8 @@ func passesOrderOn(o *dag.OperatorNode) bool {
 		return false
 	}
 	_, merges := o.Compiled.State.(*merge.State)
+	// The verb merge and the other joins pass the order on. Any other operator must have no state,
+	// store no table and keep the key.
 	return merges || o.Op == dag.Join || !o.ByKey() && o.Rows == nil && o.Key == nil
 }
 

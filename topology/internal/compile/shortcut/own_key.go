@@ -42,6 +42,8 @@ import (
 func ownKey(g *graph, o *dag.OperatorNode) []offer {
 	traits, reader := &o.Compiled.Traits, g.onlyReader(o)
 	// OnlyRekeys marks a top that passes each row unchanged, unless another row has the same key.
+	// The rule is for such a top whose table only a join reads. It leaves out the verb last_row
+	// (LatestWins), which keeps the row of each key that has changed last.
 	if !traits.Ranked.OnlyRekeys || traits.LatestWins || !o.Out.Table || reader == nil || reader.Op != dag.Join {
 		return nil
 	}
@@ -102,8 +104,10 @@ func (g *graph) takesScan(o *dag.OperatorNode) bool {
 // primary keys the same value.
 func isExact(t types.Type) bool { return t.IsInteger() || t.Kind == types.String }
 
-// hindersScan reports whether one of the streams, or one before them, has final rows or a sorted
-// copy. A final row has left the state, so a backfill would miss it.
+// hindersScan reports whether one of the streams, or one upstream of them, keeps a backfill from
+// scanning its rows. That is so if it has a sorted copy, or if rows leave its state and stay in its
+// results. A backfill would miss such rows. They are the final rows of a table or a verb
+// (MakesFinal), and the results of a join whose inputs expire (Forgets).
 func (g *graph) hindersScan(streams []string) bool {
 	for i := 0; i < len(streams); i++ {
 		name := streams[i]

@@ -218,11 +218,14 @@ func compareInJoin(g *graph, o *dag.OperatorNode) (offers []offer) {
 			continue
 		}
 
+		// A new join must not take the shortcut if it could not undo it after an edit, if the early
+		// test could hide an error, or if an earlier comparison has an offer already.
 		off := !j.followsEdits() || c.afterError || offers != nil
 		offers = append(offers, j.offering(plan, skip.Rows{Pairs: c.Text}, off))
 		// Suppose that only price > average reads the average. A change of the average from 10 to
-		// 12 then matters only to the rows whose prices it crosses. OneSided marks the term of such
-		// a single inequality.
+		// 12 then matters only to the rows whose prices it crosses. The second offer updates only
+		// those rows. It applies if a single inequality (OneSided) is the join's only condition,
+		// and nothing else reads the right side.
 		if j.inOn == nil && plan.Terms[0].OneSided && g.readsRightOnlyIn(j, c.Expr) {
 			crossings := *plan
 			crossings.OnlyCrossings = true
@@ -239,6 +242,8 @@ func compareInJoin(g *graph, o *dag.OperatorNode) (offers []offer) {
 // It needs all its rows for that, so none may expire (Revisable). Neither j nor a copy of it may
 // sort by time, because older results could then wait downstream of it.
 func (j *scanningJoin) followsEdits() bool {
+	// j does not sort if it has no event time, if it has order: arrival, or if the compiler has
+	// left the sorting out (Pace.Immediate).
 	onArrival := !j.state.HasEventTime() || j.Compiled.Arrival || j.Pace.Immediate
 	return j.state.Revisable() && onArrival && !j.Pace.Copied
 }
@@ -261,7 +266,8 @@ func (j *scanningJoin) filtering(e *expr.Expr) *pairing.Plan {
 	return f.Plan
 }
 
-// keepsNull reports whether e is known to be null if all its fields are.
+// keepsNull reports whether e is known to be null if all its fields are. That holds for a field,
+// and for a cast or arithmetic with such an operand, because those give null for a null.
 func keepsNull(e *expr.Expr) bool {
 	strict := e.Op == expr.Cast || e.Calls("+", "-", "*", "/")
 	return e.Op == expr.Field || strict && slices.ContainsFunc(e.Args, keepsNull)
@@ -271,6 +277,9 @@ func keepsNull(e *expr.Expr) bool {
 // right side except for the condition only. With price > average as that condition, the result of
 // the map does not contain the average. It stays the same for as long as a row meets the condition.
 func (g *graph) readsRightOnlyIn(j *scanningJoin, only *expr.Expr) bool {
+	// readsMore reports whether e may depend on the right side, although it is not the allowed
+	// condition. renamed has names such as right.average, and is nil if e reads anything but
+	// columns that the join copies from a side.
 	readsMore := func(e *expr.Expr) bool {
 		renamed := e.Renamed(j.origin)
 		return renamed == nil || !e.Repeatable() || renamed.Text != only.Text && ofSide(renamed, verb.Left) == nil
@@ -279,6 +288,8 @@ func (g *graph) readsRightOnlyIn(j *scanningJoin, only *expr.Expr) bool {
 	for o := g.onlyReader(j.OperatorNode); isFilter(o) || isMap(o); o = g.onlyReader(o) {
 		for _, e := range o.Expressions {
 			p := e.Program
+			// An expression that is not SQL cannot be examined, and neither is the condition of a
+			// guard.
 			if p.SQL() == nil || p != p.Unguarded() || slices.ContainsFunc(p.SQL().Conjuncts(), readsMore) {
 				return false
 			}

@@ -25,6 +25,7 @@ func warnOfRevisions(g *graph, o *dag.OperatorNode) {
 		return
 	}
 
+	// A new job takes the first offer of the rule, which makes the comparison cheap.
 	if offers := compareInJoin(g, o); offers != nil && !offers[0].Off {
 		return
 	}
@@ -35,8 +36,9 @@ func warnOfRevisions(g *graph, o *dag.OperatorNode) {
 	})
 }
 
-// isRunningAggregate reports whether a stream has the rows of an aggregate without a window. It
-// looks upstream through plain stateless operators, such as maps.
+// isRunningAggregate reports whether a stream has the rows of an aggregate without a window, which
+// either o.State or RunningRows marks. It looks upstream through plain stateless operators, such as
+// maps.
 func (g *graph) isRunningAggregate(stream string) bool {
 	o := g.Operator(stream)
 	for isPlain(o) {

@@ -63,7 +63,9 @@ func shareEqual(g *graph, o *dag.OperatorNode) []offer {
 	return nil
 }
 
-// equal reports whether two streams are computed in the same way from the same stream.
+// equal reports whether the streams a and b are computed in the same way from the same stream. That
+// holds if they are one stream, or if they come from repeatable operators with the same arguments
+// whose inputs are equal in turn.
 func (g *graph) equal(a, b string) bool {
 	if a == b {
 		return true
@@ -92,6 +94,8 @@ func (g *graph) origins(a, b string) [2]string {
 // built-in verb without branches or tables, one input for each side, and no SQL such as a random
 // number. o may be nil.
 func isRepeatable(o *dag.OperatorNode) bool {
+	// A node without a Spec is a branch, which is a further, named output of a verb. Extension
+	// marks a verb that the compiler cannot see into.
 	if o == nil || o.Spec == nil || o.Op == dag.Extension || len(o.From) > 1 || len(o.Compiled.Branches) > 0 {
 		return false
 	}
@@ -141,7 +145,9 @@ func (g *graph) canServe(first, o *dag.OperatorNode) bool {
 		return false
 	}
 
-	// The result of a window is due at its own time, so a reader that needs no stamp ignores one.
+	// A stamp holds the due time by which a later step sorts a record. first must stamp its results
+	// just as o would. A window (FinalRows) is exempt: its result is due at its own time, so a
+	// reader that needs no stamp ignores one.
 	sameStamps := first.NeedsStamps() == o.NeedsStamps() || o.Compiled.Traits.Results == verb.FinalRows
 
 	return !o.Pace.Copied && !first.Pace.Copied && first.Pace.Immediate == o.Pace.Immediate &&

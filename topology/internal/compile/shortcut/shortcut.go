@@ -1,17 +1,41 @@
 // Package shortcut holds the optimizer's rules that change what operators store. Such a rule leaves
-// the operators as they are, and offers a dag.Shortcut. A script therefore has one lowering, one
-// revision and one description of its state, whichever rules apply; see docs/internals/compiler.md.
+// the operators as they are, and offers a dag.Shortcut, which the job may take when it starts. So a
+// SQL script gives the same pipeline, the same revision and the same description of its state,
+// whichever rules apply; see docs/internals/compiler.md.
 //
 // The rules that skip rows read only expressions of the form sql("..."), whose types are all known.
-//
-// Some rules ask whether a backfill could repair their state after an edit. In a backfill, the job
-// scans its stored tables to compute their readers again. ../doc.go defines the other terms, such
-// as "top", "lookup" and "star".
 //
 // A join that skips rows, for example, has other state than one that stores all. So a job normally
 // takes a shortcut only for an operator that starts empty, or that has taken it before;
 // migrate/setup/shortcuts.go has the exceptions. The function of each rule has an example with its
-// plan before and after.
+// plan before and after. An offer that is Off is not for a new operator. It exists because stored
+// state may have been built with the shortcut.
+//
+// # Terms
+//
+// ../doc.go has these terms in full, and the kinds of joins.
+//
+//   - An edit is a restart with a changed pipeline. Some rules ask whether a backfill could repair
+//     their state after an edit: the job scans its stored tables to compute their readers again.
+//   - A reader is an operator or a sink that takes the results of a source or an operator. "Behind"
+//     means downstream, and "before" means upstream.
+//   - A side is the left (0) or the right (1) input of a join, so 1-side is the other one. A pair
+//     is a left and a right row that match.
+//   - A shape is what the compiler knows about a stream, such as its format and its columns.
+//   - A scope (expression.Scope) has the fields against which an expression is compiled.
+//   - A top keeps the first N rows of each key. It lends its rows if its table of results stores no
+//     second copy of them.
+//   - A lookup is a join that adds the current row of a table to each record of a stream. A lookup
+//     with lanes copies that table, so that it need not move the records to another key.
+//   - The stage Order sorts the input of a verb by time. The stage Rows stores the results as a
+//     table. An operator is Keyed if its verb has state, and Unpacks if its readers get its table
+//     as a stream of changes.
+//   - A sorted copy (Pace.Copied) is a second run of an operator for the readers that need the
+//     order of time, while the other readers get the results at once.
+//   - A guard is a condition under which SQL ignores an error in an expression.
+//   - An expression is repeatable if its value depends only on the record, unlike NOW() or a call
+//     of a user's function. A node with the op expr.Part reads a part of the record other than a
+//     field, such as KEY(1), the first element of the key.
 package shortcut
 
 import (
@@ -26,11 +50,13 @@ import (
 // rule finds shortcuts.
 type rule struct {
 	name string
-	// find returns those of an operator, and ofSource those of a source. A rule has one of the two.
+	// find returns the shortcuts of an operator, and ofSource returns those of a source. A rule has
+	// one of the two functions.
 	find     func(g *graph, o *dag.OperatorNode) []offer
 	ofSource func(g *graph, s *dag.SourceNode) []offer
 }
 
+// rules run in this order. shareEqual and starJoin look at the offers made so far.
 var rules = []rule{
 	{name: "share_equal", find: shareEqual},
 	{name: "filter_before_join", find: filterBeforeJoin},
@@ -45,8 +71,9 @@ var rules = []rule{
 	{name: "prune_before_join", find: pruneBeforeJoin},
 }
 
-// offer is a shortcut that a rule has found. rulesOut names the edits that would then cost the
-// operator its state, or is "". A shortcut that rules out an edit needs optimizer.prune_state.
+// offer is a shortcut that a rule has found. rulesOut describes the edits after which the operator
+// would lose its state, because the shortcut has left out something that they need. It is "" if
+// there are none. A shortcut that rules out an edit needs optimizer.prune_state.
 type offer struct {
 	dag.Shortcut
 	rulesOut string
@@ -78,6 +105,8 @@ func Offer(g *dag.Graph, options rewrite.Options) {
 	for _, r := range rules {
 		r.apply(indexed, func(offers []offer) {
 			for _, found := range offers {
+				// A shortcut that would make a later edit lose state is off unless the user has
+				// accepted that with prune_state.
 				found.Off = found.Off || options.NoRules || found.rulesOut != "" && !options.PruneState
 				add(g, r.name, found)
 			}
@@ -89,7 +118,8 @@ func Offer(g *dag.Graph, options rewrite.Options) {
 	}
 }
 
-// apply passes on the offers for one node at a time, because those for the next may depend on them.
+// apply runs r on each source or operator, and calls found with the offers of one node at a time.
+// The offers for the next node may depend on those that found has added to the graph.
 func (r rule) apply(g *graph, found func([]offer)) {
 	if r.ofSource != nil {
 		for i := range g.Sources {
@@ -103,7 +133,8 @@ func (r rule) apply(g *graph, found func([]offer)) {
 	}
 }
 
-// add appends a new offer to the graph, with a note for weir plan if a new job would take it.
+// add appends an offer to the graph, unless the graph has one with the same ID. It also adds a note
+// for weir plan if a new job would take the shortcut.
 func add(g *dag.Graph, rule string, o offer) {
 	if slices.ContainsFunc(g.Shortcuts, func(s *dag.Shortcut) bool { return s.ID() == o.ID() }) {
 		return

@@ -45,6 +45,7 @@ import (
 //	report-join-c <- shops.rows
 //	report-join-c.rows <- report-join-b, report-join-c, shops.rows
 func starJoin(g *graph, o *dag.OperatorNode) []offer {
+	// A join that an earlier offer has put into a star does not begin another one.
 	if g.Shortcuts.StarOf(o.Name) != nil || !g.fitsStar(o) || !g.repeatsFacts(o.Sides[verb.Left].From[0]) {
 		return nil
 	}
@@ -52,6 +53,7 @@ func starJoin(g *graph, o *dag.OperatorNode) []offer {
 	s := dag.Shortcut{Star: &star.Layout{Version: star.Version}}
 	// For each left column of the current join, left tells which table and column it comes from.
 	left := inputColumns(star.Fact, &o.Sides[verb.Left].Shape)
+	// between names the maps between the previous join and the current one.
 	var between []string
 	for o != nil && len(s.Star.Joins) < star.MaxJoins {
 		j, ok := g.starMember(o, len(s.Star.Joins)+1, left)
@@ -63,6 +65,7 @@ func starJoin(g *graph, o *dag.OperatorNode) []offer {
 		o, between, left = g.nextOfChain(o, j.Results)
 	}
 
+	// A single join is no star. s.Operator is the last join, whose table has the results.
 	if len(s.Star.Joins) < 2 || g.ordersKeys(g.Operator(s.Operator)) {
 		return nil
 	}
@@ -78,10 +81,14 @@ func starJoin(g *graph, o *dag.OperatorNode) []offer {
 // and whose tables keep all their rows. o may be nil.
 func (g *graph) fitsStar(o *dag.OperatorNode) bool {
 	j := anyJoin(o)
+	// A join with its own on_error, with readers that get a stream, or with its own plan for
+	// finding matches (Pairing) stays in a chain.
 	if j == nil || !j.state.JoinsStar() || o.OnError != nil || o.Unpacks || o.Pairing != nil {
 		return false
 	}
 	isUnfit := func(s dag.SideNode) bool { return s.Shape.Format != format.Row || len(s.From) != 1 }
+	// A change may have to wait if the results have event time, if the join has a sorted copy, or
+	// if a backlog is sorted by time for a TTL, that of a reader (Demand.Sorted) or its own.
 	waits := o.Out.Timed || o.Demand.Sorted || o.Pace.Copied || g.TTLOf(o) > 0
 	return !waits && !slices.ContainsFunc(o.Sides, isUnfit) && !g.hindersScan(inputs(o))
 }
@@ -112,6 +119,7 @@ func (g *graph) repeatsFacts(stream string) bool {
 // star.Fact, and the dimension of the nth join is n.
 func inputColumns(input int, s *format.Shape) (columns []star.Column) {
 	for i, c := range s.Fields.Columns {
+		// A row holds values of these types in its tail, behind the cells of fixed size.
 		text := c.Type == row.String || c.Type == row.Decimal || c.Type == row.Any
 		columns = append(columns, star.Column{Input: input, Index: i, Text: text})
 	}
@@ -145,7 +153,9 @@ func (g *graph) starMember(o *dag.OperatorNode, input int, left []star.Column) (
 }
 
 // isSafeKey reports whether the key of a side depends only on the columns of a row, and cannot
-// fail. A key with a float can fail, because NaN has no text in a key.
+// fail. The key must not read the record's key or metadata (expr.Part). It must read each column in
+// the type that the column has, because a conversion can fail. A key with a float can fail too,
+// because NaN has no text in a key.
 func (g *graph) isSafeKey(side *dag.SideNode) bool {
 	key := side.Key.Program.SQL()
 	return key != nil && !key.CanFail() && key.Repeatable() && !key.Contains(func(e *expr.Expr) bool {
@@ -153,8 +163,9 @@ func (g *graph) isSafeKey(side *dag.SideNode) bool {
 	})
 }
 
-// isCopy reports whether e reads a column of a stream in the type in which a map has computed it. Any
-// other read may convert the value, or fail.
+// isCopy reports whether e reads a column of a stream in the type in which a map has computed it.
+// Any other read may convert the value, or fail. isCopy finds that map by following the column
+// upstream through joins that copy it, filters, and tops that only change the key (OnlyRekeys).
 func (g *graph) isCopy(stream string, e *expr.Expr) bool {
 	for field := fieldOf(e); field != ""; {
 		switch o := g.Operator(stream); {
@@ -242,7 +253,11 @@ func (g *graph) ordersKeys(o *dag.OperatorNode) bool {
 
 		tables[next.Name] = next.Out.Table
 		traits := &next.Compiled.Traits
+		// The order is irrelevant to an operator that handles each row alone, to one whose state
+		// follows from the current rows, and to the verb merge (Merger) without a key of its own.
 		ignoresOrder := next.PassesTable() || isRecomputable(next) || next.Merger() != nil && next.Key == nil
+		// The order also shows if the changes become a stream, and if several rows can get one key
+		// and the latest of them wins.
 		if !ignoresOrder || next.Unpacks || traits.LatestWins && !traits.UniqueKey {
 			return true
 		}

@@ -34,6 +34,8 @@ func foldBeforeSets(g *graph) {
 	for i := range g.Operators {
 		o := &g.Operators[i]
 		window := g.onlyReader(o)
+		// o must be the UNNEST that copies the rows, and its only reader must be a window that can
+		// take partial results in their place.
 		if !copiesRows(o) || !mergesInAnyOrder(window) || !treatsCopiesAlike(window) {
 			continue
 		}
@@ -51,6 +53,8 @@ func copiesRows(o *dag.OperatorNode) bool {
 		return false
 	}
 	list := o.Expressions[0].Program
+	// UnnestColumns is nil unless the expression calls UNNEST_ROWS. Args[0] is the list that it
+	// unpacks.
 	return list.UnnestColumns() != nil && list.SQL().Args[0].Constant() && list.SQL().Repeatable()
 }
 

@@ -34,6 +34,8 @@ type summary struct {
 func (g *graph) summaryFor(j *storingJoin, side int) *summary {
 	toJoin := g.longestPathTo(j.Sides[1-side].From[0])
 	o := g.Operator(toJoin.start)
+	// The side must be a stream of typed rows, and the other side must come from an aggregate over
+	// one stream that is no table.
 	if !j.takesRows(side) || o == nil || o.Op != dag.Aggregate || len(o.From) > 1 || o.In.Table {
 		return nil
 	}
@@ -68,6 +70,7 @@ func (s *summary) sameValue(ofRow, ofAggregate *expr.Expr) bool {
 func (s *summary) extremeIn(c comparison) string {
 	for _, f := range s.fields {
 		reaches := f.Function == "max" && c.op != "<=" || f.Function == "min" && c.op != ">="
+		// The other operand must be the result of f, and have the type of the row's field.
 		isResult := f.Name == fieldOf(s.toJoin.atStart(c.result)) && c.result.Type == c.row.Type
 		if reaches && isResult && s.sameValue(c.row, argumentOf(f)) {
 			return f.Function
@@ -106,6 +109,7 @@ func (s *summary) countsEachRow(g *graph) bool {
 
 	for _, f := range s.fields {
 		neverOverflows := slices.Contains([]string{"max", "min", "count"}, f.Function)
+		// COUNT(*) has no argument that could fail.
 		if !neverOverflows || f.Argument != "" && !succeeds(s.toAggregate.atStart(argumentOf(f))) {
 			return false
 		}

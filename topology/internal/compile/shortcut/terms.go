@@ -48,6 +48,7 @@ type sideComparison struct {
 // a way that spans can describe. It puts the left operand first, so right.y > left.x becomes left.x
 // < right.y. Text qualifies only in an equality.
 func (f termFinder) comparison(e *expr.Expr) *sideComparison {
+	// expr.Mirrored has an entry for each of =, <, <=, > and >=.
 	if e.Op != expr.Call || expr.Mirrored[e.Name] == "" || e.ComparesTextWithNumber() {
 		return nil
 	}
@@ -100,6 +101,7 @@ func (f termFinder) terms(conditions []*expr.Expr) []pairing.Term {
 
 	for _, e := range conditions {
 		c := f.comparison(e)
+		// Keep the first inequality in each direction, and look on for something better.
 		if c != nil && !c.equal && bounds[c.greater] == nil {
 			bounds[c.greater] = c
 			boundsCanFail = boundsCanFail || e.CanFail()
@@ -110,6 +112,8 @@ func (f termFinder) terms(conditions []*expr.Expr) []pairing.Term {
 		if c != nil && c.equal {
 			found = []pairing.Term{{Low: c.operands, High: c.operands}}
 		}
+		// Returning found drops the inequalities so far. If one of them can fail, the index on
+		// found would hide that error.
 		if found != nil && !boundsCanFail {
 			return found
 		}

@@ -87,10 +87,11 @@ func (g *graph) skipNullCopies(o *dag.OperatorNode) {
 	o.PrunedOutput = &row.Schema{Columns: columns}
 }
 
-// readInPassing returns the input columns that o needs. results are the columns that its readers
-// need. Only a map, a filter or an aggregate over a table can do with less than all. The aggregate
-// must queue no rows, and must ignore a change of unread columns. An operator that writes dead
-// letters or late records needs whole rows.
+// readInPassing returns the columns of one side that o needs, given the columns of its results that
+// its readers need. Only a map, a filter or an aggregate over a table can do with less than all.
+// The aggregate must queue no rows, as it would for event time or to sort a backlog (BacklogStep),
+// because an edit could read any column of a queued row. It must also ignore a change of unread
+// columns. An operator that writes dead letters or late records needs whole rows.
 func (g *graph) readInPassing(o *dag.OperatorNode, side int, results needed.Columns) needed.Columns {
 	sums := o.Op == dag.Aggregate && o.In.Table && !o.In.Timed && g.BacklogStep(o) == "" && !seesRewrites(o, side)
 	if !sums && !isMap(o) && !isFilter(o) || o.WritesRejected() {

@@ -20,7 +20,7 @@ import (
 // and such a change may have renewed a TTL. So the walk runs twice: for the used columns, and for
 // the watched ones, whose changes matter. A rule is off where the two differ.
 //
-// ../doc.go defines "stage".
+// In this file, a parameter called results has the columns of a stream that its readers use.
 
 // usage has the columns that can affect a result or an error. Unlike package rewrite, it follows a
 // column through the steps that copy it.
@@ -67,13 +67,16 @@ func (u *usage) byVerb(o *dag.OperatorNode, side int, results needed.Columns) ne
 	switch {
 	case o.Op == dag.Extension, o.WritesRejected(), u.changes && seesRewrites(o, side):
 		return needed.All()
+	// The verb may store whole values, and those must keep each column that checkpoints list.
 	case o.TakesWholeValues() && !mayStorePruned(o, side):
 		return storedColumns(u.graph.Marks[o.Name], side)
 	}
 	return usedByExpressions(o, side, results)
 }
 
-// usedByExpressions returns the columns of one side that a verb reads or passes on if its readers use results.
+// usedByExpressions returns the columns of one side that the expressions of o read, apart from the
+// copies that no reader uses. A verb that passes its values on unchanged, such as filter, also uses
+// the columns in results.
 func usedByExpressions(o *dag.OperatorNode, side int, results needed.Columns) (columns needed.Columns) {
 	if o.Compiled.PassesValues {
 		columns = results
@@ -150,8 +153,9 @@ func seesRewrites(o *dag.OperatorNode, side int) bool {
 	return o.In.Table
 }
 
-// unusedCopies returns the expressions of o that copy a column of rows to one that is not among results.
-// Such a copy cannot fail. Reading a field of JSON can, if it has the wrong type.
+// unusedCopies returns the expressions of the join or map o that only copy a column of typed rows
+// into a result column which no reader uses. Such a copy cannot fail, so leaving it out hides no
+// error. Reading a field of JSON can fail, if the field has the wrong type.
 func unusedCopies(o *dag.OperatorNode, results needed.Columns) (unused []*expression.Program) {
 	if o.Op != dag.Join && !isMap(o) {
 		return nil
@@ -160,6 +164,7 @@ func unusedCopies(o *dag.OperatorNode, results needed.Columns) (unused []*expres
 	all := o.Copies()
 	for _, out := range o.Outputs {
 		from, isCopy := all[out.Name]
+		// A column of a map that is a bare SQL field, such as sql("note::STRING"), is a copy too.
 		if !isCopy && o.Op == dag.Project && len(out.Programs) == 1 {
 			from.Name = fieldOf(out.Programs[0].SQL())
 			isCopy = from.Name != ""

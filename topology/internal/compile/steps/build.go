@@ -70,7 +70,9 @@ func Of(g *dag.Graph, o *dag.OperatorNode) *Step {
 	s.Origins = b.origins()
 
 	// The step also records whether the operator takes records as they arrive. Only a running
-	// aggregate has o.State, and it then keeps no result waiting either.
+	// aggregate has o.State, and it then keeps no result waiting either. A verb with state that
+	// does not declare Arrival still counts if its arguments have order: arrival, unless the verb
+	// writes its own description (Does).
 	s.Immediate = o.State != nil && o.Compiled.Arrival
 	s.Arrival = o.Compiled.Arrival || o.Keyed && o.Compiled.Does == "" && ordering.AsksForArrival(o.Spec.Args)
 	return s
@@ -147,12 +149,15 @@ func (b builder) addSection(prefix string, inherited verb.Role, entries []verb.A
 		role := b.roleOf(path, key, inherited)
 		option := Option{Path: path, Role: role}
 		switch {
+		// A section gets an option without values, which records that the section is present.
 		case key.Form == verb.Section:
 			b.addSection(path+".", role, a.Items, key.Keys)
+		// The argument stays out of the step.
 		case role == verb.RoleNone:
 		case b.listsColumns(a, role):
 			b.addColumns(a.Items, role)
 			continue
+		// The argument is one scalar. Its name is in the option's path already.
 		case a.Text != "":
 			a.Name = ""
 			option.Values = b.values([]verb.Arg{a}, role)
@@ -197,8 +202,9 @@ func (b builder) namesSecondInput(path string) bool {
 	return b.verb.Second != nil && path == b.verb.Name+"."+b.verb.Second.Name
 }
 
-// listsColumns reports whether each entry of a stands for one whole field of the results. That
-// holds for map: {a: x}, and not for a verb that sets a nested field such as a.b.
+// listsColumns reports whether each entry of a stands for one whole field of the results: either a
+// named expression (RoleColumns) or a field to drop (RoleDrops). That holds for map: {a: x}, and
+// not for a verb that sets a nested field such as a.b.
 func (b builder) listsColumns(a verb.Arg, role verb.Role) bool {
 	isPath := func(e verb.Edit) bool { return edit.Path(e.Path).String() != e.Path[0] }
 	named := role == verb.RoleColumns && len(a.Items) > 0 && a.Items[0].Name != ""
@@ -249,7 +255,8 @@ func (b builder) value(a verb.Arg, role verb.Role) Value {
 	// The compiler, and not the verb, has compiled the key of a join's right side.
 	case b.step.Keys[verb.Right].Given() && a.Path == b.rightKeyPath():
 		return b.step.Keys[verb.Right]
-	// These operators have durations, for which 60s must equal 1m.
+	// An operator with state, or one that changes the event time (Retimes), may have durations
+	// among its arguments, for which 60s must equal 1m.
 	case b.node.Keyed, b.node.Compiled.Retimes != nil:
 		return Plain(a.Text)
 	}

@@ -15,8 +15,9 @@ import (
 // TiePath returns the path of the option that sorts the records of one millisecond.
 func (s *Step) TiePath() string { return string(s.Kind) + ".then_by" }
 
-// Ties splits the option then_by. time names its first entry, if that is an ascending timestamp
-// column with more than three fractional digits. rest has the other entries.
+// Ties splits the option then_by, which lists the tie-breakers. time names its first entry, if that
+// is an ascending timestamp column with more than three fractional digits (Fine). rest has the
+// other entries. Without such a column, time is "" and rest has all entries.
 func (s *Step) Ties() (time string, rest []Value) {
 	entries := s.Option(s.TiePath()).Values
 	if len(entries) == 0 {
@@ -72,6 +73,8 @@ func withoutDigits(values []Value) []Value {
 func (t Tree) withoutDigits() Tree {
 	result := t.SQLType()
 	switch {
+	// The node keeps its type if it is no timestamp, or if it is a cast that cuts milliseconds off.
+	// A date has none to cut.
 	case !result.IsTimestamp(), t.Op == Cast && result.Precision < 3 && t.Arg(0).SQLType().Kind != types.Date:
 	// The cast changes only the precision.
 	case t.Op == Cast && t.Arg(0).SQLType().Kind == result.Kind:

@@ -69,10 +69,12 @@ func (b builder) origins() (o Origins) {
 
 	o.Key = b.keyOrigin()
 	switch {
+	// The verb sets or drops some fields of its input, as set does.
 	case len(out.Edits) > 0:
 		for _, e := range out.Edits {
 			o.Fields = append(o.Fields, Origin{e.Path, b.editOrigin(e)})
 		}
+	// The result is a single value without columns.
 	case out.Format != format.Row:
 		o.Value = b.origin(dag.WholeValue, out.Origin)
 	default:
@@ -93,6 +95,7 @@ func (b builder) origin(name string, declared *verb.Origin) Tree {
 	switch {
 	case declared != nil && declared.Recipe != nil:
 		return b.recipe(declared.Recipe)
+	// The expressions may contain a credential, so the origin stays unknown.
 	case !b.mayStore(dag.Meaning(&b.node.Out, name)):
 	case declared == nil || declared.Means == "":
 		// The Options of a Hidden step may be incomplete, so the tree lists the arguments.
@@ -129,6 +132,7 @@ func (b builder) editOrigin(e verb.Edit) Tree {
 func (b builder) keyOrigin() Tree {
 	means, value := b.node.Compiled.KeyMeans, b.node.Compiled.Output.Origin
 	switch {
+	// The verb makes no key, or it is one whose workings the compiler knows (no Extension).
 	case means == "", b.node.Op != dag.Extension:
 	case value != nil && value.Recipe != nil: // one function makes the key and the value
 		return node(Call, dag.RecordKey, b.recipe(value.Recipe))

@@ -8,7 +8,12 @@
 //
 // A verb is what an operator does, such as filter or join. An added verb comes from a Go program
 // that embeds Weir. A stage is a step with state that the compiler adds around a verb, such as one
-// that sorts the input. ../doc.go defines the other terms.
+// that sorts the input. A branch is a further, named output of a verb such as route.
+//
+// A formula is a text that may call aggregate functions, such as sum(a) / sum(b). The verb compiles
+// only its parts, here a and b. A guard is a condition under which SQL ignores an error. The
+// meaning of a field is a text that tells how it is computed from source fields. The role of an
+// argument (verb.Role) tells what the argument affects. ../doc.go defines the other terms.
 package steps
 
 import (
@@ -131,8 +136,9 @@ func (s *Step) Column(name string) Value {
 	return Value{}
 }
 
-// Quoted returns the Value of the step that has the given text. The description of a state has only
-// such texts, as for the argument of a sum. If the step has no tree for it, Quoted parses the text.
+// Quoted returns the Value of the step that has the given text, such as the argument of a sum. The
+// stored description of an operator's state has only the texts of its expressions, and Quoted finds
+// the tree for such a text. If the step has none, Quoted parses the text.
 func (s *Step) Quoted(text string) Value {
 	hasText := func(v Value) bool { return strings.TrimSpace(v.Text) == strings.TrimSpace(text) }
 	for _, list := range append([]Option{{Values: s.Parts}, {Values: s.Columns}}, s.Options...) {
@@ -164,7 +170,9 @@ func (s *Step) ForgetsRepeats() bool {
 }
 
 // PassesOn reports whether s has one result for each record, with a column unchanged. An empty
-// column asks only about the records. Only the verbs set and over qualify.
+// column asks only about the records. Only the verbs set and over qualify. The verb set passes the
+// columns that it does not name. The verb over must list the column as a plain copy of itself,
+// which has no Type.
 func (s *Step) PassesOn(column string) bool {
 	c := s.Column(column)
 	if s.Kind == Over {

@@ -11,12 +11,13 @@ import (
 // the user respells the expression as price*2, the words change, but the state is still valid. So
 // the description is stored as the constant "median of " and the tree of the expression.
 
-// template returns the tree of a description by an added verb: its own words as constants, and between
-// them the trees of the expressions that it quotes.
+// template returns the tree of a description by an added verb: its own words as constants, and
+// between them the trees of the expressions that it quotes. quotes has the text and the tree of
+// each expression that the description may contain.
 //
-// If the only expression is max, "max of max" does not show which word is the quote. The whole
-// description becomes one constant in that case, where a text occurs more often in description than
-// in quotes.
+// A text that occurs more often in description than in quotes is ambiguous. If the only expression
+// is max, "max of max" does not show which word is the quote. The whole description then becomes
+// one constant.
 func template(description string, quotes []Value) Tree {
 	t, unused := node(Call, "description"), slices.Clone(quotes)
 	start := 0
@@ -39,7 +40,9 @@ func template(description string, quotes []Value) Tree {
 	return t
 }
 
-// longestQuote returns the longest text of quotes that begins rest and is no part of a word.
+// longestQuote returns the longest text in quotes with which rest begins, or "". before is the part
+// of the description that precedes rest. A match must not begin or end inside a word, so the
+// expression n is not found in "median".
 func longestQuote(before, rest string, quotes []Value) (longest string) {
 	for _, q := range quotes {
 		after, begins := strings.CutPrefix(rest, q.Text)

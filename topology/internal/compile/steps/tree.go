@@ -49,6 +49,7 @@ const (
 	// Access marks its argument as read in a way that can give another value or error, such as a?.b.
 	Access Op = "access"
 	// Opaque marks its argument as run by the general interpreter, whose rules for types differ.
+	// That is the virtual machine of the library expr; see scalar.Opaque.
 	Opaque Op = "opaque"
 	Const  Op = "const"
 	Cast   Op = "cast"
@@ -74,13 +75,15 @@ func (t Tree) Copied() string {
 	return t.Name
 }
 
-// ReadsKey reports whether t may depend on the key of a record.
+// ReadsKey reports whether t may depend on the key of a record. To be safe, each Attribute other
+// than the whole value counts, and so does an Unchecked node.
 func (t Tree) ReadsKey() bool {
 	isKey := t.Op == NamedKey || t.Op == Attribute && t.Name != dag.WholeValue
 	return isKey || t.Op == Unchecked || slices.ContainsFunc(t.Args, Tree.ReadsKey)
 }
 
-// Replace returns a copy of t in which the outermost nodes for which with reports true are replaced.
+// Replace returns a copy of t with some nodes replaced. It calls with for each node, from the root
+// down. If with returns true, the returned tree takes the place of the node and all below it.
 func (t Tree) Replace(with func(Tree) (Tree, bool)) Tree {
 	if other, replaced := with(t); replaced {
 		return other
@@ -113,8 +116,8 @@ func (t Tree) Arg(i int) Tree {
 
 func node(op Op, name string, args ...Tree) Tree { return Tree{Op: op, Name: name, Args: args} }
 
-// maxDepth keeps a stored plan readable. Package json reads 10,000 levels, a node takes two, and the tree
-// of a formula contains other trees.
+// maxDepth keeps a stored plan within what package json can parse, which is 10,000 levels of
+// nesting. A node takes two levels, and the tree of a formula contains other trees.
 const maxDepth = 2000
 
 // storable returns t, or its digest if it is deeper than maxDepth.
@@ -198,6 +201,7 @@ func treeOfCall(c scalar.Call, opaque bool) Tree {
 	case c.Fn == "weir.guarded":
 		return treeOfScalar(c.Args[0], opaque)
 	case c.Fn == "weir.sql":
+		// The first argument is the SQL text.
 		text, _ := c.Args[0].(scalar.Const)
 		if e := expression.TypedSQL(text.Text); e != nil {
 			return treeOfSQL(e)

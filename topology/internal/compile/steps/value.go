@@ -23,8 +23,8 @@ type Value struct {
 	Tree Tree `json:"tree,omitzero"`
 	// Type is the type in which the result is stored. It is empty for a key and for the copy of a field.
 	Type string `json:"type,omitempty"`
-	// Decimal is true if the expression uses decimals. The string "1.50" and the decimal 1.50 are
-	// different keys.
+	// Decimal is true if the expression uses decimals. It is recorded because the string "1.50" and
+	// the decimal 1.50 are different keys.
 	Decimal bool `json:"decimal,omitempty"`
 }
 
@@ -53,6 +53,7 @@ func (v Value) Typed() Tree {
 
 // SQLType returns the type of t, which is zero outside of sql("...").
 func (t Tree) SQLType() types.Type {
+	// t.Type is text. It is parsed as the type of a made-up field.
 	if e := expression.TypedSQL("field::" + t.Type); e != nil {
 		return e.Type
 	}

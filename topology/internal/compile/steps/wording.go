@@ -28,12 +28,15 @@ type Wording struct {
 // NewWording returns the wording for the columns of some steps. The first step with a name defines it.
 func NewWording(list []*Step) Wording {
 	w := Wording{generated: map[string]string{}}
+	// The walk goes backward, so that an earlier step overwrites a later one.
 	for _, s := range slices.Backward(list) {
 		values := slices.Clone(s.Columns)
 		for _, o := range s.Options {
 			values = append(values, o.Values...)
 		}
 		for _, v := range values {
+			// Generated names contain a $. A column whose text has its own name only passes an
+			// earlier column on, and does not define the name.
 			if strings.Contains(v.Name, "$") && !strings.Contains(v.Text, v.Name) {
 				w.generated[v.Name] = v.Text
 			}
@@ -118,8 +121,8 @@ func unquote(literal string) string {
 	return literal
 }
 
-// plainSQL prints e without the types of its fields and without outer parentheses. It prints the row
-// of a key as a list.
+// plainSQL prints e without the types of its fields and without outer parentheses. A key ROW(a, b)
+// becomes (a, b). ROW(a) and a IS TRUE become a.
 func (w Wording) plainSQL(e *expr.Expr) string {
 	if e.Calls("ROW", "IS TRUE") && len(e.Args) == 1 {
 		return w.plainSQL(e.Args[0])
@@ -140,8 +143,10 @@ func (w Wording) untyped(e *expr.Expr) *expr.Expr {
 	switch {
 	case e.Op == expr.Field:
 		return &expr.Expr{Op: e.Op, Text: w.fieldName(e.Name)}
+	// KEY(n) reads the nth column of the key. The literal n is in the name of the argument.
 	case e.Op == expr.Part && e.Name == "KEY" && len(e.Args) == 1:
 		return &expr.Expr{Op: expr.Field, Text: "key column " + e.Args[0].Name}
+	// The kinds of integers are declared from the narrowest to the widest.
 	case e.Op == expr.Cast && e.Type.IsInteger() && e.Args[0].Type.IsInteger() && e.Type.Kind > e.Args[0].Type.Kind:
 		return w.untyped(e.Args[0])
 	}
@@ -152,7 +157,8 @@ func (w Wording) untyped(e *expr.Expr) *expr.Expr {
 	return expr.New(e.Op, e.Name, e.Type, args...)
 }
 
-// fieldName returns the name for a field in an expression. It leaves a hashed name to expand.
+// fieldName returns the name under which the script knows a field. It keeps the side of a join, as
+// in left.id. It returns a hashed name unchanged, so that expand can replace it by its formula.
 func (w Wording) fieldName(field string) string {
 	if hashedName.MatchString(field) {
 		return field

@@ -11,7 +11,8 @@ import (
 // compare: as numbers, 9 comes before 10, and as text after. This file derives both from the type
 // of a script, or from the static type in a pipeline file.
 
-// ofSQL returns a column of a SQL type. The zero type is unknown.
+// ofSQL returns a column of a SQL type. For a type that cannot be stored, such as the zero type,
+// the column has only its name. A nested type gets no kind.
 func ofSQL(name string, t types.Type) viewdef.Column {
 	if !t.IsStorable() {
 		return viewdef.Column{Name: name}
@@ -49,6 +50,8 @@ func ofStatic(name string, t *scalar.Type) viewdef.Column {
 			inSQL.Precision = max(inSQL.Precision, t.Scale)
 		}
 		return ofSQL(name, inSQL)
+	// The decimal has no known precision, or more digits than SQL allows. So it has no SQL type,
+	// and still compares as a number.
 	case t.Precision == 0, t.Precision > types.MaxPrecision:
 		return viewdef.Column{Name: name, Kind: viewdef.Number}
 	}

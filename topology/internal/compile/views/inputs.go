@@ -16,7 +16,8 @@ import (
 // inputsOf returns the sources that feed some streams, each with its delay. It omits sources that
 // read a file.
 func inputsOf(g *dag.Graph, streams []string) (inputs []viewdef.Input) {
-	// delays has an entry for each stream that leads to streams.
+	// delays has an entry for each source and operator whose records reach one of the streams. The
+	// entry is the reason for a delay on that way, or "".
 	delays := map[string]string{}
 	for _, name := range streams {
 		delays[name] = ""
@@ -34,6 +35,7 @@ func inputsOf(g *dag.Graph, streams []string) (inputs []viewdef.Input) {
 	for i := range g.Sources {
 		s := &g.Sources[i]
 		delay, feeds := delays[s.Name]
+		// A source that is a table with event time may sort its changes before it applies them.
 		if s.Rows != nil && s.Time.IsEventTime() && !s.RowsOnArrival() {
 			delay = cmp.Or(delay, "the changes of "+s.Name+" wait for the watermark")
 		}
@@ -53,8 +55,9 @@ func delayIn(g *dag.Graph, o *dag.OperatorNode) string {
 		name = cmp.Or(g.Names.Items[name].View, name)
 	}
 
-	// Three things wait for the watermark: a stage Rows that sorts, a verb that Closes, as a window
-	// does, and a verb whose results follow the order of time.
+	// Three things wait for the watermark. The stage Rows, which stores the results as a table,
+	// waits if it sorts them by event time. A verb that Closes waits because the watermark causes
+	// its results, as for a window. And a verb waits if its results follow the order of time.
 	sortsRows := o.Rows != nil && o.Out.Timed && !o.Pace.ImmediateRows
 	callsCode := (o.Compiled.Retries || o.Compiled.Async) && !o.Compiled.Traits.FunctionErrors
 	switch {

@@ -27,10 +27,13 @@ import (
 //
 // The option view.key gives them other names.
 
-// key describes the keys of a sink. members has the name of each column within a composed key, and
-// is nil if the whole key is one column. cells has the members in the order of a CSV key.
+// key describes the keys of a sink. A composed key is a list or an object with several parts.
 type key struct {
-	columns        []viewdef.Column
+	// columns has the key's columns as the view shows them.
+	columns []viewdef.Column
+	// members has the name of each column within a composed key, and is nil if the whole key is one
+	// column. cells has the members in the order in which a CSV key has them. It is nil unless the
+	// key is an object.
 	members, cells []string
 }
 
@@ -108,12 +111,16 @@ func inferKey(g *dag.Graph, k *dag.SinkNode) key {
 // of the stream. It tries an object, SQL's KEY_OBJECT, a list, and the known parts of the stream's
 // key. Any other key is one column.
 func keyOfInput(g *dag.Graph, from string, in *dag.SinkInput) key {
+	// source is the text of the key expression, and static is its type. layout has the parts of the
+	// stream's key as far as they are known, even without an expression, as for a source's primary
+	// key. A key on the sink replaces all three.
 	source, static, layout := in.Shape.KeyedBy(), in.Shape.Types.Key, keycover.LayoutOf(g, from)
 	if in.Key != nil {
 		source, static, layout = in.Key.String(), in.Key.Program.StaticType(), unique.Key{}
 	}
 	source, _ = dag.CutKeyType(source)
 	root := unwrap(expression.Parse(source))
+	// parts has the type of each part of the key.
 	parts := g.Stream(from).Lineage.KeyPartsAfter(in.Key, in.Shape.Types)
 
 	if k := ofObject(root); k.members != nil {
@@ -168,6 +175,7 @@ func ofObject(n scalar.Node) key {
 
 	var columns []viewdef.Column
 	for _, member := range object.Args {
+		// Each member is a call whose first argument is the member's name.
 		pair, _ := member.(scalar.Call)
 		name, _ := pair.Args[0].(scalar.Const)
 		if name.Type != row.String {
@@ -194,7 +202,8 @@ func ofList(in *dag.SinkInput, elements []scalar.Node, static []*scalar.Type) ke
 	return listKey(columns)
 }
 
-// ofLayout describes the key of a source, or one that an operator composes.
+// ofLayout describes the key of a source, or one that an operator composes. layout.Parts has the
+// members of an object by name, or the elements of a list under "1", "2" and so on.
 func ofLayout(layout unique.Key) key {
 	var columns []viewdef.Column
 	if _, isList := layout.Parts["1"]; isList {
@@ -210,10 +219,12 @@ func ofLayout(layout unique.Key) key {
 	return objectKey(columns)
 }
 
+// numbered returns the default name of a part of the key: key1 for the index 0.
 func numbered(part int) string { return dag.RecordKey + strconv.Itoa(part+1) }
 
-// columnFor returns the name of the field that a part of a key copies. It returns fallback for a computed
-// part, and if the rows have another value under that name. An underscore keeps fallback apart from a field.
+// columnFor returns the name of the field that a part of a key copies. It returns fallback for a
+// computed part, and if the rows have another value under the field's name. If the rows have a
+// field that is called like fallback, underscores are appended to fallback until it is unique.
 func columnFor(in *dag.SinkInput, part scalar.Node, fallback string) string {
 	for in.Shape.Fields.Index(fallback) >= 0 {
 		fallback += "_"
@@ -224,6 +235,8 @@ func columnFor(in *dag.SinkInput, part scalar.Node, fallback string) string {
 	}
 
 	name, shape := field.Name(), &in.Shape
+	// The name cannot clash with another value if the sink takes the key from the row itself, or if
+	// typed rows have no such column.
 	if in.Key != nil || shape.Format == format.Row && shape.Fields.Index(name) < 0 {
 		return name
 	}

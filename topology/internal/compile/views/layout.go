@@ -98,6 +98,7 @@ func keepCells(l *viewrows.Layout) {
 // keepOneColumn replaces the columns of l by a single one, for a format without fields such as raw.
 func keepOneColumn(l *viewrows.Layout, f format.Format) {
 	c := ofSQL(dag.WholeValue, types.Of(types.String))
+	// If the sink writes rows with exactly one column, the view keeps the name of that column.
 	if !l.Open && len(l.Columns) == 1 {
 		c = l.Columns[0]
 	}

@@ -27,8 +27,10 @@ func retentionOf(k *dag.SinkNode, l *viewrows.Layout) viewdef.Retention {
 	return viewdef.Retention{Period: period, Columns: timeColumns(l)}
 }
 
-// timeColumns returns the columns whose latest value is the time of a row, or nil if the key has no
-// time. It adds window_end even from outside the key, so that a window ages from its end.
+// timeColumns returns the columns that give a row its time, which is the latest of their values.
+// They are the window bounds, timestamps and dates in the key. The result is nil if the key has
+// none. Otherwise window_end counts even if only the value has it, so that a window ages from its
+// end.
 func timeColumns(l *viewrows.Layout) (names []string) {
 	for _, c := range l.Key {
 		isBound := c.Name == window.StartColumn || c.Name == window.EndColumn

@@ -94,7 +94,8 @@ func (c *checker) errorf(path, format string, values ...any) {
 	c.faults = append(c.faults, written.Fault{Path: path, Message: fmt.Sprintf(format, values...)})
 }
 
-// section validates the section of one sink. A SQL table declares its key, so that needs no check.
+// section validates the section view of the sink k, at path in the file. If k writes a SQL table,
+// the table declares the key, so view.key needs no check.
 func (c *checker) section(path string, k *dag.SinkNode) {
 	if reason := obstacle(c.graph, k); reason != "" {
 		c.errorf(path, "%s", reason)

@@ -38,7 +38,7 @@ func Of(g *dag.Graph) (views []viewdef.View) {
 	return views
 }
 
-// claim returns the names that are not taken, and takes them.
+// claim returns the names that are not in taken yet, and adds them to taken.
 func claim(taken map[string]bool, names []string) (free []string) {
 	for _, name := range names {
 		if !taken[name] {

@@ -18,6 +18,7 @@ func (o *OperatorSpec) Set(a verb.Arg) {
 			continue
 		case f.text != nil:
 			*f.text = a.Text
+		// The map is a single expression, as in map: price * 2.
 		case a.Items == nil && f.named == &o.Map:
 			o.Map = []NamedText{{Text: a.Text}}
 		default:
@@ -60,6 +61,7 @@ func (o *OperatorSpec) AllArgs() (args []verb.Arg) {
 			a.Text = *f.text
 		case f.named == nil || len(*f.named) == 0:
 			continue
+		// A single entry without a name stands for a map of one expression; see Set.
 		case f.named == &o.Map && len(o.Map) == 1 && o.Map[0].Name == "":
 			a.Text = o.Map[0].Text
 		default:

@@ -13,7 +13,8 @@ import (
 // another on_error, or its sink another key format, and a blueprint does not show such options. The
 // digests in this file let a repair compare them; see kept.Options.
 //
-// ../doc.go defines "blueprint" and "repair".
+// A blueprint is the description of a pipeline that a checkpoint stores. A repair is a rebuild or a
+// rollback, in which the job replays its input and corrects its outputs.
 
 // Connectors has a digest of the options that decide what each source reads and each sink writes,
 // by name. It leaves out topics, event time and destinations.

@@ -15,21 +15,27 @@ import (
 
 // Form is another pipeline for the same script, which a job may run in place of the written one.
 type Form struct {
-	// Written has the sources, operators and sinks of the script. Other replaces them, and also
-	// Places, Names and the further forms.
+	// Written has the sources, operators and sinks of the script as it is written, and Other has
+	// those of the alternative. InForm also takes Places, Names and the further forms from Other.
 	Written, Other Spec
-	// Preferred is true if the form saves work, and no row, key or error can tell it from the written one.
-	// In Spec.InKeyOrder, it is true if even a running job takes the form.
+	// Preferred is true if a new job should run the form: it saves work, and gives the same rows,
+	// keys and errors as the written one. In Spec.InKeyOrder, Preferred is true if even a running
+	// job switches to the form, which SET 'weir.order' = 'key' asks for.
 	Preferred bool
-	// MovesOn is true if the form reorders a join that has ON.
+	// MovesOn is true if the form reorders a join that has an ON clause, and not only tables that
+	// FROM lists with commas.
 	MovesOn bool
-	// FactJoins is set if the form joins the tables that a fact table refers to with each other
-	// first. It names the last join of each such fact table; see check/dimensions.go.
+	// FactJoins is set if the form joins dimensions first. If orders refer to shops, and shops to
+	// cities, the form joins each shop with its city before it joins the orders. The orders are
+	// called the fact table. FactJoins names the last join of each such table; see
+	// check/dimensions.go.
 	FactJoins []string
-	// LookupsToOrder names the lookups that differ in Spec.InKeyOrder.
+	// LookupsToOrder names the lookup joins that can reorder the records of a key as they are
+	// written. The form in Spec.InKeyOrder runs them in a way that keeps that order.
 	LookupsToOrder []string
-	// Declined is true in Spec.InKeyOrder if an instance does not choose the form by itself, and
-	// runs it only if the job's coordinator has chosen it.
+	// Declined is true in Spec.InKeyOrder if the script accepts the order of arrival. An instance
+	// then does not choose the form by itself. It still needs the form during a rolling restart, to
+	// work for a coordinator that runs it.
 	Declined bool
 }
 
@@ -52,9 +58,12 @@ func InForm(spec Spec, f *Form) (_ Spec, ok bool) {
 	return spec, ok && sourcesOK && sinksOK
 }
 
-// rewired gives a sink that a program has changed the input and the key of another form. It reports
-// false if the program has changed those, or if the forms differ in more. own is the current sink,
-// was is its written form, and is is its other form.
+// rewired resolves a conflict for a sink. A Go program may have given the sink another topic, while
+// the other form gives it another input. Both changes can then apply: rewired sets the input and
+// the key of own to those of the other form, and returns true. It returns false if the program has
+// changed the input or the key, if a form lacks the sink, or if the forms differ in more.
+//
+// The parameter own is the current sink, "was" is its written form, and "is" is its other form.
 func rewired(own, was, is *SinkSpec) bool {
 	if was == nil || is == nil || !writeAlike(*was, *is) || !wiredAlike(own, was) {
 		return false
@@ -70,10 +79,11 @@ func writeAlike(a, b SinkSpec) bool {
 	return reflect.DeepEqual(a, b)
 }
 
-// replaced merges three lists by name: was has the written form, is has the other form, and list
-// has the current Spec. An element that both forms have alike stays as list has it. Any other is
-// replaced, removed or added, and the order of list is kept. If a program has changed such an
-// element too, ok is false, unless merge resolves the conflict. merge may be nil.
+// replaced merges three lists by name. The parameter "was" has the elements of the written form,
+// "is" has those of the other form, and list has those of the current Spec. An element that is
+// equal in both forms stays as list has it. Any other is replaced, removed or added, and the order
+// of list is kept. If a Go program has changed such an element too, ok is false, unless merge
+// resolves the conflict. merge may be nil.
 func replaced[T any](list, was, is []T, name func(T) string, merge func(own, was, is *T) bool) (result []T, ok bool) {
 	find := func(in []T, like T) *T {
 		if i := slices.IndexFunc(in, func(x T) bool { return name(x) == name(like) }); i >= 0 {
@@ -88,8 +98,10 @@ func replaced[T any](list, was, is []T, name func(T) string, merge func(own, was
 			result = append(result, own)
 		case merge != nil && merge(&own, before, after):
 			result = append(result, own)
+		// Both the program and the other form have changed the element.
 		case !reflect.DeepEqual(before, &own):
 			return nil, false
+		// Only the other form has changed the element. If that form lacks it, it is dropped.
 		case after != nil:
 			result = append(result, *after)
 		}
@@ -115,7 +127,9 @@ func (f *Form) PreferredFor(spec Spec) bool {
 // wiredAlike reports whether two sinks have the same inputs and the same key.
 func wiredAlike(a, b *SinkSpec) bool { return a.Key == b.Key && slices.Equal(a.From, b.From) }
 
-// KeepsTopics reports whether both forms have the same sources, and sinks that write alike.
+// KeepsTopics reports whether the other form reads and writes topics as the written one does. Both
+// must have the same sources, in any order, and their sinks may differ only in their inputs and key
+// expressions.
 func (f *Form) KeepsTopics() bool {
 	was, is := f.Written.Sources, f.Other.Sources
 	return len(was) == len(is) && containsAll(is, was) && slices.EqualFunc(f.Written.Sinks, f.Other.Sinks, writeAlike)

@@ -10,8 +10,9 @@ type Settings struct {
 	FollowRenames bool `json:"follow_renames,omitempty"`
 	// KeepKafkaKeys lets a stored table keep its Kafka keys when its source gains a primary_key.
 	KeepKafkaKeys bool `json:"keep_kafka_keys,omitempty"`
-	// TraceElements gives each field of an unpacked list element a meaning of its own, so that an
-	// edit of one field does not count as a change of the others.
+	// TraceElements applies to a list of objects that an operator unpacks into rows. The stored
+	// plan then records for each field of an element how it is computed, so that an edit of one
+	// field does not count as a change of the others.
 	TraceElements bool `json:"trace_elements,omitempty"`
 	// AllowNoSinks accepts a pipeline that writes nothing.
 	AllowNoSinks bool `json:"allow_no_sinks,omitempty"`

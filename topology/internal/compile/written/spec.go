@@ -49,9 +49,11 @@ type Spec struct {
 	// Reordering is nil unless the joins of that script can run in a better order. A Form is
 	// another pipeline for the same script, which a job may run in place of this one.
 	Reordering []*Form
-	// InKeyOrder is nil unless lookups of that script would lose the order of a declared key.
+	// InKeyOrder is the form whose lookup joins keep the records of a declared key in order. It is
+	// nil unless the lookups, as they are written, would lose that order.
 	InKeyOrder *Form
-	// InMillis is nil unless that script has timestamps which the first four releases cut to milliseconds.
+	// InMillis is the form that cuts timestamps to milliseconds, as the first four releases did. It
+	// is nil unless the script has finer timestamps.
 	InMillis *Form
 	// SQLRules is the version of the rules that made the pipeline from a SQL script, or 0.
 	SQLRules int
@@ -102,7 +104,8 @@ type OperatorSpec struct {
 	Map       []NamedText
 	FlatMap   string
 	Aggregate []NamedText
-	Emit      string
+	// Emit tells when an aggregate emits its results.
+	Emit string
 	// TTL is how long an aggregate keeps a key after its last record, as a duration such as 24h.
 	// TTLTime selects the clock: event (the default) or processing.
 	TTL, TTLTime        string
