@@ -7,7 +7,9 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// CheckColumns checks csv.columns. closed is true if the stream has only the given fields.
+// CheckColumns reports each name in columns, the option csv.columns, that is listed twice. fields
+// has the known fields of the stream. If closed is true, the stream has no others, and a column
+// that is not among them is an error too. at locates the errors.
 func CheckColumns(errorf args.Errorf, at verb.Arg, columns, fields []string, closed bool) {
 	for i, name := range columns {
 		if slices.Contains(columns[:i], name) {

@@ -50,6 +50,8 @@ func FilesProperty() verb.Property {
 	return p
 }
 
+// property describes the section csv: the three keys that all its uses share, and then own.
+// FilesProperty relies on separator and decimal being the first two.
 func property(own verb.Property) verb.Property {
 	return verb.Property{Name: Name, Form: verb.Section, Doc: "Options of format: csv.", Keys: []verb.Property{
 		{Name: "separator", Doc: "Character between the columns, or tab. The default is a comma; in a file it is detected."},
@@ -62,7 +64,8 @@ func property(own verb.Property) verb.Property {
 	}}
 }
 
-// ParseDialect checks a section that p describes. format is that of its source or sink.
+// ParseDialect checks a section csv against its definition p, and returns its options. format is
+// the format of the source or sink that has the section.
 func ParseDialect(errorf args.Errorf, format string, section verb.Arg, p verb.Property) Dialect {
 	if format != Name && section.Given() {
 		errorf(section, "has no effect without format: csv")
@@ -87,7 +90,8 @@ func ParseDialect(errorf args.Errorf, format string, section verb.Arg, p verb.Pr
 	return d
 }
 
-// String describes the options apart from Columns. Instances compare the text.
+// String describes the options apart from Columns. The instances of a cluster compare the text to
+// check that they run the same plan, so its wording must stay.
 func (d Dialect) String() string {
 	text := Name
 	if d.Separator != 0 {

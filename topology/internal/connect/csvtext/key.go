@@ -10,8 +10,9 @@ import (
 // maxBareKey is the most characters that a string in a key has without quotes.
 const maxBareKey = 24
 
-// AppendKey appends a key as a row: the members of a JSON object in their order, or any other JSON
-// value as one column. The bytes choose the partition, so the rules for quotes must not change.
+// AppendKey appends a key, given as valid JSON, as a CSV row. An object gives a cell for each
+// member, in their order, and any other value gives one cell. The bytes choose the partition, so
+// the rules for quotes must not change.
 func AppendKey(dst, key []byte) ([]byte, error) {
 	if key[0] != '{' {
 		return appendKeyCell(dst, key)
@@ -26,6 +27,8 @@ func AppendKey(dst, key []byte) ([]byte, error) {
 	return dst, err
 }
 
+// appendKeyCell appends one JSON value as a cell. Null is an empty cell, and numbers and booleans
+// are copied. A string gives its text, and an object or a list its JSON, in quotes if needed.
 func appendKeyCell(dst, value []byte) (_ []byte, err error) {
 	start := len(dst)
 	switch value[0] {
@@ -48,7 +51,9 @@ func appendKeyCell(dst, value []byte) (_ []byte, err error) {
 	return append(dst, '"'), nil
 }
 
-// needsQuotesInKey follows Flink, except that the empty string gets quotes to differ from null.
+// needsQuotesInKey reports whether a text in a key gets quotes. It does if it is long, or has a
+// byte order mark or a character up to the comma in ASCII, such as a space, a quote or a line
+// break. That follows Flink, except that the empty string gets quotes to differ from null.
 func needsQuotesInKey(text []byte) bool {
 	isSpecial := func(r rune) bool { return r <= ',' || r == '\ufeff' }
 	return len(text) == 0 || utf8.RuneCount(text) > maxBareKey || bytes.ContainsFunc(text, isSpecial)

@@ -20,8 +20,9 @@ type Decoder struct {
 
 	values  Converter
 	columns []row.Column
-	cells   []Cell
-	object  []byte
+	// cells and object hold the last row as it was scanned, and as JSON.
+	cells  []Cell
+	object []byte
 }
 
 // NewDecoder returns a decoder of rows with the given columns.
@@ -29,7 +30,8 @@ func NewDecoder(d Dialect, columns []row.Column) *Decoder {
 	return &Decoder{values: Converter{Dialect: d}, columns: columns}
 }
 
-// String describes the dialect and the columns. Instances compare the text.
+// String describes the dialect and the columns. The instances of a cluster compare the text to
+// check that they run the same plan.
 func (d *Decoder) String() string {
 	var columns []string
 	for _, c := range d.columns {
@@ -51,6 +53,8 @@ func (d *Decoder) Decode(value []byte) (object []byte, err error) {
 		return nil, fmt.Errorf("column %d: %w", len(d.cells), err)
 	case s.More():
 		return nil, errSeveralRows
+	// The row is too long or too short. An empty value scans as one empty cell, and does not pass
+	// as a short row.
 	case len(d.cells) > len(d.columns), len(d.cells) < len(d.columns) && (!d.AcceptsShortRows || len(value) == 0):
 		return nil, fmt.Errorf("the number of columns is %d, and fields has %d; csv.separator is %q",
 			len(d.cells), len(d.columns), s.Separator)
@@ -62,6 +66,8 @@ func (d *Decoder) Decode(value []byte) (object []byte, err error) {
 		if d.object, err = d.values.Append(AppendName(d.object, column.Name), d.cells[i], column.Type); err == nil {
 			continue
 		}
+		// A cell does not fit its type. If the row lists the names of the columns, that is the
+		// cause.
 		if slices.EqualFunc(d.cells, d.columns, isName) {
 			return nil, errors.New("the record is a header; set csv.header: true to skip it")
 		}
@@ -83,7 +89,9 @@ func (d *Decoder) Shortfall() error {
 type Encoder struct {
 	dialect Dialect
 	// special lists the characters that need quotes.
-	special    string
+	special string
+	// members has the JSON value of each column in the current object. line is the row so far, and
+	// cell holds an unquoted string.
 	members    [][]byte
 	line, cell []byte
 }
@@ -127,6 +135,7 @@ func (e *Encoder) add(member []byte) (err error) {
 	case member[0] == '"':
 		e.cell, err = lazyjson.Unquote(e.cell[:0], member)
 		member = e.cell
+	// The value is a number or a boolean, so a point in it is a decimal mark.
 	case e.dialect.Decimal == ',' && member[0] != '{' && member[0] != '[':
 		member = bytes.Replace(member, []byte("."), []byte(","), 1)
 	}

@@ -60,6 +60,7 @@ func (s *Scanner) Row(cells []Cell) ([]Cell, error) {
 	}
 }
 
+// inCell reports whether a next byte exists, and is neither a separator nor the end of a row.
 func (s *Scanner) inCell() bool {
 	return s.More() && s.Text[s.Offset] != s.Separator && s.Text[s.Offset] != '\n'
 }
@@ -70,6 +71,7 @@ func (s *Scanner) skipSpace() {
 	}
 }
 
+// cell reads one cell, and stops before the separator or the line break that ends it.
 func (s *Scanner) cell() (Cell, error) {
 	s.skipSpace()
 	if s.More() && s.Text[s.Offset] == '"' {
@@ -86,6 +88,9 @@ func (s *Scanner) cell() (Cell, error) {
 	return c, nil
 }
 
+// quoted reads a cell that begins with a quote. A doubled quote inside stands for one quote. The
+// loop reads "a""b" as the two adjacent parts "a" and "b", so several parts mean that the text has
+// quotes to undouble.
 func (s *Scanner) quoted() (Cell, error) {
 	c, parts := Cell{Offset: s.Offset, Quoted: true}, 0
 	for ; s.More() && s.Text[s.Offset] == '"'; parts++ {

@@ -25,7 +25,9 @@ type Converter struct {
 
 var errNotUTF8 = errors.New("the text is not UTF-8; save it as UTF-8")
 
-// Append appends the value that a cell has as type t. A cell of any type is a string.
+// Append appends the JSON value that a cell has as type t. With the type row.Any, the cell is a
+// string. The cell is null if it is the dialect's text of null without quotes, or if it is blank
+// and t is a number or a boolean.
 func (v *Converter) Append(dst []byte, c Cell, t row.Type) ([]byte, error) {
 	isText, trimmed := t == row.String || t == row.Any, bytes.TrimSpace(c.Text)
 	switch {
@@ -66,6 +68,8 @@ var ambiguous = regexp.MustCompile(`^[-+]?[1-9]\d{0,2}[.,]\d{3}$`)
 // withPoint returns a number with a decimal point and without the marks between thousands.
 func (v *Converter) withPoint(text []byte) (_ []byte, err error) {
 	mark := v.Decimal
+	// Without a mark that is set or to be detected, the text must be a plain number already. A text
+	// without any mark needs no change either.
 	if mark == 0 && !v.Detect || !bytes.ContainsAny(text, numbertext.Marks) {
 		return text, nil
 	}
@@ -82,8 +86,10 @@ func (v *Converter) withPoint(text []byte) (_ []byte, err error) {
 	return plain, nil
 }
 
-// detect returns the decimal mark of a number. Spreadsheets that separate columns by commas write
-// decimal points, so only there is 1.234 known to be a fraction.
+// detect returns the decimal mark of a number, which is its last point or comma unless that
+// repeats. It fails if the mark differs from that of the earlier numbers, or if the number is
+// ambiguous, as 1,234 is. Spreadsheets that separate columns by commas write decimal points, so
+// only there is 1.234 known to be a fraction.
 func (v *Converter) detect(text []byte) (byte, error) {
 	last := bytes.LastIndexAny(text, ".,")
 	if last < 0 {
@@ -94,6 +100,7 @@ func (v *Converter) detect(text []byte) (byte, error) {
 		return 0, fmt.Errorf("in %s, %q may separate thousands or decimals; set csv.decimal to point or comma", text, mark)
 	}
 	if bytes.IndexByte(text, mark) < last { // a mark that repeats separates thousands
+		// The decimal mark is then the other of the two.
 		mark = '.' + ',' - mark
 	}
 	v.seen = cmp.Or(v.seen, mark)

@@ -30,6 +30,7 @@ func columnsProperty() verb.Property {
 	}
 }
 
+// precise is the decimal.handling.mode in which Debezium writes a decimal as base64.
 const precise = "precise"
 
 func encodingProperty() verb.Property {
@@ -49,7 +50,8 @@ func encodingProperty() verb.Property {
 	}
 }
 
-// compileColumns reads column_types and encoding, after the envelope.
+// compileColumns reads column_types and encoding. It must run after compileEnvelope, which replaces
+// s.unwrapping.
 func (s *Source) compileColumns(r *schemas.Resolver, columns, encoding verb.Arg) {
 	for _, a := range []verb.Arg{columns, encoding} {
 		if a.Given() && s.Envelope == "" {
@@ -76,7 +78,8 @@ func (s *Source) compileColumns(r *schemas.Resolver, columns, encoding verb.Arg)
 	}
 }
 
-// addDecimal lets the envelope convert a decimal. The key decimals overrides its scale.
+// addDecimal tells the envelope that the column at path is a decimal. In the mode precise, the
+// envelope decodes it from base64 with the given scale, unless the option decimals has set another.
 func (s *Source) addDecimal(path string, scale int) {
 	u := &s.unwrapping
 	if _, given := u.Decimals[path]; s.decimalMode == precise && !given {
@@ -92,8 +95,8 @@ func (s *Source) isUnused(column string) bool {
 	return s.unwrapping.Unused != nil && s.unwrapping.Unused(column)
 }
 
-// Conversions returns the conversion of each of column_types, with the decimals only in the mode
-// precise. s may be nil.
+// Conversions returns, by column, how the values of each column in column_types are converted. A
+// decimal has an entry only in the mode precise, where it is base64. s may be nil.
 func (s *Source) Conversions() map[string]dbcolumn.Conversion {
 	if s == nil {
 		return nil
@@ -126,7 +129,8 @@ func (s *Source) keyConversions() map[string]string {
 	return conversions
 }
 
-// describeKeyConversions ends the result of KeyMeans.
+// describeKeyConversions lists the key columns that are converted, as ", COLUMN as CONVERSION".
+// KeyMeans appends the text, because a conversion changes the bytes of the key.
 func (s *Source) describeKeyConversions() string {
 	var text strings.Builder
 	conversions := s.keyConversions()
@@ -142,9 +146,11 @@ type formatSchema struct{}
 func (formatSchema) HasSchema() bool      { return true }
 func (formatSchema) HasTimes(string) bool { return true }
 
-// addEnvelope sets o.envelope, o.columns and o.keyColumns.
+// addEnvelope sets o.envelope, which unwraps the rows, and o.columns and o.keyColumns, which
+// convert their columns.
 func (o *Operator) addEnvelope() (err error) {
 	s, unwrapping, options := o.source, o.source.unwrapping, o.source.columns
+	// Without encoding.decimal, a string such as "1234" may be digits or base64.
 	if s.decimalMode == "" {
 		unwrapping.Ambiguous = o.noteAmbiguous
 	}
@@ -192,6 +198,7 @@ func (o *Operator) convertColumns(b *record.Batch, r *record.Record, value []byt
 	}
 
 	converted, err := o.columns.Row(value)
+	// Doubt names a time column whose unit had to be guessed. A record counts only once.
 	if o.columns.Doubt.Column != "" && o.ambiguous == "" {
 		o.countDoubt(r, o.columns.Doubt.String)
 	}
@@ -215,7 +222,9 @@ func (o *Operator) flattenedKey(key []byte) (_ []byte, err error) {
 	return converted, nil
 }
 
-// markUnchanged tells the table which values the current change event has left out.
+// markUnchanged attaches a header to r that lists the columns which the current change event has
+// left out. Debezium omits a large (TOAST) value that an update has not changed. The table then
+// copies that value from its stored row.
 func (o *Operator) markUnchanged(b *record.Batch, r *record.Record) {
 	if o.envelope == nil || !o.source.KeepsRows || len(o.envelope.Unchanged()) == 0 {
 		return

@@ -1,5 +1,16 @@
-// Package decode is the first step of a source with a schema, an envelope or a key format. It turns
-// values into JSON and keys into text, so that no later step sees a schema ID.
+// Package decode is the first step of a source whose records need decoding or checking: one with a
+// schema, CSV, an envelope, a key format, or options for single fields. It turns values into JSON
+// and keys into text, so that no later step sees a schema ID. [Compile] reads the options into a
+// [Source], and [Source.New] makes the [Operator] of each subtask.
+//
+// An envelope is a wrapper around a row, such as a Debezium change event with its old row (before)
+// and its new row (after); see package envelope. A flattened event has only the row. "The table" is
+// the later step that stores the rows of a source with table: true. A notice is a warning that the
+// job counts, and shows with an example; see package notice. An original is the encoded payload of
+// a record, which travels along in an internal header if a sink could not otherwise write the same
+// bytes again.
+//
+// Names such as null_unless and key_type are keys of a source in a pipeline file; see [Properties].
 package decode
 
 import (
@@ -76,19 +87,22 @@ type Source struct {
 	Envelope string
 	// Fields lists the only top-level fields that the pipeline reads. It is nil for all.
 	Fields []string
-	// Completes is true if dead letters need the other fields too; see Operator.Complete.
+	// Completes is true if Fields skips some fields, and a dead letter must still have the whole
+	// record. Operator.Complete then decodes that record again.
 	Completes bool
-	// KeepsRows makes every change event without a key a record error. NeedsDeletes does so only for
-	// an event that deletes a row.
+	// KeepsRows is true if a table stores the rows by key. Every change event without a key is then
+	// a record error. NeedsDeletes makes that an error only for an event that deletes a row.
 	KeepsRows, NeedsDeletes bool
 	// DatesDeletes gives the tombstone of a change event the time of the change as its timestamp.
 	DatesDeletes bool
 
+	// primaryKey has the columns of primary_key, sorted. It is nil without that option.
 	primaryKey rowkey.Columns
 	// typedKey is nil without key_type.
 	typedKey *sqleval.KeyReader
 
 	value, key part
+	// unwrapping configures the removal of the envelope. columns has column_types and encoding.
 	unwrapping envelope.Options
 	columns    dbcolumn.Options
 	// decimalMode is encoding.decimal.
@@ -98,7 +112,7 @@ type Source struct {
 	// nulling is nil without null_unless.
 	nulling  *nulling
 	metadata metadata
-	// required is the zero type without that key.
+	// required is the SQL type in the option required, or the zero type without that option.
 	required types.Type
 	// declared has the fields of Spec.Declared that the decoder checks, sorted by name.
 	declared schema.Type
@@ -165,7 +179,8 @@ func (s *Source) adjustsFields() bool {
 	return s.declared.Fields != nil || s.nulling != nil || s.metadata.fields != nil || s.required.Kind == types.Struct
 }
 
-// load loads the schema of p, and returns its type.
+// load loads the schema that the section in of names, and returns its type. It returns nil if the
+// format has no schemas, if this compilation loads none, or after it has reported an error.
 func (p *part) load(r *schemas.Resolver, of *schemas.Part) *schema.Type {
 	keys := schemas.SourceKeys()
 	if of.Key {
@@ -173,6 +188,8 @@ func (p *part) load(r *schemas.Resolver, of *schemas.Part) *schema.Type {
 	}
 	options, ok := r.Options(of, keys)
 	_, topic := subscription.CutCluster(of.Topic)
+	// The default subject is named after the topic. A source with a pattern of topics has no such
+	// name, so it must name its subject or give its schema in another way.
 	if ok && topic == "" && options.Subject == "" && !options.IsLocal() && options.Strategy != serde.RecordStrategy {
 		r.Errorf(of.Section,
 			"needs subject, file or strategy: record, because the source has no single topic to name the subject after")
@@ -190,6 +207,9 @@ func (p *part) load(r *schemas.Resolver, of *schemas.Part) *schema.Type {
 	return p.reader.Type()
 }
 
+// compileEnvelope checks that the envelope fits the format and the other options, and sets
+// s.unwrapping. If a schema describes the envelope, s.ValueType becomes the type of the row inside.
+// get returns an option of the source.
 func (s *Source) compileEnvelope(r *schemas.Resolver, spec Spec, get func(string) verb.Arg) {
 	switch {
 	case s.Envelope == envelope.Connect && spec.Format != "json":
@@ -213,6 +233,7 @@ func (s *Source) compileEnvelope(r *schemas.Resolver, spec Spec, get func(string
 	}
 }
 
+// scales returns the scale of each field in the option decimals, and reports invalid ones.
 func scales(r *schemas.Resolver, decimals verb.Arg) map[string]int {
 	scales := map[string]int{}
 	for _, a := range decimals.Items {
@@ -226,12 +247,17 @@ func scales(r *schemas.Resolver, decimals verb.Arg) map[string]int {
 	return scales
 }
 
-// SetColumnUse gives the functions Unused and Stored of envelope.Options. Any goroutine may call them.
+// SetColumnUse tells the decoder what the pipeline does with each column. unused reports that a
+// column affects no result, so that a bad value in it is no error. stored reports that a table has
+// the column, and can supply a value that Debezium has left out as unchanged. Any goroutine may
+// call the two functions.
 func (s *Source) SetColumnUse(unused, stored func(column string) bool) {
 	s.unwrapping.Unused, s.unwrapping.Stored = unused, stored
 }
 
-// CopyTo notes that a sink writes the keys or the values with w, so that it gets their originals.
+// CopyTo notes that a sink writes the keys (if keys is true) or the values with w, so that the
+// decoder keeps their originals for it. A value in an envelope has none, because the sink writes
+// only the row inside.
 func (s *Source) CopyTo(w *serde.Writer, keys bool) {
 	if keys {
 		s.key.copiedTo = append(s.key.copiedTo, w)
@@ -240,8 +266,9 @@ func (s *Source) CopyTo(w *serde.Writer, keys bool) {
 	}
 }
 
-// KnownType returns ValueType. Without one, it returns the time fields of the schema that records
-// have carried, or nil. Declared times and precisions replace both. Any goroutine may call it.
+// KnownType returns ValueType. Without one, it returns the time fields of the schema that JSON
+// records have carried in their envelope, or nil. A field that the source declares as a time, or as
+// a decimal with a precision, has that type in either case. Any goroutine may call KnownType.
 func (s *Source) KnownType() *schema.Type {
 	t := cmp.Or(s.ValueType, s.times.Load())
 	for _, f := range s.declared.Fields {
@@ -263,6 +290,8 @@ func (s *Source) DecodesKeys() bool {
 	return s.PrimaryKey() != nil || s.decodesKafkaKeys()
 }
 
+// decodesKafkaKeys reports whether the Kafka key needs decoding. Keys in the formats raw and
+// string, or without a format, stay as they are unless the source has key_type.
 func (s *Source) decodesKafkaKeys() bool {
 	return s != nil && (s.typedKey != nil || s.key.format != "" && s.key.format != "raw" && s.key.format != "string")
 }
@@ -308,7 +337,8 @@ func (s *Source) CanSkip() bool {
 // Format names the format and the envelope of the values.
 func (s *Source) Format() string { return strings.TrimSpace(s.Envelope + " " + s.value.format) }
 
-// Does describes the step. Instances compare the text, so it leaves out the versions of schemas.
+// Does describes the step. The instances of a cluster compare the text to check that they run the
+// same plan. So it leaves out the versions of schemas, which may have changed between their starts.
 func (s *Source) Does() string {
 	var parts []string
 	if s.typedKey != nil {

@@ -22,7 +22,8 @@ func compileCSV(r *schemas.Resolver, spec Spec) *csvtext.Decoder {
 	return csvtext.NewDecoder(dialect, spec.Columns)
 }
 
-// csvValue decodes the value of a record with format: csv. keep is false if it has no row.
+// csvValue decodes the value of a record with format: csv. keep is false after an error, and for a
+// header row that is skipped.
 func (o *Operator) csvValue(b *record.Batch, r *record.Record) (value []byte, keep bool, err error) {
 	if o.csv == nil {
 		o.csv = new(*o.source.csv)
@@ -31,7 +32,9 @@ func (o *Operator) csvValue(b *record.Batch, r *record.Record) (value []byte, ke
 	return format.Copy(b, value), value != nil, err
 }
 
-// AppendDeclared appends a JSON value in the form that a source gives a field of the declared type t.
+// AppendDeclared appends a JSON value in the form that a source gives a field of the declared type
+// t. A time is normalized, and a decimal with a precision is checked; see declared.go. Null and all
+// other types are copied. Package filetable uses it for the rows of files.
 func AppendDeclared(dst, value []byte, t *schema.Type) ([]byte, error) {
 	if string(value) == "null" || !scalar.IsTime(t) && t.Precision == 0 {
 		return append(dst, value...), nil

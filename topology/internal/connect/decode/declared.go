@@ -22,7 +22,8 @@ import (
 // those fields, and writes each time as a schema would give it: in UTC, with a fixed number of digits.
 // The order of those texts is the order of the times, so keys, min, max and top need no other code.
 
-// declare keeps the fields whose types tell more than a row.Type. Expressions check the others.
+// declare sets s.declared to the times and the decimals with a precision among all declared fields.
+// A field of any other type is checked by the expressions that read it.
 func (s *Source) declare(all *scalar.Type) {
 	if all == nil {
 		return
@@ -63,6 +64,7 @@ func (o *Operator) convertDeclared(b *record.Batch, object []byte) ([]byte, erro
 	if err != nil || isNull(object) { // a later step deletes the row, or refuses the value
 		return object, err
 	}
+	// out has the result for the first copied bytes of object. copied stays 0 if no field changes.
 	out, copied := o.converted[:0], 0
 	err = lazyjson.Members(object, func(name, value []byte) (err error) {
 		t := o.source.declared.Field(string(name))
@@ -85,7 +87,10 @@ func (o *Operator) convertDeclared(b *record.Batch, object []byte) ([]byte, erro
 	return format.Copy(b, o.converted), nil
 }
 
-// appendDeclared appends the form that a JSON value has as type t.
+// appendDeclared appends the form that a JSON value has as type t, which is a time or a decimal
+// with a precision. A decimal is only checked. A date must have no time of day. A timestamp is
+// written in UTC with t.Scale digits after the seconds, and is an error if that would lose a digit
+// other than 0. The infinities of PostgreSQL pass unchanged.
 func appendDeclared(dst, value []byte, t *schema.Type) ([]byte, error) {
 	if t.Kind == schema.Decimal {
 		_, err := logical.ParseDecimal(dst, value, t.Precision, t.Scale)
@@ -106,6 +111,8 @@ func appendDeclared(dst, value []byte, t *schema.Type) ([]byte, error) {
 	case err != nil || !ok || at.Year() < 0 || at.Year() > 9999:
 		return nil, logical.Mismatch("a timestamp such as 2026-01-31T08:00:00Z", value)
 	}
+	// AppendInstant writes a JSON string with nine digits after the seconds. The digits from cut to
+	// end are those beyond the scale.
 	dst = logical.AppendInstant(dst, at.Unix(), int32(at.Nanosecond()))
 	end := len(dst) - len(`Z"`)
 	cut := end - (9 - t.Scale)

@@ -18,8 +18,10 @@ var errNoKeptKey = errors.New("the change event has no Kafka key, and this job s
 // KeepKafkaKeys makes o ignore primary_key, because the stored rows have their Kafka keys.
 func (o *Operator) KeepKafkaKeys() { o.rekeyer = nil }
 
-// checkKeptKey tells the user if the primary key would give a row another key. It compares one row
-// of each batch, because a connector makes all its keys in the same way.
+// checkKeptKey checks a change event of a source whose primary_key is ignored. key is the decoded
+// Kafka key, and row is the new row, or nil for a delete. An event without a Kafka key is an error.
+// A notice tells the user if the primary key would give the row another key. Only one row of each
+// batch is compared, because a connector makes all its keys in the same way.
 func (o *Operator) checkKeptKey(r *record.Record, key, row []byte) error {
 	if key == nil && r.Value != nil {
 		return errNoKeptKey

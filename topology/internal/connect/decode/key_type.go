@@ -15,6 +15,10 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// The option key_type gives the keys of a source a SQL type, such as ROW<id INT>. Each key is
+// decoded to JSON and then read as that type, so that keys with equal values become the same bytes,
+// however their producers have spelled them.
+
 // DeclaredKey returns key_type, or the zero type without one. s may be nil.
 func (s *Source) DeclaredKey() types.Type {
 	if s == nil || s.typedKey == nil {
@@ -29,6 +33,8 @@ func (s *Source) compileKeyType(r *schemas.Resolver, a verb.Arg) {
 	case !a.Given() && s.key.format == csvtext.Name:
 		r.Errorf(a, "is missing, expected the columns of key_format: csv, such as ROW<shop STRING, id BIGINT>")
 	case !a.Given():
+	// The keys of Debezium events have an envelope of their own, and so do those of Kafka Connect
+	// once key_format is set.
 	case s.IsTable(), s.key.format != "" && s.Envelope == envelope.Connect:
 		r.Errorf(a, "does not read the keys of an envelope; remove it")
 	case s.key.format == "raw", s.key.format == "string":

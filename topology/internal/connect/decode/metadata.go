@@ -18,6 +18,10 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// The option metadata copies attributes of the Kafka record, such as its offset or timestamp, into
+// fields of the value. With metadata: {written: timestamp}, {"id":1} becomes
+// {"id":1,"written":1769846400000}. metadata_event.go has the attributes of Debezium events.
+
 func metadataProperty() verb.Property {
 	return verb.Property{
 		Name: "metadata", Form: verb.Map,
@@ -32,6 +36,7 @@ const binaryHeaders = "headers_base64"
 
 var optionalText = schema.Type{Kind: schema.String, Nullable: true}
 
+// attributeTypes has the type of each attribute that the option may name.
 var attributeTypes = map[string]schema.Type{
 	"topic": {Kind: schema.String}, "partition": {Kind: schema.Int}, "offset": {Kind: schema.Int},
 	"timestamp":   {Kind: schema.Int},
@@ -42,11 +47,13 @@ var attributeTypes = map[string]schema.Type{
 	changeDatabase: optionalText, changeSchema: optionalText, changeTable: optionalText, changeConnectSchema: optionalText,
 }
 
-// metadata is the compiled key of that name.
+// metadata is the compiled option metadata.
 type metadata struct {
 	// attributes has the attribute for each of fields.
 	fields, attributes []string
-	topic              string
+	// topic is the source's topic without its cluster. It is "" unless the source has a single
+	// topic.
+	topic string
 }
 
 // StoresOffsets reports whether a field of metadata has the offset. s may be nil.
@@ -138,6 +145,7 @@ func (o *Operator) withMetadata(b *record.Batch, r *record.Record, value []byte)
 		o.converted = appendMember(o.converted, []byte(field), o.field)
 	}
 
+	// The closing brace replaces the comma after the last member.
 	o.converted[len(o.converted)-1] = '}'
 	return format.Copy(b, o.converted), err
 }
@@ -149,6 +157,7 @@ func appendMember(dst, name, value []byte) []byte {
 	return append(dst, ',')
 }
 
+// appendAttribute appends the JSON value that one of attributeTypes has for r.
 func (o *Operator) appendAttribute(dst []byte, r *record.Record, attribute string) []byte {
 	switch attribute {
 	case "topic":
@@ -166,6 +175,7 @@ func (o *Operator) appendAttribute(dst []byte, r *record.Record, attribute strin
 		return o.appendOfEvent(dst, r, attribute)
 	}
 
+	// Only the attribute headers is left. Of several headers with one name, the last counts.
 	headers := map[string]string{}
 	for _, h := range record.PublicHeaders(r.Headers) {
 		headers[string(h.Key)] = string(h.Value)

@@ -8,7 +8,10 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
-// The attributes of a change event.
+// The attributes of a Debezium change event that the option metadata can copy into a field; see
+// metadata.go. change_time is when the database made the change, and change_read_time is when the
+// connector read it. change_source is the event's whole member source, and change_connect_schema is
+// the schema inside a JSON event.
 const (
 	changeTime          = "change_time"
 	changeReadTime      = "change_read_time"
@@ -19,7 +22,8 @@ const (
 	changeConnectSchema = "change_connect_schema"
 )
 
-// sourceMembers names the members of an event's source.
+// sourceMembers tells which member of an event's object source has each attribute. Each entry is a
+// list of one name, as lazyjson.Fields takes it.
 var sourceMembers = map[string][]string{changeDatabase: {"db"}, changeSchema: {"schema"}, changeTable: {"table"}}
 
 func isOfEvent(attribute string) bool { return strings.HasPrefix(attribute, "change_") }

@@ -21,7 +21,8 @@ func nullUnlessProperty() verb.Property {
 	}
 }
 
-// nulling is a compiled null_unless.
+// nulling is the compiled option null_unless. With null_unless: {age: INT}, the value {"age":"old"}
+// becomes {"age":null} instead of an error. fields is a ROW of the listed fields.
 type nulling struct {
 	*sqleval.Repairer
 	fields types.Type
@@ -61,10 +62,13 @@ func (o *Operator) nullUnfit(r *record.Record, value []byte) ([]byte, error) {
 		return value, nil
 	}
 
+	// The fast path is for a JSON object in which all fields fit. A CSV row does not take it,
+	// because a short row must be counted too.
 	if o.csv == nil && o.source.nulling.Keeps(value, o.fields) {
 		return value, nil
 	}
 
+	// Repair needs valid JSON. Locate, without names to find, only validates.
 	object, err := lazyjson.Trim(value), o.validator.Locate(value, nil)
 	if err != nil || object[0] != '{' { // a later step refuses a value that has no fields
 		return value, err
@@ -78,6 +82,8 @@ func (o *Operator) nullUnfit(r *record.Record, value []byte) ([]byte, error) {
 	return repaired, nil
 }
 
+// countNulled counts r in the notice FieldNulled. reason tells why a field has become null, and is
+// nil if none has.
 func (o *Operator) countNulled(r *record.Record, reason error) {
 	if reason != nil && o.notices.Count(notice.FieldNulled) {
 		example := notice.Example{Source: r.Source, Partition: r.Partition, Offset: r.Offset, Text: reason.Error()}

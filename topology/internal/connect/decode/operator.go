@@ -24,7 +24,8 @@ import (
 	"github.com/weirstream/weir/topology/step"
 )
 
-// Operator decodes the records of one subtask. It implements topology.Gated.
+// Operator decodes the records of one subtask. It implements topology.Gated: the subtask calls
+// Ready before Process, and holds a batch back until the registry has returned its schemas.
 type Operator struct {
 	*step.Each
 	// Scans lets the later steps share their scans of the decoded values. It may be nil.
@@ -48,12 +49,13 @@ type Operator struct {
 	converted, field []byte
 	// originals holds the headers of serde.Decoder.Original for the current record.
 	originals []record.Header
-	// csv is set by csvValue. csvKeys is nil without key_format: csv.
+	// csv decodes CSV values, and is created at the first one. csvKeys is nil without key_format:
+	// csv.
 	csv, csvKeys *csvtext.Decoder
 	// validator and fields check the values for null_unless.
 	validator *lazyjson.Finder
 	fields    *lazyjson.Lister
-	// required is nil without that key.
+	// required is nil without the option required.
 	required *presence
 	// rekeyer is nil without primary_key, and after KeepKafkaKeys.
 	rekeyer *rekeyer
@@ -90,6 +92,8 @@ func (s *Source) New(reject step.Reject, wake func(), notices *notice.Counters) 
 	return o, nil
 }
 
+// decoder returns the decoder of one subtask, or nil for a format without schemas. It decodes only
+// the given top-level fields, or all if fields is nil. It fails if the schemas were never loaded.
 func (p *part) decoder(fields []string, wake func()) (d *serde.Decoder, err error) {
 	if p.reader != nil {
 		d = p.reader.NewDecoder(fields, wake)
@@ -104,6 +108,7 @@ func (p *part) decoder(fields []string, wake func()) (d *serde.Decoder, err erro
 func (o *Operator) Ready(records []record.Record) bool {
 	ready := true
 	for _, d := range [...]*serde.Decoder{o.keys, o.values, o.whole} {
+		// Each decoder is asked even after one has said no, so that all lookups start at once.
 		ready = (d == nil || d.Ready(records)) && ready
 	}
 	if o.whole != nil {
@@ -112,8 +117,9 @@ func (o *Operator) Ready(records []record.Record) bool {
 	return ready
 }
 
-// Complete returns r with all fields of its value. If a skipped field is corrupt, the value has the
-// bytes of the topic instead.
+// Complete returns r with all fields of its value, for a dead letter. It finds the undecoded record
+// in the current batch by its offset. If a skipped field is corrupt, the value has the bytes of the
+// topic instead.
 func (o *Operator) Complete(r *record.Record) *record.Record {
 	i, found := slices.BinarySearchFunc(o.batch, r.Offset,
 		func(r record.Record, offset int64) int { return cmp.Compare(r.Offset, offset) })
@@ -128,7 +134,9 @@ func (o *Operator) Complete(r *record.Record) *record.Record {
 	return &complete
 }
 
-// Apply implements step.Func. After an error r is unchanged, so its dead letter is the original.
+// Apply implements step.Func. It decodes the value, checks and sets single fields, and then gives
+// the record its key: the primary key of its row if there is a rekeyer, and else the decoded Kafka
+// key. After an error r is unchanged, so its dead letter is the original.
 func (o *Operator) Apply(b *record.Batch, r *record.Record) (keep bool, err error) {
 	value := r.Value
 	o.originals, o.ambiguous = o.originals[:0], ""
@@ -142,6 +150,8 @@ func (o *Operator) Apply(b *record.Batch, r *record.Record) (keep bool, err erro
 	if value != nil {
 		value, err = o.adjustFields(b, r, value)
 	}
+	// The rekeyer also gets a row that adjustFields has refused, because the old key of an update
+	// must still be deleted.
 	if o.rekeyer != nil {
 		keep, err = o.rekeyer.apply(o, b, r, unconverted, err)
 		if keep {
@@ -189,7 +199,8 @@ func (o *Operator) adjustFields(b *record.Batch, r *record.Record, value []byte)
 	return value, err
 }
 
-// kafkaKey returns the decoded and checked key of r. newRow is nil for a delete.
+// kafkaKey returns the decoded and checked Kafka key of r. newRow is the decoded value, which is
+// nil for a delete or a tombstone.
 func (o *Operator) kafkaKey(b *record.Batch, r *record.Record, newRow []byte) (key []byte, err error) {
 	key = r.Key
 	if key != nil && o.source.decodesKafkaKeys() {
@@ -198,12 +209,14 @@ func (o *Operator) kafkaKey(b *record.Batch, r *record.Record, newRow []byte) (k
 		}
 		r.Group = record.NoGroup
 	}
+	// With primary_key, this function runs only after KeepKafkaKeys.
 	if o.source.primaryKey != nil {
 		if err := o.checkKeptKey(r, key, newRow); err != nil {
 			return nil, err
 		}
 	}
 	if key == nil && o.source.IsTable() {
+		// An event with a value and without a new row is a delete.
 		if err := o.source.checkKeyless(r.Value != nil && newRow == nil); err != nil {
 			return nil, err
 		}
@@ -237,7 +250,8 @@ var (
 	errKeylessDelete = errors.New("the change event deletes a row and has no key, " + keylessFix)
 )
 
-// checkKeyless returns the error of a change event without a key, or nil if the pipeline can use it.
+// checkKeyless returns the error of a change event without a key, or nil if the pipeline can use
+// the event. deletes is true if the event deletes a row.
 func (s *Source) checkKeyless(deletes bool) error {
 	switch {
 	case s.KeepsRows:
@@ -324,7 +338,8 @@ func (o *Operator) fixedWidthKey(key []byte) (_ row.Value, err error) {
 	return row.FromJSON(o.decoded)
 }
 
-// envelopeKey also accepts a key that is not JSON, which a connector with a StringConverter writes.
+// envelopeKey decodes a JSON key, which may have an envelope of its own. It also accepts a key that
+// is not JSON, which a connector with a StringConverter writes.
 func (o *Operator) envelopeKey(key []byte) (row.Value, error) {
 	text, err := o.envelope.Key(o.decoded[:0], key)
 	if err != nil {

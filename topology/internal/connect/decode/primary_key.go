@@ -47,7 +47,8 @@ func (s *Source) compilePrimaryKey(r *schemas.Resolver, a verb.Arg) {
 	}
 }
 
-// primaryKeyIn returns a record of the fields of t in the primary key, or nil if t lacks one.
+// primaryKeyIn returns a record type with the columns of the primary key, in the types that they
+// have in t. It returns nil if t is nil or lacks one of them.
 func (s *Source) primaryKeyIn(t *schema.Type) *schema.Type {
 	if t == nil {
 		return nil
@@ -63,7 +64,9 @@ func (s *Source) primaryKeyIn(t *schema.Type) *schema.Type {
 	return key
 }
 
-// envelopeFields lists the fields of the envelope that the decoder reads.
+// envelopeFields lists the top-level fields of the envelope that must be decoded. A primary key
+// also needs the old row (before), to find the key that an event deletes. The time of a change and
+// the attributes of an event are in the field source.
 func (s *Source) envelopeFields() []string {
 	fields := envelope.Fields(s.Envelope)
 	if s.primaryKey != nil {

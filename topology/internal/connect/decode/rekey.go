@@ -29,17 +29,19 @@ type rekeyer struct {
 	kept int
 	// deletes has a tombstone for each update in the batch that has changed a key.
 	deletes []addedDelete
-	// noEvent stands for the change event of a tombstone.
+	// noEvent is an empty event. It stands in for a Kafka tombstone, which has no envelope.
 	noEvent envelope.Event
 }
 
-// addedDelete is a tombstone that precedes the kept record with the index before.
+// addedDelete is a tombstone to insert into the batch. The field before is the index, among the
+// records that have passed, of the record that the tombstone precedes.
 type addedDelete struct {
 	before    int
 	tombstone record.Record
 }
 
-// Process implements verb.Operator.
+// Process implements verb.Operator. It calls Apply for each record, inserts the tombstones that the
+// rekeyer has added, and registers the decoded values in o.Scans.
 func (o *Operator) Process(b *record.Batch) error {
 	o.compared = false
 	err := o.Each.Process(b)
@@ -50,11 +52,13 @@ func (o *Operator) Process(b *record.Batch) error {
 	return err
 }
 
-// apply gives r its key. row is the new row before declared fields are converted, or nil. unfit is
-// the error of that conversion.
+// apply gives r the primary key of its row, and reports whether r is passed on. row is the new row
+// before its fields are adjusted, or nil for a delete or a tombstone. unfit is the error of
+// adjusting them, or nil.
 //
-// An update deletes its old key even if its new row is refused, because no later event names that key.
-// An update from a null key goes to on_error, and still inserts its new row.
+// An update that changes the key adds a tombstone for the old key. It does so even if its new row
+// is refused, because no later event names that key. An update whose old key is null goes to
+// on_error, and still inserts its new row.
 func (k *rekeyer) apply(
 	o *Operator, b *record.Batch, r *record.Record, row []byte, unfit error,
 ) (keep bool, err error) {
@@ -70,6 +74,7 @@ func (k *rekeyer) apply(
 		newKey, err = k.keys.newKey(b, event, row)
 		unfit = cmp.Or(unfit, err)
 	}
+	// Only an update can have an old key to delete besides its refused row.
 	if unfit != nil && !event.Updates() {
 		return false, unfit
 	}
@@ -80,9 +85,13 @@ func (k *rekeyer) apply(
 	}
 	err = cmp.Or(unfit, err)
 	fromNull := newKey != nil && errors.Is(err, errNullOldKey)
+	// Report the event here, so that it can still pass. reject returns an error if on_error does
+	// not take the event, and Fatal keeps that error from being rejected again.
 	if fromNull {
 		err = step.Fatal(k.reject(r, err))
 	}
+	// Without an error and without either key, the record is a tombstone whose Kafka key does not
+	// give the primary key. It is dropped, because the delete event before it has removed the row.
 	if err != nil || oldKey == nil && newKey == nil {
 		return false, err
 	}
@@ -96,6 +105,7 @@ func (k *rekeyer) apply(
 	case newKey == nil:
 		k.setKey(o, b, r, oldKey, deletion)
 		o.dateDelete(r)
+	// The row is new under this key: it was inserted, or an update has moved it here.
 	case oldKey != nil, event.Inserts(), fromNull:
 		k.setKey(o, b, r, newKey, rowkey.Insert)
 	default:
@@ -124,6 +134,8 @@ func (k *rekeyer) addDelete(o *Operator, b *record.Batch, update record.Record, 
 	k.deletes = append(k.deletes, addedDelete{k.kept, update})
 }
 
+// setKey sets the key of r. If a table stores the rows, it also tells the table the kind of the
+// change.
 func (k *rekeyer) setKey(o *Operator, b *record.Batch, r *record.Record, key []byte, kind rowkey.Kind) {
 	r.Key = key
 	if o.source.KeepsRows {
@@ -131,7 +143,9 @@ func (k *rekeyer) setKey(o *Operator, b *record.Batch, r *record.Record, key []b
 	}
 }
 
-// finish returns the kept records of a batch with the added deletes in their places.
+// finish returns the kept records of a batch with the added deletes in their places, and resets k
+// for the next batch. It works in place, from the last delete to the first, so that each record
+// moves once.
 func (k *rekeyer) finish(records []record.Record) []record.Record {
 	end := len(records)
 	records = slices.Grow(records, len(k.deletes))[:end+len(k.deletes)]
@@ -177,7 +191,9 @@ func (o *Operator) keyJSON(r *record.Record) (text []byte, err error) {
 	}
 }
 
-// dateDelete gives a change event that is about to become a tombstone the time of its change.
+// dateDelete sets the timestamp of a change event that is about to become a tombstone to the time
+// of its change, if the source has DatesDeletes. A tombstone has no fields that could hold that
+// time. A record that is a tombstone already has no event, and keeps its timestamp.
 func (o *Operator) dateDelete(r *record.Record) {
 	if o.source.DatesDeletes && r.Value != nil {
 		r.Timestamp = o.envelope.Event().Time(r.Timestamp)

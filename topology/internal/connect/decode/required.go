@@ -65,7 +65,9 @@ func newPresence(t types.Type) *presence {
 	return p
 }
 
-// check leaves a value of the wrong kind to the expression that reads it. p may be nil.
+// check returns an error if an object within a JSON value lacks a member that the option required
+// lists. A member that is null counts as present. A value of the wrong kind, such as a number in
+// place of an object, is left to the expression that reads it. p may be nil.
 func (p *presence) check(value []byte) error {
 	switch {
 	case p == nil, len(value) == 0:

@@ -32,13 +32,16 @@ type rowKeys struct {
 	// kafkaKey is the Kafka key as JSON, or nil. inKey has its members for the columns.
 	kafkaKey []byte
 	inKey    [][]byte
-	// covered is true if the Kafka key has all columns, and exact if it has nothing else. bare is
-	// true if it is the value of the only column, which may also be a coincidence.
+	// covered is true if the Kafka key is an object with all columns of the primary key, and exact
+	// if it also has no other member. bare is true if the Kafka key is no object, and equals the
+	// value of the primary key's only column, as 7 does for id = 7. That may also be a coincidence.
 	covered, exact, bare bool
-	// converter applies to the columns in conversions.
+	// conversions has an entry for each key column whose Debezium encoding must be converted, and
+	// converter does that.
 	converter   *dbcolumn.Converter
 	conversions map[string]string
-	// values and text are scratch memory.
+	// values has the JSON value of each column for the key that is being made, or nil where it is
+	// unknown. text is scratch memory.
 	values [][]byte
 	text   []byte
 }
@@ -73,8 +76,9 @@ func (k *rowKeys) newKey(b *record.Batch, e *envelope.Event, row []byte) ([]byte
 	return k.build(b)
 }
 
-// oldKey returns the key that a record deletes, or nil if it deletes none. newKey is nil if the
-// record has no new row, or that row has no key.
+// oldKey returns the key that a record deletes and the kind of that deletion, or nil if it deletes
+// none. newKey is nil if the record has no new row, or that row has no key. An insert deletes
+// nothing, and neither does an update that keeps its key.
 func (k *rowKeys) oldKey(b *record.Batch, e *envelope.Event, newKey []byte) ([]byte, rowkey.Kind, error) {
 	if newKey != nil && !e.Updates() {
 		return nil, 0, nil
@@ -83,7 +87,11 @@ func (k *rowKeys) oldKey(b *record.Batch, e *envelope.Event, newKey []byte) ([]b
 		return nil, 0, err
 	}
 
-	// Debezium sends a delete before each tombstone, and for each change of the Kafka key.
+	// The old key may be incomplete (i >= 0). That is harmless in two cases, because Debezium sends
+	// a delete event of its own before each tombstone, and for each change of the Kafka key. One is
+	// a tombstone. The other is an update whose Kafka key is the primary key (bare), which has
+	// therefore not changed. Otherwise it is an error. listed is true if the old row names all
+	// columns, so that the missing one is null there.
 	tombstone := !e.Updates() && !e.Deletes()
 	listed := !slices.ContainsFunc(k.values, func(value []byte) bool { return value == nil })
 	switch i := k.complete(); {
@@ -107,8 +115,11 @@ func (k *rowKeys) oldKey(b *record.Batch, e *envelope.Event, newKey []byte) ([]b
 	return key, rowkey.Change, nil
 }
 
-// complete fills the gaps in values from the Kafka key. If that is the primary key, its spelling
-// wins, because a tombstone has no other. complete returns the index of a missing column, or -1.
+// complete fills the gaps in k.values from the Kafka key, and returns the index of a column that is
+// still missing, or -1. Null counts as missing only in a primary key of one column.
+//
+// A Kafka key and a row may spell the same value differently, as for a time. If the Kafka key is
+// the primary key (exact or bare), its spelling wins, because a tombstone has no other.
 func (k *rowKeys) complete() int {
 	single := len(k.columns) == 1
 	for i, value := range k.values {
@@ -127,6 +138,8 @@ func (k *rowKeys) complete() int {
 	return -1
 }
 
+// build converts the columns in k.values that need it, and returns the text of the key in the
+// memory of b. An empty text is not nil, because nil would mean no key.
 func (k *rowKeys) build(b *record.Batch) (_ []byte, err error) {
 	for i, name := range k.columns {
 		if k.conversions[name] == "" {
@@ -154,6 +167,8 @@ func (k *rowKeys) build(b *record.Batch) (_ []byte, err error) {
 // key lacks some columns of the primary key, and all of those have such a value.
 func (k *rowKeys) blank() bool {
 	for i, value := range k.values {
+		// Without the epoch's date, a substitute has only zeros and the punctuation of numbers and
+		// times.
 		rest := bytes.TrimPrefix(value, []byte(`"1970-01-01`))
 		if k.inKey[i] == nil && string(value) != "false" && len(bytes.Trim(rest, `"0.:-TZ`)) > 0 {
 			return false

@@ -8,12 +8,17 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
-// Options implements topology.SourceNode.SchemaOptions. s may be nil.
+// This file serves the commands that read or write a source's records outside a job, such as a
+// trial run, which tries a pipeline without deploying it. They must treat keys as the decoder does.
+
+// Options returns how the keys and the values are encoded, for topology.SourceNode.SchemaOptions. A
+// Format is empty if there is nothing to decode. s may be nil.
 func (s *Source) Options() (key, value serde.Options) {
 	if s == nil {
 		return key, value
 	}
-	// An envelope accepts keys that are not JSON.
+	// Binary numbers and JSON have no schema, and are reported by their format alone. JSON with an
+	// envelope is not, because an envelope also accepts keys that are not JSON.
 	key = s.key.options
 	if fixedwidth.IsFormat(s.key.format) || s.key.format == "json" && s.Envelope == "" {
 		key = serde.Options{Format: s.key.format, Key: true}

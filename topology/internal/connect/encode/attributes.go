@@ -25,8 +25,9 @@ const (
 // KeepsKeysTogether reports whether all records of a key go to one partition.
 func (s *Sink) KeepsKeysTogether() bool { return s.Partitioner != roundRobin }
 
-// PartitionOf returns the partition of a written key. known is false for a key with a schema, which
-// is partitioned by its text.
+// PartitionOf returns the partition of a key as it is written to the topic. known is false if those
+// bytes do not decide it: for an empty key, with round_robin, and for a key with a schema, which is
+// partitioned by its text before it is encoded.
 func (s *Sink) PartitionOf(key []byte, partitions int) (partition int32, known bool) {
 	switch keySchema, _ := s.Writers(); {
 	case len(key) == 0 || keySchema != nil || !s.KeepsKeysTogether():
@@ -43,7 +44,9 @@ type Attributes struct {
 	// Scope is the scope of the expressions.
 	Scope *expression.Scope
 
-	sink                   *Sink
+	sink *Sink
+	// headers, timestamp and headersFrom are the compiled options of those names. Each is nil if
+	// the sink lacks the option.
 	headers                []header
 	timestamp, headersFrom *expression.Program
 }
@@ -78,8 +81,9 @@ func (s *Sink) CompileAttributes(
 // Repartitions reports whether the step changes the key groups of records.
 func (a *Attributes) Repartitions() bool { return a.sink.Partitioner != "" || a.sink.plainKey() }
 
-// plainKey reports whether the key has a format without a schema ID. Its bytes then decide the
-// partition, as for every other producer.
+// plainKey reports whether the sink has a key_format without schemas, such as json or int64. The
+// written bytes of the key then decide the partition, as for every other producer. So the step
+// Attributes encodes such a key, before the record moves.
 func (s *Sink) plainKey() bool { return s.KeyFormat != "" && !schemas.IsFormat(s.KeyFormat) }
 
 // TimestampType returns the type of the timestamp's expression, and row.Any without one.
@@ -129,7 +133,7 @@ type Setter struct {
 	// groups is the number of key groups, a multiple of the partition count. A record's partition is
 	// its group modulo that count.
 	groups uint32
-	// next counts the records of the round-robin partitioner.
+	// next is the key group that round_robin gives the next record.
 	next uint32
 	buf  []byte
 }
@@ -139,7 +143,8 @@ func (a *Attributes) New(frame *expression.Frame, groups int, first record.KeyGr
 	return &Setter{Attributes: a, frame: frame, groups: uint32(groups), next: uint32(first)}
 }
 
-// Apply implements step.Func. After an error r is unchanged.
+// Apply implements step.Func. It sets the headers and the timestamp, encodes a key without a
+// schema, and sets the key group that stands for the partition. After an error r is unchanged.
 func (s *Setter) Apply(b *record.Batch, r *record.Record) (keep bool, err error) {
 	s.frame.Load(r)
 	out := *r
@@ -167,7 +172,9 @@ func (s *Setter) Apply(b *record.Batch, r *record.Record) (keep bool, err error)
 	return true, nil
 }
 
-// setHeaders returns the new headers of r. A tombstone keeps a header whose expression fails.
+// setHeaders returns the new headers of r. headers_from applies first, and then each expression of
+// the option headers replaces the headers of its name, or removes them if it is null. A tombstone
+// has no fields to read. So it skips headers_from, and keeps its own header if an expression fails.
 func (s *Setter) setHeaders(b *record.Batch, r *record.Record) ([]record.Header, error) {
 	if len(s.headers) == 0 && s.headersFrom == nil {
 		return r.Headers, nil
@@ -227,6 +234,7 @@ func (s *Sink) PartitionHash(r *record.Record) uint32 {
 		return uint32(r.Group)
 	case s.Partitioner == crc32Partitioner && len(r.Key) > 0:
 		return crc32.ChecksumIEEE(r.Key)
+	// A record without a key is placed by the partition that it was read from.
 	case r.Key == nil:
 		return uint32(r.Partition)
 	}

@@ -1,5 +1,14 @@
 // Package encode gives the records of a sink their headers, timestamp and partition, and encodes
-// their keys and values with schemas.
+// their keys and values with schemas. [Compile] reads the options into a [Sink]. The steps that run
+// are [Attributes], [Omission] and [SchemaEncoder].
+//
+// Inside a pipeline, a key is text. A derived schema is one that Weir makes from the types of the
+// stream, because the sink names no version, file or text. An original is the encoded payload that
+// a source has read. It travels along in an internal header, so that a sink with the same schema
+// can keep the bytes of unedited fields.
+//
+// A method Does describes a step. The instances of a cluster compare those texts to check that they
+// run the same plan.
 package encode
 
 import (
@@ -91,8 +100,9 @@ type Sink struct {
 	decodesHeaders bool
 
 	value, key part
-	leftOut    atomic.Pointer[string]
-	hasCut     atomic.Bool
+	// leftOut and hasCut are set by the subtasks while the job runs; see LeftOut and HasCut.
+	leftOut atomic.Pointer[string]
+	hasCut  atomic.Bool
 }
 
 // part describes the keys or the values.
@@ -118,6 +128,8 @@ func Compile(r *schemas.Resolver, topic, format string, given verb.Arg) *Sink {
 	s.decodesHeaders = r.Enum(get("headers_from_base64"), Properties()) == "true"
 	emit := r.Enum(get("emit"), Properties())
 	s.NetChanges, s.EveryUpdate = emit == "on_checkpoint", emit == "every_update"
+	// Writing only the last change of a key is right only if a consumer treats each record as
+	// replacing the previous one. That needs the key, and one partition for it.
 	if s.NetChanges && (s.OmitsKey || s.Partitioner == roundRobin) {
 		r.Errorf(get("emit"), "on_checkpoint is for a topic in which a record replaces the previous one with its key; "+
 			"remove it, or do without omit_key and partitioner: round_robin")
@@ -244,7 +256,9 @@ func setField(r *schemas.Resolver, record *schema.Type, a verb.Arg, closed bool)
 	return true
 }
 
-// makeMembersOptional lets each record within t, each of its fields, and each element be null.
+// makeMembersOptional lets each record within t, and each of its fields, be null. The elements of
+// lists and maps may be null too, unless an earlier schema of the subject forbids that
+// (NullableIfNew).
 func makeMembersOptional(t *schema.Type) {
 	if t.Element != nil {
 		t.Element.NullableIfNew = true
@@ -267,7 +281,10 @@ func fieldNames(record *schema.Type) (names []string) {
 	return names
 }
 
-// derivable returns the type that a schema is derived from, or nil after it has reported an error.
+// derivable adapts t so that a schema of p's format can be derived from it. A key of unknown type
+// becomes a string. A Protobuf key that is no record is wrapped in a message with the one field
+// key. An Avro decimal gets its precision from p.static. derivable returns nil after it has
+// reported an error.
 func (p *part) derivable(r *schemas.Resolver, t *schema.Type) *schema.Type {
 	if p.Key && t.Kind == schema.Any {
 		t = &schema.Type{Kind: schema.String}
@@ -292,7 +309,8 @@ func (p *part) derivable(r *schemas.Resolver, t *schema.Type) *schema.Type {
 	return t
 }
 
-// unscaledDecimals returns an entry of schema.fields for each decimal without a precision in t.
+// unscaledDecimals returns an example entry of schema.fields for each decimal without a precision
+// in t, for an error message. path is the path of t, and is empty at the top.
 func unscaledDecimals(path string, t *schema.Type) (entries []string) {
 	if t.Element != nil {
 		return unscaledDecimals(path, t.Element)
@@ -306,8 +324,9 @@ func unscaledDecimals(path string, t *schema.Type) (entries []string) {
 	return entries
 }
 
-// Copy notes that the keys or the values come from sources, at most with edited fields. It returns
-// the schema that they are written with, or nil if there is none or Weir derives it.
+// Copy notes that the keys (if keys is true) or the values come from sources, at most with edited
+// fields. It returns the schema that they are written with, for which the sources then keep
+// originals. It returns nil if there is no schema, or if Weir derives it.
 func (s *Sink) Copy(keys bool) *serde.Writer {
 	p := &s.value
 	if keys {
@@ -328,7 +347,8 @@ func (s *Sink) LeftOut() string {
 	return ""
 }
 
-// HasCut reports whether a schema has cost a timestamp some digits. Any goroutine may call it.
+// HasCut reports whether excess_digits: cut has removed digits from a timestamp that a schema could
+// not keep. Any goroutine may call it.
 func (s *Sink) HasCut() bool { return s.hasCut.Load() }
 
 // Register registers the schemas that the registry does not have yet.

@@ -16,7 +16,9 @@ import (
 // maxHeadersFrom limits the members of the object of headers_from.
 const maxHeadersFrom = 1000
 
-// spreadHeaders returns headers with a header for each member of the object of headers_from.
+// spreadHeaders returns headers with a header for each member of the object that headers_from
+// gives. A member replaces the headers of its name, and null removes them. A string gives its text
+// and any other value its JSON, unless headers_from_base64 asks for decoding.
 func (s *Setter) spreadHeaders(b *record.Batch, headers []record.Header) ([]record.Header, error) {
 	v, err := s.headersFrom.Eval(s.frame)
 	if err != nil || v.IsNull() {
@@ -37,6 +39,7 @@ func (s *Setter) spreadHeaders(b *record.Batch, headers []record.Header) ([]reco
 		if count > maxHeadersFrom {
 			return fmt.Errorf("the object has more than %d members", maxHeadersFrom)
 		}
+		// Weir uses some header names internally. PublicHeaders filters those out.
 		if len(record.PublicHeaders([]record.Header{h})) == 0 {
 			return fmt.Errorf("the header name %.64q is reserved", name)
 		}

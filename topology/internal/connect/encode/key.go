@@ -21,8 +21,9 @@ const maxShownKey = 64
 
 var errBinaryKey = errors.New("the key is not UTF-8 text; give the source a key_format, or the sink a key")
 
-// appendKeyJSON appends the JSON value of type t that the text of a key stands for. It reverses the
-// decoding of a source, which makes a record with one field that field's value.
+// appendKeyJSON appends the JSON value of type t that the text of a key stands for. A source
+// decodes a key with one field, such as {"id":7}, to that field's value, 7. appendKeyJSON reverses
+// that: if t is a record with one field, it wraps the key, unless the key has that member already.
 func appendKeyJSON(dst, key []byte, t *schema.Type) ([]byte, error) {
 	if !utf8.Valid(key) {
 		return nil, errBinaryKey
@@ -34,6 +35,9 @@ func appendKeyJSON(dst, key []byte, t *schema.Type) ([]byte, error) {
 	}
 	value, isJSON := lazyjson.Trim(key), lazyjson.Fields(key, nil, nil) == nil
 	switch {
+	// A string key is text without quotes, so it needs them here. A key of unknown type is taken as
+	// JSON only if it is a number, a boolean, a list or an object. The texts "a" and null are
+	// strings with those very characters.
 	case scalar.Storage(t) == row.String, t.Kind == schema.Any && (!isJSON || value[0] == '"' || value[0] == 'n'):
 		return lazyjson.AppendQuoted(dst, key), nil
 	case !isJSON:
@@ -72,7 +76,8 @@ func (s *Sink) appendPlainKey(dst, key []byte) ([]byte, error) {
 	return fixedwidth.EncodeInt(dst, s.KeyFormat, v.Int())
 }
 
-// appendCSVKey uses the end of dst for the key as JSON, and then replaces that by the row.
+// appendCSVKey appends a key as a CSV row. It uses the end of dst for the key as JSON, and then
+// replaces that JSON by the row.
 func appendCSVKey(dst, key []byte) ([]byte, error) {
 	withJSON, err := appendKeyJSON(dst, key, &schema.Type{})
 	if err != nil {

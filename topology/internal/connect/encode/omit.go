@@ -11,8 +11,10 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// Omission removes the fields of the key omit from the rows of one input of a sink.
+// Omission is the step that removes the fields in the sink's option omit from the rows of one
+// input.
 type Omission struct {
+	// names has the omitted fields. from and to describe the rows with and without them.
 	names    []string
 	from, to format.Shape
 	// kept has the indexes of the written columns.

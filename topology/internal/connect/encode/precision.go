@@ -7,7 +7,9 @@ import (
 	"github.com/weirstream/weir/topology/internal/eval/scalar"
 )
 
-// withPrecisions returns t, in which each decimal without a precision has that of the static type.
+// withPrecisions returns a copy of t in which each decimal without a precision takes its precision
+// and scale from the same place in static. static is the type that the compiler has inferred for
+// the expressions, and may be nil. An Avro schema cannot be derived without those two numbers.
 func withPrecisions(t *schema.Type, static *scalar.Type) *schema.Type {
 	if t == nil || static == nil || t.Kind != static.Kind {
 		return t

@@ -23,8 +23,10 @@ type SchemaEncoder struct {
 	// they have that form already.
 	convert *format.Encoder
 	// keys and values are nil for a format without schemas.
-	keys, values       *serde.Encoder
-	groups             int
+	keys, values *serde.Encoder
+	// groups is the number of key groups of the job.
+	groups int
+	// text, encoded and cut are scratch memory.
 	text, encoded, cut []byte
 }
 
@@ -38,6 +40,8 @@ func (s *Sink) NewSchemaEncoder(convert *format.Encoder, groups int) (e *SchemaE
 	return e, err
 }
 
+// encoder returns the encoder of one subtask, or nil for a format without schemas. Its errors stop
+// the job, as when the schemas were never loaded.
 func (p *part) encoder() (e *serde.Encoder, err error) {
 	if p.writer != nil {
 		e, err = p.writer.NewEncoder()
@@ -57,6 +61,7 @@ func (e *SchemaEncoder) Apply(b *record.Batch, r *record.Record) (keep bool, err
 	}
 	out.Headers = schemas.WithoutIDs(out.Headers, e.keys != nil, e.values != nil)
 	if e.keys != nil && out.Key != nil {
+		// The key group decides the partition. Fix it while the key is still text.
 		if out.Group == record.NoGroup {
 			out.Group = record.GroupOf(out.Key, e.groups)
 		}
@@ -83,6 +88,7 @@ func (p *part) originals(r *record.Record) []record.Header {
 	return nil
 }
 
+// addID adds the header with the schema ID to r, if e writes the ID as a header.
 func addID(r *record.Record, e *serde.Encoder) {
 	if h, ok := e.Header(); ok {
 		r.Headers = append(slices.Clip(r.Headers), h)
@@ -96,8 +102,9 @@ func (e *SchemaEncoder) key(b *record.Batch, key []byte, originals []record.Head
 	return e.encode(b, e.keys, e.fitted(e.text, &e.sink.key), originals)
 }
 
-// value encodes a value. A field that the pipeline does not know is left out, as a reader's schema
-// leaves it out in Avro. Otherwise a producer that adds a field would make every record an error.
+// value encodes a value. If that fails, it tries again without the fields that the pipeline does
+// not know, as a reader's schema leaves them out in Avro. Otherwise a producer that adds a field
+// would make every record an error.
 func (e *SchemaEncoder) value(b *record.Batch, value []byte, originals []record.Header) ([]byte, error) {
 	value = e.fitted(value, &e.sink.value)
 	out, err := e.encode(b, e.values, value, originals)
@@ -112,7 +119,8 @@ func (e *SchemaEncoder) value(b *record.Batch, value []byte, originals []record.
 	return e.encode(b, e.values, e.text, originals)
 }
 
-// fitted applies excess_digits to the JSON of a key or a value.
+// fitted returns the JSON of a key or a value. With excess_digits: cut, its timestamps lose the
+// digits that the schema of p cannot keep. The result is valid until the next call.
 func (e *SchemaEncoder) fitted(text []byte, p *part) []byte {
 	if !e.sink.CutsTimes {
 		return text
@@ -136,7 +144,8 @@ func (e *SchemaEncoder) encode(
 	return format.Copy(b, out), nil
 }
 
-// appendKnown appends a valid JSON value without the fields that the records in t lack.
+// appendKnown appends a valid JSON value without the fields that the records in t lack, at any
+// depth. The sink remembers the name of the first such field, for LeftOut.
 func (s *Sink) appendKnown(dst, value []byte, t *schema.Type) []byte {
 	start := len(dst) + 1
 	separate := func() {

@@ -17,7 +17,7 @@ type builder struct {
 	*Source
 	text  []byte
 	table *Table
-	// size counts towards maxTableBytes.
+	// size is the number of bytes in the keys and rows so far, which maxTableBytes limits.
 	size int
 	// object is the row that is being read, without its closing brace.
 	object []byte
@@ -32,12 +32,15 @@ func (b *builder) errorAt(offset int, format string, args ...any) error {
 	}
 }
 
+// build checks that b.text is UTF-8 text, and reads its rows into b.table.
 func (b *builder) build() error {
+	// These are the signatures of a ZIP archive, such as .xlsx, and of the older .xls.
 	if bytes.HasPrefix(b.text, []byte("PK\x03\x04")) || bytes.HasPrefix(b.text, []byte("\xd0\xcf\x11\xe0")) {
 		return b.errorAt(0, "the file is a workbook or an archive; save the sheet as CSV UTF-8")
 	}
 	for at := 0; at < len(b.text); {
 		r, size := utf8.DecodeRune(b.text[at:])
+		// A NUL is valid UTF-8, but is taken as a sign of a binary file or another encoding.
 		if r == 0 || r == utf8.RuneError && size == 1 {
 			return b.errorAt(at, "the byte %#02x is not UTF-8 text; save the file as UTF-8", b.text[at])
 		}
@@ -53,7 +56,8 @@ func (b *builder) build() error {
 	return b.readJSON()
 }
 
-// add adds b.object, which begins at offset, to the table.
+// add adds b.object to the table. offset is where the row begins in the text. A row that repeats an
+// earlier one exactly is ignored, and a different row with the same key is an error.
 func (b *builder) add(offset int) error {
 	object := slices.Clip(slices.Concat(b.object, []byte("}")))
 	key, err := b.keyOf(object)
@@ -75,7 +79,9 @@ func (b *builder) add(offset int) error {
 	return nil
 }
 
-// keyOf returns the text that the key expression COLUMN, or [COLUMN, ...], has for a row.
+// keyOf returns the key of a row. It must be the text that a pipeline's key expression COLUMN, or
+// [COLUMN, ...], gives for the same values, or a join would not find the row. A single string is
+// its text without quotes. Any other key is canonical JSON.
 func (b *builder) keyOf(object []byte) ([]byte, error) {
 	parts := make([][]byte, len(b.Key))
 	if err := lazyjson.Fields(object, b.Key, parts); err != nil {
@@ -105,6 +111,8 @@ func (b *builder) keyOf(object []byte) ([]byte, error) {
 // typed returns a JSON value as an expression reads the field called name.
 func (b *builder) typed(name string, value []byte) (row.Value, error) {
 	t := scalar.Storage(b.TypeOf(name))
+	// A number that is declared as a decimal is parsed from its digits, so that none is lost.
+	// Strings and null take the general way.
 	if t == row.Decimal && value[0] != '"' && value[0] != 'n' {
 		return row.ParseText(value, t)
 	}

@@ -27,11 +27,13 @@ type csvReader struct {
 	*builder
 	header
 	// types has the type of each column up to the last one with a name.
-	types  []*scalar.Type
+	types []*scalar.Type
+	// values converts cells to JSON, and value holds its result for the current cell.
 	values csvtext.Converter
 	value  []byte
 }
 
+// readCSV finds the header, and adds each row below it to the table.
 func (b *builder) readCSV() (err error) {
 	r := csvReader{builder: b, values: csvtext.Converter{Dialect: *b.CSV, Detect: true}}
 	if r.header, err = b.findHeader(); err != nil {
@@ -41,6 +43,7 @@ func (b *builder) readCSV() (err error) {
 	for _, name := range r.names {
 		r.types = append(r.types, b.TypeOf(name))
 	}
+	// Columns without a name at the end, as after a trailing separator, are not part of a row.
 	for r.names[len(r.types)-1] == "" {
 		r.types = r.types[:len(r.types)-1]
 	}
@@ -58,6 +61,8 @@ func (b *builder) readCSV() (err error) {
 	}
 }
 
+// addRow adds a row of cells to the table as a JSON object. It leaves out the columns without a
+// name. Further cells behind the last named column must be empty.
 func (r *csvReader) addRow(cells []csvtext.Cell) (err error) {
 	switch {
 	case len(cells) < len(r.types):
@@ -86,7 +91,8 @@ func (r *csvReader) addRow(cells []csvtext.Cell) (err error) {
 	return r.add(cells[0].Offset)
 }
 
-// convert sets r.value. Quotes mean nothing in a file, because some programs quote every cell.
+// convert sets r.value to the JSON value that a cell has as type t. An empty cell is null. Quotes
+// do not turn it into an empty string, because some programs quote every cell of a file.
 func (r *csvReader) convert(c csvtext.Cell, t *scalar.Type) (err error) {
 	c.Quoted = false
 	if !filled(c) {

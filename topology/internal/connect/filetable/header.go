@@ -23,7 +23,8 @@ type header struct {
 	names, missing []string
 }
 
-// scanners returns a scanner for each separator that the file may have.
+// scanners returns a scanner for each separator that the file may have. csv.separator decides if it
+// is set, and else a first line such as sep=; does. Without either, the four usual ones are tried.
 func (b *builder) scanners() (list []csvtext.Scanner) {
 	separators, start := []byte(",;\t|"), 0
 	if line := separatorLine.FindSubmatch(b.text); line != nil {
@@ -51,7 +52,9 @@ func (b *builder) wanted() (names []string) {
 	return names
 }
 
-// findHeader returns the first row that has all wanted names with one of the separators.
+// findHeader returns the first row that has all wanted names with one of the separators. An export
+// may have title rows above its header, so the first rows are all tried. If none has all names, the
+// error describes the closest.
 func (b *builder) findHeader() (best header, err error) {
 	if b.CSV.Header == "false" {
 		return b.declaredHeader()
@@ -94,6 +97,7 @@ func newHeader(rest csvtext.Scanner, cells []csvtext.Cell, wanted []string) head
 	for _, want := range wanted {
 		exact := slices.Contains(h.names, want)
 		for i, name := range h.names {
+			// A cell that is the exact spelling of another wanted name belongs to that name.
 			if !exact && strings.EqualFold(name, want) && !slices.Contains(wanted, name) {
 				h.names[i] = want
 			}

@@ -35,9 +35,12 @@ func (b *builder) readJSON() error {
 	}
 }
 
-// offsetOf returns where a view into the text begins.
+// offsetOf returns where a subslice of b.text begins. Both end at the same capacity, so the
+// difference of the capacities is the offset.
 func (b *builder) offsetOf(view []byte) int { return cap(b.text) - cap(view) }
 
+// addObject adds a JSON object, which is a view into the text, to the table. It checks each member
+// against its declared type, and normalizes declared times.
 func (b *builder) addObject(object []byte) error {
 	if object[0] != '{' {
 		return b.errorAt(b.offsetOf(object),

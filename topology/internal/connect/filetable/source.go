@@ -1,5 +1,6 @@
-// Package filetable reads the table of a source with file. A table is immutable, and all subtasks of
-// an instance share it. Package sidecar/internal/instance/tablefiles chooses the content for each attempt.
+// Package filetable reads a small CSV or JSON file into memory, as the table of a source with the
+// option file. Joins look its rows up by key. A table is immutable, and all subtasks of an instance
+// share it. Package sidecar/internal/instance/tablefiles chooses the content for each attempt.
 package filetable
 
 import (
@@ -41,7 +42,7 @@ type Source struct {
 	// Settle is how long a file must stay unchanged before a job reads it.
 	Settle time.Duration
 
-	// last is the last result of Parse.
+	// last is the last result of Parse, which is reused while the content stays the same.
 	last atomic.Pointer[Table]
 }
 

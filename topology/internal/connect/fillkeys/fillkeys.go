@@ -1,4 +1,6 @@
-// Package fillkeys declares and checks the section fill of a source.
+// Package fillkeys declares and checks the keys of the section fill of a source. With that section,
+// the job writes rows to the source's topic once, before it reads them. The rows are constants, or
+// come from files or a database table. Package fill reads them.
 package fillkeys
 
 import (
@@ -57,6 +59,8 @@ func Compile(c *verb.Compiler, section verb.Arg) *fill.Input {
 	section = args.Check(c.Errorf, section, Property().Keys)
 	in := &fill.Input{Key: texts(section.Get("key"))}
 
+	// applicable has the keys that go with the chosen origin of the rows, beginning with its own
+	// key.
 	var applicable []string
 	switch {
 	case section.Get("rows").Given():
@@ -88,6 +92,7 @@ func texts(list verb.Arg) (all []string) {
 	return all
 }
 
+// rows returns the texts of fill.rows, and reports those that are no JSON objects.
 func rows(c *verb.Compiler, list verb.Arg) []string {
 	for i, item := range list.Items {
 		if !strings.HasPrefix(item.Text, "{") || !json.Valid([]byte(item.Text)) {
@@ -97,6 +102,8 @@ func rows(c *verb.Compiler, list verb.Arg) []string {
 	return texts(list)
 }
 
+// columns checks fill.columns, and returns the columns in order. The result tells only which of
+// them are strings.
 func columns(c *verb.Compiler, list verb.Arg) (all []rowfile.Column) {
 	if len(list.Items) == 0 {
 		c.Errorf(list, "is missing, expected the columns, such as {id: any, name: string}")
@@ -110,6 +117,7 @@ func columns(c *verb.Compiler, list verb.Arg) (all []rowfile.Column) {
 	return all
 }
 
+// table returns the options for reading the rows from a table of PostgreSQL or MySQL.
 func table(c *verb.Compiler, section verb.Arg) *dblookup.Options {
 	o := endpoint.ParseTable(c, section)
 	o.Timeout = connectTimeout
@@ -126,6 +134,8 @@ func table(c *verb.Compiler, section verb.Arg) *dblookup.Options {
 	return &o
 }
 
+// files returns the options for reading the rows from local files. The files are JSON unless the
+// section has csv or columns.
 func files(c *verb.Compiler, section verb.Arg) *fill.Files {
 	path, csv := section.Get("path"), section.Get("csv")
 	f := &fill.Files{

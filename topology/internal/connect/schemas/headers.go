@@ -7,9 +7,10 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
-// WithoutIDs returns headers without the schema ID of the key, of the value, or of both. Readers
-// trust such a header more than the prefix, so it must not outlive the bytes that it describes.
-// WithoutIDs does not change headers.
+// WithoutIDs returns headers without the header that has the schema ID of the key (if key is true),
+// and that of the value (if value is true). A schema ID is in such a header, or in a prefix of the
+// bytes. Readers trust the header more than the prefix, so it must not outlive the bytes that it
+// describes. WithoutIDs does not change the given slice.
 func WithoutIDs(headers []record.Header, key, value bool) []record.Header {
 	stale := func(h record.Header) bool {
 		return key && serde.IsSchemaHeader(h.Key, true) || value && serde.IsSchemaHeader(h.Key, false)

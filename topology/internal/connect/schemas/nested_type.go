@@ -11,9 +11,13 @@ import (
 )
 
 var (
+	// nestedTypeStart matches the beginning of a type with parts, and captures its kind.
 	nestedTypeStart = regexp.MustCompile(`^\s*(list|map|record)\s*\(`)
-	scalarTypeText  = regexp.MustCompile(`^[^(),]*(\([^()]*\)?)?`)
-	memberNameText  = regexp.MustCompile(`^\s*(\w+|"(?:[^"\\]|\\.)*")\s`)
+	// scalarTypeText matches a name with its parameters, such as decimal(12,2). It matches the
+	// empty text too, so it never fails.
+	scalarTypeText = regexp.MustCompile(`^[^(),]*(\([^()]*\)?)?`)
+	// memberNameText captures the name of a record's member, which may be in quotes.
+	memberNameText = regexp.MustCompile(`^\s*(\w+|"(?:[^"\\]|\\.)*")\s`)
 )
 
 // ParseNested reads a type such as list(record(id int, "unit price" decimal(12,2))). leaf reads the
@@ -27,6 +31,8 @@ func ParseNested(text string, leaf func(string) (*schema.Type, error)) (*schema.
 	return t, err
 }
 
+// nestedParser parses one type by recursive descent. text is the whole type, and rest is the part
+// that is not read yet.
 type nestedParser struct {
 	text, rest string
 	leaf       func(string) (*schema.Type, error)
@@ -51,6 +57,7 @@ func (p *nestedParser) skip(token string) (found bool) {
 	return found
 }
 
+// parse reads one type. depth is the number of lists, maps and records around it.
 func (p *nestedParser) parse(depth int) (t *schema.Type, err error) {
 	switch start := p.take(nestedTypeStart); {
 	case start == nil:
@@ -71,6 +78,7 @@ func (p *nestedParser) parse(depth int) (t *schema.Type, err error) {
 	return t, err
 }
 
+// members reads the members of a record, up to its closing parenthesis. Each is a name and a type.
 func (p *nestedParser) members(depth int) (fields []schema.Field, err error) {
 	for more := true; more; more = p.skip(",") {
 		found := p.take(memberNameText)

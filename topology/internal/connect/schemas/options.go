@@ -1,5 +1,7 @@
 // Package schemas reads the sections schema and key_schema of a pipeline, and converts between the
-// types of schemas and the shapes of streams.
+// types of schemas and the shapes of streams. A shape (format.Shape) is what the compiler knows
+// about a stream, such as its format and its columns. A derived schema is one that Weir makes from
+// such a shape, for a sink that names none.
 package schemas
 
 import (
@@ -25,6 +27,8 @@ func KeyFormats() []string {
 		[]string{"raw", "string"}, fixedwidth.Formats(), []string{"json", "csv", BytesKey}, serde.Formats())
 }
 
+// commonKeys returns the keys that the sections of sources and sinks share. version and framing are
+// the documentation of those two keys, which differs between them.
 func commonKeys(version, framing string) []verb.Property {
 	return []verb.Property{
 		{Name: "subject", Doc: "Subject in the registry, instead of the one that the strategy gives."},
@@ -96,7 +100,8 @@ var ErrUnresolved = errors.New("the schemas of the pipeline are not loaded; " +
 // Active reports whether schemas can be loaded.
 func (r *Resolver) Active() bool { return r.Catalog != nil && r.Err == nil }
 
-// Report records the error of loading the schema of a section, and reports whether there is none.
+// Report records the error of loading the schema of a section, and reports whether err is nil. A
+// mistake in the options goes to Errorf. Any other error goes to r.Err, which ends further loading.
 func (r *Resolver) Report(section verb.Arg, err error) (ok bool) {
 	var mistake *serde.OptionError
 	switch {
@@ -150,15 +155,16 @@ func (p *Part) FormatKey() string {
 	return "format"
 }
 
-// Get returns the entry of a section with its path.
+// Get returns the entry of a section. Its Path is set even if the section lacks the entry, so that
+// an error about a missing key has a place.
 func Get(section verb.Arg, name string) verb.Arg {
 	a := section.Get(name)
 	a.Path = section.Path + "." + name
 	return a
 }
 
-// Enum returns the text of a, which is one of keys. It reports a value that the key does not permit,
-// and returns "" for it.
+// Enum returns the text of the argument a, whose definition is among keys. It reports a value that
+// the definition does not permit, and returns "" for it.
 func (r *Resolver) Enum(a verb.Arg, keys []verb.Property) string {
 	if a.Text == "" {
 		return ""

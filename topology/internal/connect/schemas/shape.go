@@ -11,7 +11,8 @@ import (
 )
 
 // Declare adds the fields of a record type to a shape of JSON values. The fields that the shape has
-// already keep their types. Any other type declares nothing.
+// already keep their types. For each other field that is a record itself, shape.Objects gets its
+// members. If t is no record, nothing is declared.
 func Declare(shape *format.Shape, t *schema.Type) {
 	if t == nil || t.Kind != schema.Record {
 		return
@@ -43,6 +44,9 @@ func columnsOf(t *schema.Type) (s row.Schema) {
 	return s
 }
 
+// declareObjects adds the members of the record f, and those of the records within it, to objects
+// under paths such as buyer.address. It skips a field with a dot in its name, because that name
+// would read as a path.
 func declareObjects(objects map[string]row.Schema, prefix string, f schema.Field) {
 	if f.Type.Kind != schema.Record || strings.Contains(f.Name, ".") {
 		return
@@ -67,8 +71,10 @@ func TypeOf(shape *format.Shape, inherited Inherited) *schema.Type {
 	return scalar.OfStorage(shape.Format.Codec().Type())
 }
 
-// recordOf returns the record type of the fields in members, whose paths begin with prefix. A field
-// keeps its inherited type if that fits the way in which it is stored. All fields are nullable.
+// recordOf returns the record type of the fields in members, whose paths begin with prefix. All
+// fields are nullable. A column that holds an object with known members becomes a nested record. A
+// copy of a source field keeps that field's type, such as timestamp, if the column stores values of
+// that type or of any type. Other columns get the type in which they are stored.
 func recordOf(shape *format.Shape, prefix string, members row.Schema, inherited Inherited) *schema.Type {
 	record := &schema.Type{Kind: schema.Record}
 	for _, c := range members.Columns {
@@ -90,6 +96,8 @@ func nullable(t *schema.Type) *schema.Type {
 	return n
 }
 
+// withNullableFields returns a copy of t in which the fields of all records are nullable. It also
+// clears Zoned, the mark of a string that holds a Debezium timestamp, which leaves a plain string.
 func withNullableFields(t *schema.Type) *schema.Type {
 	n := *t
 	n.Zoned = false

@@ -14,8 +14,9 @@ import (
 // expression compares it as text, 2026-01-31T08:00:00.000Z does not equal the constant
 // "2026-01-31T08:00:00Z". This file words the messages for such comparisons.
 
-// TimeMismatch tells why the text of the field at path cannot be compared with a constant, or with a
-// field of type other. It returns "" if the comparison is right, or if t is nil or no timestamp.
+// TimeMismatch tells why comparing the field at path as text would go wrong. t is the type of that
+// field. The other operand is the text constant, or else, if constant is "", a field of the type
+// other. The result is "" if both operands have the same form, or if t is nil or no timestamp.
 func TimeMismatch(path string, t *schema.Type, constant string, other *schema.Type) string {
 	const otherwise = "compare toMillis() of both sides, or declare the field as a timestamp"
 	digits, otherDigits := timestampDigits(t), timestampDigits(other)
@@ -31,6 +32,7 @@ func TimeMismatch(path string, t *schema.Type, constant string, other *schema.Ty
 	layout := "2006-01-02T15:04:05." + strings.Repeat("0", digits) + "Z"
 	at, _, ok := timetext.Parse(constant)
 	if !ok {
+		// The constant is no time at all, so the message shows the form with an example.
 		at = time.Date(2026, time.January, 31, 0, 0, 0, 0, time.UTC)
 	}
 	if same := at.UTC().Format(layout); same != constant {
@@ -51,6 +53,7 @@ func NotATime(path string, t *schema.Type, constant string) string {
 }
 
 // timestampDigits returns the number of digits after the seconds, or 0 if t is nil or no timestamp.
+// A string that holds Debezium's ZonedTimestamp (Zoned) counts as a timestamp.
 func timestampDigits(t *schema.Type) int {
 	switch {
 	case t != nil && t.Zoned:

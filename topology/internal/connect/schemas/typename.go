@@ -50,6 +50,8 @@ func ParseType(text string) (*schema.Type, error) {
 	return nil, fmt.Errorf("%q is not a type%s", text, args.OneOf(text, names))
 }
 
+// parseDecimal reads the parameters of a decimal, such as "12,2". text is the whole type, for the
+// error, and closed is true if it ends with a parenthesis.
 func parseDecimal(text, parameters string, closed bool) (*schema.Type, error) {
 	first, second, _ := strings.Cut(parameters, ",")
 	precision, errP := strconv.Atoi(first)
@@ -68,7 +70,8 @@ func DeclaredNames() []string {
 	return slices.Concat(row.TypeNames(), []string{"decimal(P,S)", "date", "timestamp", "timestamp(6)", "timestamp(9)"})
 }
 
-// ParseDeclared reads one of DeclaredNames.
+// ParseDeclared reads one of DeclaredNames. Of the further types that ParseType knows, a source can
+// declare only times and decimals with a precision.
 func ParseDeclared(text string) (*scalar.Type, error) {
 	if t, ok := row.ParseType(text); ok {
 		return scalar.OfStorage(t), nil

@@ -15,7 +15,8 @@ import (
 // Options are what the operator of one subtask is built from.
 type Options struct {
 	Route *Route
-	// Topics are those that the plan writes. Unfit has the error for each that it cannot write.
+	// Topics are those that the plan writes. Unfit has the error for each permitted topic that the
+	// plan cannot write, because its partition count does not divide the number of key groups.
 	Topics []string
 	Unfit  map[string]error
 	// Program is topic_from, and runs in Frame.
@@ -26,9 +27,12 @@ type Options struct {
 	Reject step.Reject
 }
 
+// chooser evaluates topic_from for each record. Its function drops every input record, and collects
+// the results in out instead, because one record can have several.
 type chooser struct {
 	*step.Each
-	opts  Options
+	opts Options
+	// sides has the index of each topic in opts.Topics, which a record carries in its Side.
 	sides map[string]uint8
 	// row is the record that the expression reads.
 	row record.Record
@@ -66,6 +70,8 @@ func (c *chooser) send(r *record.Record, value []byte, side uint8) {
 	c.out = append(c.out, out)
 }
 
+// streamRecord sends a record of a stream to its topic. A tombstone has no fields, so topic_from
+// may well fail for it, and the error then gives the remedy.
 func (c *chooser) streamRecord(r *record.Record) error {
 	side, err := c.choose(r, r.Value)
 	if err == nil {
@@ -76,18 +82,23 @@ func (c *chooser) streamRecord(r *record.Record) error {
 	return err
 }
 
-// tableChange deletes the old row in its topic, unless the new row replaces it there. A row without
-// a topic counts as absent, and is an error only when it is new.
+// tableChange handles a change of a table, which has the old and the new row. It writes the new row
+// to its topic. It deletes the old row in its own topic, unless the new row replaces it there. A
+// new row for which no topic can be chosen is an error. Such an old row was never written, and
+// needs no tombstone.
 func (c *chooser) tableChange(r *record.Record) error {
 	before, after, err := change.Rows(r.Value)
+	// A final change only declares that the row will stay as it is, so there is nothing to write.
 	if err != nil || change.IsFinal(r.Value) {
 		return err
 	}
+	// The row may be in any topic, so each gets a tombstone.
 	if before == nil && after == nil { // a backfill deletes a key without telling its row
 		for side := range c.opts.Topics {
 			c.send(r, nil, uint8(side))
 		}
 	}
+	// written is the index of the new row's topic, or -1.
 	written := -1
 	if after != nil {
 		var side uint8

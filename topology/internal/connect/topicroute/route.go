@@ -47,15 +47,18 @@ func (r *Route) Permits(topic string) bool {
 	return r != nil && (slices.Contains(r.Topics, topic) || r.Pattern.Matches(topic) && !r.Reserved(topic))
 }
 
-// MayOverlap reports whether a topic may match the patterns of both routes, which must have one. It
-// compares only their literal beginnings.
+// MayOverlap reports whether a topic may match the patterns of both routes. Each route must have a
+// pattern. It compares only their literal beginnings, so it can report an overlap where none
+// exists.
 func (r *Route) MayOverlap(other *Route) bool {
 	a, _ := regexp.MustCompile(r.TopicPattern).LiteralPrefix()
 	b, _ := regexp.MustCompile(other.TopicPattern).LiteralPrefix()
 	return strings.HasPrefix(a, b) || strings.HasPrefix(b, a)
 }
 
-// Among returns the listed topics, and then the permitted ones of existing by name, up to MaxTopics.
+// Among returns the topics that the sink writes, given those that exist in Kafka. r.Topics come
+// first. The existing topics that the pattern permits follow in the order of their names, until the
+// list has MaxTopics.
 func (r *Route) Among(existing []string) []string {
 	topics := slices.Clone(r.Topics)
 	for _, topic := range slices.Sorted(slices.Values(existing)) {

@@ -54,7 +54,8 @@ type decoder struct {
 	*Layout
 	// keys and values are nil for a format without schemas.
 	keys, values *serde.Decoder
-	// lookedUp has an element after the registry has responded.
+	// lookedUp signals to awaitSchemas that the registry has responded. It holds at most one
+	// signal.
 	lookedUp chan struct{}
 	csv      *csvtext.Decoder
 	finder   *lazyjson.Finder
@@ -122,10 +123,13 @@ func (d *decoder) Decode(ctx context.Context, r *record.Record) (c viewdef.Chang
 	return c, nil
 }
 
+// awaitSchemas blocks until the schemas of the key and the value of r are known, or ctx ends. Ready
+// starts the lookup of a schema that is missing.
 func (d *decoder) awaitSchemas(ctx context.Context, r *record.Record) error {
 	if !d.Encoding.HasSchema() {
 		return nil
 	}
+	// The sink has a format with schemas, but the pipeline was compiled without loading them.
 	if d.keys == nil && d.values == nil {
 		return schemas.ErrUnresolved
 	}

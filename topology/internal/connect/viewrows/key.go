@@ -35,6 +35,7 @@ func (d *decoder) key(r *record.Record) ([]json.RawMessage, error) {
 	return parts, nil
 }
 
+// keyJSON returns the whole key of r as one JSON value.
 func (d *decoder) keyJSON(r *record.Record) ([]byte, error) {
 	switch {
 	case r.Key == nil:
@@ -47,6 +48,7 @@ func (d *decoder) keyJSON(r *record.Record) ([]byte, error) {
 	return toJSON(r.Key, d.Encoding.KeyFormat, d.kindOfKey())
 }
 
+// kindOfKey returns the kind of a key that is one column, and viewdef.Any for a composed key.
 func (d *decoder) kindOfKey() viewdef.Kind {
 	if d.Members == nil {
 		return d.Key[0].Kind
@@ -54,7 +56,10 @@ func (d *decoder) kindOfKey() viewdef.Kind {
 	return viewdef.Any
 }
 
-// schemaKey undoes what a derived schema does to a key: it may be text, and in a record of one field.
+// schemaKey decodes a key with a schema, and undoes what the sink may have done to fit that schema.
+// The sink wraps a key in a record of one field, so a single member that is not among Members is
+// unwrapped. The sink also writes a key of unknown type as a string, so a string is read as the
+// kind of the key.
 func (d *decoder) schemaKey(r *record.Record) ([]byte, error) {
 	key, err := d.keys.Decode(nil, r)
 	if err != nil {
@@ -76,7 +81,8 @@ func (d *decoder) schemaKey(r *record.Record) ([]byte, error) {
 	return ofString(key, d.kindOfKey()), nil
 }
 
-// csvKey returns an object if each member has a cell. Any other key is in one cell.
+// csvKey returns a CSV key as JSON. If the key has a cell for each name in Cells, the result is an
+// object. Otherwise a single cell is the whole key, and several cells stay one text.
 func (d *decoder) csvKey(key []byte) ([]byte, error) {
 	if !utf8.Valid(key) {
 		return nil, errNotText
@@ -101,6 +107,8 @@ func (d *decoder) csvKey(key []byte) ([]byte, error) {
 	return append(object, '}'), nil
 }
 
+// ofCell returns the JSON value of a cell in a column of the given kind. An empty cell without
+// quotes is null.
 func ofCell(c csvtext.Cell, kind viewdef.Kind) []byte {
 	if len(c.Text) == 0 && !c.Quoted {
 		return []byte(null)
@@ -108,7 +116,8 @@ func ofCell(c csvtext.Cell, kind viewdef.Kind) []byte {
 	return ofText(c.Text, kind)
 }
 
-// onlyColumn returns a whole key as its column. A key of an unknown type is text in every format.
+// onlyColumn returns the value of a key that is one column. A key of an unknown type is shown as
+// text in every format, so in a text column any JSON value but a string or null becomes a string.
 func (d *decoder) onlyColumn(key []byte) []byte {
 	if d.Key[0].Kind == viewdef.Text && key[0] != '"' && key[0] != 'n' {
 		return ofText(key, viewdef.Text)

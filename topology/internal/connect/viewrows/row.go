@@ -41,8 +41,10 @@ func (d *decoder) appendOthers(row, object []byte) []byte {
 	return row
 }
 
-// column returns the value of column i in the current record. The key decides its own columns, but a
-// timestamp keeps the notation that the value has.
+// column returns the value of column i in the current record. key has the values of the key's
+// columns. A column of the key takes its value from there, except that a timestamp keeps the
+// notation that the record's value has. The cells of CSV are all strings, and are converted to the
+// kind of their column.
 func (d *decoder) column(i int, key []json.RawMessage) []byte {
 	switch value, kind := d.found[i], d.Columns[i].Kind; {
 	case d.partOf[i] >= 0 && (value == nil || kind != viewdef.Timestamp):
@@ -72,6 +74,7 @@ func (d *decoder) object(r *record.Record) (value []byte, err error) {
 	default:
 		value, err = toJSON(r.Value, d.ValueFormat, d.Columns[viewdef.IndexOf(d.Columns, d.ValueColumn)].Kind)
 	}
+	// A JSON object has the columns as its members. Any other value becomes the column ValueColumn.
 	if err != nil || d.ValueFormat == JSON && value[0] == '{' {
 		return value, err
 	}

@@ -42,7 +42,9 @@ func oneLine(data []byte) ([]byte, error) {
 	return line.Bytes(), err
 }
 
-// ofText returns the value that a text stands for in a column of the given kind.
+// ofText returns the JSON value that a text stands for in a column of the given kind. In a column
+// of text or timestamps, that is a string. In any other, a text that is a JSON number, boolean,
+// list or object is that value, and all else is a string.
 func ofText(text []byte, kind viewdef.Kind) []byte {
 	if kind != viewdef.Text && kind != viewdef.Timestamp {
 		if value, err := oneLine(text); err == nil && value[0] != '"' && value[0] != 'n' {

@@ -37,6 +37,7 @@ func (d dialect) compile(c *kind.Compiler, given verb.Arg, sink *kind.Sink) *sql
 		t.Key[i].Type = keyColumnType(t, t.Key[i].Name, sink.Types.Key, part)
 	}
 	if len(t.Key) > 0 {
+		// Tell the compiler that the destination deletes rows by the keys of tombstones.
 		sink.KeysDelete()
 	}
 
@@ -48,6 +49,8 @@ func (d dialect) compile(c *kind.Compiler, given verb.Arg, sink *kind.Sink) *sql
 			c.Errorf(given, "the field %v; rename it with a map", err)
 		}
 	}
+	// Weir is to create the table, but knows no field to make a column of, and no schema can supply
+	// one later.
 	if t.Create && t.Open && len(t.Fields) == 0 && !sink.Types.UsesSchemas {
 		c.Errorf(given.Get("create"), "no field of the values is known; declare the source's fields, "+
 			"choose fields with a map, or create the table yourself")
@@ -55,6 +58,8 @@ func (d dialect) compile(c *kind.Compiler, given verb.Arg, sink *kind.Sink) *sql
 	return t
 }
 
+// parse reads and checks the options of a section that do not depend on the sink's records. The key
+// columns get only their names here.
 func (d dialect) parse(c *verb.Compiler, given verb.Arg) *sqltable.Spec {
 	t := &sqltable.Spec{
 		Table: d.parseTableName(c, given.Get("table")), Rejects: d.parseTableName(c, given.Get("rejects")),
@@ -85,6 +90,8 @@ func (d dialect) parse(c *verb.Compiler, given verb.Arg) *sqltable.Spec {
 	return t
 }
 
+// parseTableName returns the table that a names. It reports an invalid name, and the names of the
+// two tables that Weir keeps for itself.
 func (d dialect) parseTableName(c *verb.Compiler, a verb.Arg) sqltable.Name {
 	name, err := d.parseName(a.Text)
 	if a.Given() && err != nil {

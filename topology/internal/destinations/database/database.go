@@ -1,5 +1,10 @@
-// Package database has the destinations that write a table of PostgreSQL, MySQL or MariaDB. Their
+// Package database has the destinations that write a table of PostgreSQL, MySQL or MariaDB. It
+// checks a sink's section postgres or mysql at compile time, and makes a sqltable.Spec of it. The
 // statements and connections are in package sqlsink.
+//
+// In the functions here, given is that section as the user has written it, and written has the
+// fields that the sink writes to its topic. Rejects are the records that the database refuses,
+// which can go to a second table.
 package database
 
 import (
@@ -21,6 +26,8 @@ type dialect struct {
 	hasArrays bool
 }
 
+// addressKeys are the keys of a section that tell how to reach the database. Only a running job
+// needs their values.
 var addressKeys = []string{"url", "username", "password"}
 
 // tableProperties returns the keys of a section apart from the address.
@@ -43,7 +50,9 @@ func tableProperties(tableDoc string) []verb.Property {
 	}
 }
 
-// describe gives no summary, because weir plan has a section for tables.
+// describe returns what the job must know about a destination that writes the table t. label names
+// the database. With key columns the destination upserts and deletes, and without them it appends.
+// The result has no summary, because weir plan has a section of its own for tables.
 func describe(label string, t *sqltable.Spec) destination.Target {
 	upserts := len(t.Key) > 0
 	described := destination.Target{

@@ -7,8 +7,10 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// keyPartTypes returns the type of the part that each of several key columns takes, or nil where it
-// is unknown. It reports a key with another number of parts, because no record could be written.
+// keyPartTypes returns a type for each column in the option key. With several columns, the nth
+// takes the nth part of the record's key, and gets a type that fits that part in all inputs of the
+// sink. An entry is nil if the type is unknown, or if there is only one column. keyPartTypes
+// reports an input whose key has another number of parts, because no record could be written.
 func keyPartTypes(c *verb.Compiler, key verb.Arg, sink *kind.Sink) []*schema.Type {
 	common := make([]*schema.Type, len(key.Items))
 	if len(common) < 2 {
@@ -16,6 +18,7 @@ func keyPartTypes(c *verb.Compiler, key verb.Arg, sink *kind.Sink) []*schema.Typ
 	}
 	for i, in := range sink.Inputs {
 		switch parts := in.KeyParts; {
+		// Nothing is known about the key of this input, so no type holds for all inputs.
 		case parts == nil:
 			clear(common)
 		case len(parts) != len(common):

@@ -23,6 +23,7 @@ func MySQLKind() kind.Kind {
 	return kind.Kind{Property: property, Address: addressKeys, Compile: compileMySQL}
 }
 
+// mySQLDialect has InnoDB's limits for the columns of a table and of an index.
 var mySQLDialect = dialect{
 	parseName: mysql.ParseName, checkColumn: mysql.CheckIdentifier, maxColumns: 1017, maxKeyColumns: 16,
 }
@@ -30,6 +31,7 @@ var mySQLDialect = dialect{
 func compileMySQL(c *kind.Compiler, given verb.Arg, sink *kind.Sink) kind.Compiled {
 	url := endpoint.ParseMySQL(c.Values, given)
 	table := mySQLDialect.compile(c, given, sink)
+	// A URL that is missing or invalid equals no other.
 	checkOtherTables(c, given, table, func(other mySQL) bool { return !url.IsZero() && url.SameDatabase(other.url) })
 	return mySQL{url, table}
 }

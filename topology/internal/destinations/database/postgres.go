@@ -23,6 +23,7 @@ func PostgresKind() kind.Kind {
 	return kind.Kind{Property: property, Address: addressKeys, Compile: compilePostgres}
 }
 
+// postgresDialect has PostgreSQL's limits for the columns of a table and of an index.
 var postgresDialect = dialect{
 	parseName: postgres.ParseName, checkColumn: postgres.CheckColumn,
 	maxColumns: 1600, maxKeyColumns: 32, hasArrays: true,

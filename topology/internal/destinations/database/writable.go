@@ -9,6 +9,8 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// checkLimits reports a key or a table with more columns than the database allows. A key column
+// that is no field of the values counts as a further column.
 func (d dialect) checkLimits(c *verb.Compiler, given verb.Arg, t *sqltable.Spec) {
 	if len(t.Key) > d.maxKeyColumns {
 		c.Errorf(given.Get("key"), "has %d columns, expected at most %d", len(t.Key), d.maxKeyColumns)
@@ -26,7 +28,9 @@ func (d dialect) checkLimits(c *verb.Compiler, given verb.Arg, t *sqltable.Spec)
 	}
 }
 
-// checkCreatedTypes reports each entry of fields whose column would refuse all values of its field.
+// checkCreatedTypes applies if Weir creates the table. It reports each entry of the option fields
+// whose column would refuse all values of its field. t.Fields begins with the fields in written, in
+// the same order.
 func (d dialect) checkCreatedTypes(c *verb.Compiler, fields verb.Arg, t *sqltable.Spec, written []schema.Field) {
 	if !t.Create {
 		return
@@ -46,6 +50,7 @@ func (d dialect) checkCreatedTypes(c *verb.Compiler, fields verb.Arg, t *sqltabl
 func (d dialect) fitsCreatedColumn(value schema.Kind, column *schema.Type) bool {
 	asJSON := []schema.Kind{schema.Any, schema.Record, schema.Map}
 	switch to := column.Kind; {
+	// A value of unknown kind may fit anywhere, and a column of text or JSON takes any value.
 	case value == schema.Any, value == to, to == schema.String, slices.Contains(asJSON, to):
 		return true
 	case to == schema.List: // only a list of scalars becomes an array
@@ -54,6 +59,8 @@ func (d dialect) fitsCreatedColumn(value schema.Kind, column *schema.Type) bool 
 	case value == schema.Int, value == schema.Float, value == schema.Decimal:
 		return to != schema.Bytes && to != schema.UUID
 	}
+	// The column has another scalar type. Text and times may convert to it, and booleans and nested
+	// values never do.
 	return value != schema.Bool && value != schema.List && !slices.Contains(asJSON, value)
 }
 
@@ -81,7 +88,9 @@ func checkSingleKeyColumn(c *verb.Compiler, key verb.Arg, written []schema.Field
 	}
 }
 
-// checkOtherTables reports a table that one sink writes rows to, and another its rejects.
+// checkOtherTables reports a table to which one sink writes its rows, and another its rejects. It
+// compares t with the tables of the earlier sinks of the same kind T. sameDatabase reports whether
+// such a sink writes to the database of t.
 func checkOtherTables[T kind.Compiled](c *kind.Compiler, given verb.Arg, t *sqltable.Spec, sameDatabase func(T) bool) {
 	for _, s := range c.Earlier {
 		if other, sameKind := s.Compiled.(T); !sameKind || !sameDatabase(other) {
