@@ -1,4 +1,8 @@
 // Package args checks and describes the arguments of a verb.
+//
+// The arguments are a tree of verb.Arg, as written in the pipeline file. A section is a mapping
+// whose allowed keys are declared as a list of verb.Property. The path of an argument, such as
+// operators.hourly.window.size, locates it in error messages.
 package args
 
 import (
@@ -19,7 +23,8 @@ func OneOf(name string, known []string) string {
 	return nearest.Hint(name, known) + " (expected " + strings.Join(known, ", ") + ")"
 }
 
-// Check checks the entries of a section against its keys, and returns a copy with paths.
+// Check reports the unknown, repeated and missing keys of a section, and the invalid values. It
+// returns a copy in which each argument has its Path. The copy lacks the unknown and repeated keys.
 func Check(errorf Errorf, section verb.Arg, keys []verb.Property) verb.Arg {
 	items := section.Items
 	section.Items = nil
@@ -30,6 +35,7 @@ func Check(errorf Errorf, section verb.Arg, keys []verb.Property) verb.Arg {
 			errorf(a, "unknown key%s", OneOf(a.Name, propertyNames(keys)))
 		case section.Get(a.Name).Given():
 			errorf(a, "appears twice, expected once")
+		// An empty string counts as absent, so it is left out.
 		case p.Form != verb.String || a.Text != "":
 			section.Items = append(section.Items, checkValue(errorf, a, p))
 		}
@@ -42,6 +48,9 @@ func Check(errorf Errorf, section verb.Arg, keys []verb.Property) verb.Arg {
 	return section
 }
 
+// checkValue checks the value of the key that p declares, and returns a copy whose items have
+// paths. An entry of a mapping is located by its name, and an element of a list by its index. The
+// only element of a list gets no index, because the file may have it as a plain scalar.
 func checkValue(errorf Errorf, a verb.Arg, p *verb.Property) verb.Arg {
 	if p.Form == verb.Section {
 		return Check(errorf, a, p.Keys)
@@ -100,6 +109,8 @@ func WithoutSecrets(section verb.Arg, keys []verb.Property) verb.Arg {
 	return section
 }
 
+// describeValue returns an argument on one line, such as "size: 1h, tls: {ca: root.pem}".
+// Checkpoints store this text, so expressions get the form of implied.Described.
 func describeValue(a verb.Arg) string {
 	if len(a.Items) == 0 {
 		return implied.Described(a.Text)
@@ -117,7 +128,7 @@ func describeValue(a verb.Arg) string {
 
 // Fixed collects the arguments of a section that are not marked as changeable. It adds each value
 // to the map fixed under its path, which begins with prefix. A nested section itself gets the value
-// "present".
+// "present". An operator cannot keep its state if one of these arguments changes.
 func Fixed(fixed map[string]string, prefix string, section verb.Arg, keys []verb.Property) {
 	for _, a := range section.Items {
 		switch p := Property(keys, a.Name); {

@@ -2,6 +2,11 @@
 //
 // Each map is a B+ tree whose nodes are entries of the table. A small map is a single entry, and a
 // large one may exceed the memory. Nodes are removed when they become empty and are never merged.
+//
+// A node is handled in two forms: the type node has its decoded entries, and the type page reads
+// its stored bytes directly. node.go has the stored format. A link is the value of an entry in an
+// inner node, and holds the number of a child. To splice is to replace a range of bytes within a
+// stored value. Bytes "in the memory of the table" are valid only until the next call of the table.
 package btree
 
 import (
@@ -23,21 +28,26 @@ type Tree struct {
 	// splicer is nil if the table cannot change a part of a value.
 	splicer tables.Splicer
 	group   record.KeyGroup
-	// key is the prefix of the selected tree, which has prefix bytes, and the number of a node.
+	// key is the table key of the node that was last accessed: the prefix of the selected tree,
+	// followed by the number of the node. prefix is the length of that prefix in bytes.
 	key    []byte
 	prefix int
 	// path holds the decoded node of each level, from the root down.
 	path []*node
 	// next is the number of the next unused node.
-	next       uint64
+	next uint64
+	// merged, buf and bound are scratch memory for entries, encoded bytes and a key.
 	merged     []Entry
 	buf, bound []byte
-	roots      tables.Keys
-	descents   []descent
+	// roots collects the table keys of the nodes to prefetch, and descents the nodes that
+	// WarmLeaves visits; see prefetch.go.
+	roots    tables.Keys
+	descents []descent
 	// limits are those of the current call of putDecoded.
 	limits limits
 }
 
+// root is the number of the root node of every tree.
 const root = 0
 
 // New returns the access to the trees in table.
@@ -71,7 +81,8 @@ func (t *Tree) keyOf(id uint64) []byte {
 // maxDepth bounds a descent, so that corrupt links cannot form a loop.
 const maxDepth = 64
 
-// read returns a stored node in the memory of the table, or nil for the root of an empty tree.
+// read returns a stored node in the memory of the table, or nil for the root of an empty tree. Any
+// other node is read because something refers to it, so its absence is ErrCorrupt.
 func (t *Tree) read(depth int, id uint64) ([]byte, error) {
 	stored, found, err := t.table.Get(t.group, t.keyOf(id))
 	switch {
@@ -106,6 +117,7 @@ func (t *Tree) load(depth int, id uint64) (*node, error) {
 	return n, step.Fatal(err)
 }
 
+// store writes the node id with the given entries, or deletes the node if there are none.
 func (t *Tree) store(id uint64, inner bool, entries []Entry) error {
 	if len(entries) == 0 {
 		return step.Fatal(t.table.Delete(t.group, t.keyOf(id)))
@@ -165,6 +177,8 @@ func (t *Tree) Scan(from []byte, f func(Entry) (more bool, err error)) error {
 	return err
 }
 
+// scan does the work of Scan for the subtree of the node id. more is false once f has stopped the
+// scan. Each node is copied first, because reading a child invalidates the memory of the table.
 func (t *Tree) scan(depth int, id uint64, from []byte, f func(Entry) (bool, error)) (more bool, err error) {
 	var p page
 	if err := t.view(&p, depth, id); err != nil {
@@ -219,6 +233,8 @@ func (t *Tree) putOne(e Entry) error { return t.putDecoded([]Entry{e}, scattered
 func (t *Tree) putDecoded(entries []Entry, limits limits) error {
 	t.limits = limits
 	all, inner, changed, err := t.insert(0, root, entries)
+	// While the entries of the root do not fit into one node, move them into new nodes, and let the
+	// root link to those. Each pass makes the tree one level deeper.
 	for err == nil && changed && split(all, inner, t.limits) < len(all) {
 		all, err = t.spread(t.take(), inner, all)
 		inner = true
@@ -229,13 +245,16 @@ func (t *Tree) putDecoded(entries []Entry, limits limits) error {
 	return t.store(root, inner, all)
 }
 
+// take allocates the number for a new node.
 func (t *Tree) take() uint64 {
 	t.next++
 	return t.next - 1
 }
 
-// insert returns the entries that a node has after the insertion. The caller stores them if changed
-// is true. The root counts as changed if a node was added, because it holds the next number.
+// insert adds sorted entries to the subtree of the node id. It stores the changed nodes below that
+// node, and returns the entries that the node itself has afterwards. The caller stores those if
+// changed is true. A leaf always changes, and an inner node does if a child has split. The root
+// also changes if a node was added anywhere, because it holds the next unused number.
 func (t *Tree) insert(depth int, id uint64, added []Entry) (entries []Entry, inner, changed bool, err error) {
 	n, err := t.load(depth, id)
 	if err != nil {
@@ -264,6 +283,7 @@ func (t *Tree) insert(depth int, id uint64, added []Entry) (entries []Entry, inn
 	return n.entries, true, len(n.entries) > children || id == root && t.next != before, nil
 }
 
+// merge combines two sorted lists in t.merged. An added entry replaces a stored one with its key.
 func (t *Tree) merge(stored, added []Entry) []Entry {
 	t.merged = t.merged[:0]
 	for _, e := range added {
@@ -309,7 +329,9 @@ func (t *Tree) DeleteRange(from, to []byte) error {
 	return err
 }
 
-// remove reports whether the node has become empty.
+// remove deletes the keys in [from, to) from the subtree of the node id, and stores the nodes that
+// change. It reports whether the node has become empty, in which case the caller must drop its
+// link.
 func (t *Tree) remove(depth int, id uint64, from, to []byte) (empty bool, err error) {
 	n, err := t.load(depth, id)
 	if err != nil {
@@ -336,6 +358,8 @@ func (t *Tree) remove(depth int, id uint64, from, to []byte) (empty bool, err er
 func (t *Tree) removeBelow(depth int, n *node, from, to []byte) error {
 	first := n.child(from)
 	kept, i := first, first
+	// Visit the children that begin below to. The first one is visited in any case, because the key
+	// of a node's first child is not a valid bound.
 	for ; i < len(n.entries) && (i == first || to == nil || bytes.Compare(n.entries[i].Key, to) < 0); i++ {
 		empty, err := t.remove(depth+1, n.childID(i), from, to)
 		if err != nil {
@@ -368,6 +392,7 @@ func (t *Tree) TakeFirst() ([]Entry, error) {
 	depth := len(ids) - 1
 	leaf := t.path[depth]
 	err := t.store(ids[depth], false, nil)
+	// Remove the link from the parent, and go on upwards while that leaves a node empty.
 	for empty := true; err == nil && empty && depth > 0; {
 		depth--
 		rest := t.path[depth].entries[1:]

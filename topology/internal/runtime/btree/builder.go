@@ -16,7 +16,8 @@ type Builder struct {
 	group     record.KeyGroup
 	recordKey []byte
 	levels    [][]Entry
-	next      uint64
+	// next is the number of the next unused node of the current tree.
+	next uint64
 }
 
 // NewBuilder returns a Builder that passes each finished node to emit, as an entry of a table.
@@ -36,6 +37,8 @@ func (b *Builder) Add(group record.KeyGroup, recordKey []byte, e Entry) error {
 	return b.add(0, e)
 }
 
+// add appends e to the open node of a level, where 0 is the level of the leaves. If e does not fit,
+// it emits that node and opens a new one with e.
 func (b *Builder) add(level int, e Entry) error {
 	if level == len(b.levels) {
 		b.levels = append(b.levels, nil)

@@ -38,6 +38,7 @@ func (t *Tree) FindGap(g *Gap, prefix []byte) (first []byte, err error) {
 	case g.at < len(p.bytes):
 		g.known = true
 		first, _, _ = p.entry(g.at)
+	// The leaf has no key from prefix on, but a later leaf may have one with that prefix.
 	case !g.known:
 		err = t.Scan(prefix, func(e Entry) (bool, error) {
 			first = e.Key
@@ -55,6 +56,9 @@ func (t *Tree) FindGap(g *Gap, prefix []byte) (first []byte, err error) {
 }
 
 // descendToGap opens the leaf that may hold prefix, and sets all fields of g but the position.
+//
+// At each level, bound is the lower bound of the next child. If it begins with prefix, the keys
+// with that prefix may lie on both sides of it.
 func (t *Tree) descendToGap(p *page, g *Gap, prefix []byte) error {
 	*g = Gap{leaf: root, last: true, known: true}
 	for ; ; g.depth++ {
@@ -86,6 +90,7 @@ func (t *Tree) Fill(g *Gap, e Entry) error {
 	if err := t.view(&p, g.depth, g.leaf); err != nil {
 		return err
 	}
+	// The tree is empty.
 	if p.bytes == nil {
 		t.next = root + 1
 		return t.store(root, false, []Entry{e})
@@ -95,6 +100,8 @@ func (t *Tree) Fill(g *Gap, e Entry) error {
 	if len(p.bytes)+len(t.buf) <= pageBytes {
 		return t.splice(&p, g.at, g.at, t.buf)
 	}
+	// The leaf is full. If it is the last one, the keys probably ascend. startLeaf also needs a
+	// parent for the new leaf, and a key with a whole head.
 	if g.last && g.depth > 0 && len(e.Key) >= headBytes {
 		if done, err := t.startLeaf(&p, g, e.Key, t.buf); done || err != nil {
 			return err
@@ -108,8 +115,10 @@ func (t *Tree) Fill(g *Gap, e Entry) error {
 //
 // The head of a key is its first headBytes, which are usually a time. Keys with the same head
 // arrive in any order, so the new leaf takes all keys from the head of key on. startLeaf reports
-// false and changes nothing if those are half of p, or if the parent is full.
+// false and changes nothing if those are at least half of p, or if the parent is full.
 func (t *Tree) startLeaf(p *page, g *Gap, key, entry []byte) (done bool, err error) {
+	// The new leaf begins at the head of key, followed by zeros. cut is the position of the first
+	// entry that moves there.
 	t.bound = append(t.bound[:0], key...)
 	clear(t.bound[headBytes:])
 	_, cut := p.seek(p.start, t.bound)
@@ -153,6 +162,7 @@ func (t *Tree) linkLeaf(g *Gap, bound []byte) (id uint64, err error) {
 		return 0, step.Fatal(err)
 	}
 
+	// The next unused number lies between the root's kind, which is one byte, and its first entry.
 	t.buf = binary.AppendUvarint(t.buf[:0], id+1)
 	if err := t.splice(&p, 1, p.start, t.buf); err != nil {
 		return 0, err

@@ -34,6 +34,8 @@ func (t *Tree) descend(p *page, key, to []byte) (alone bool, err error) {
 		id = linkedID(link)
 		if next < len(p.bytes) {
 			bound, _, _ := p.entry(next)
+			// The next child begins at bound, so it has keys of the range unless bound is at or
+			// beyond to.
 			alone = alone && to != nil && bytes.Compare(bound, to) >= 0
 		}
 		if p.corrupt {
@@ -46,9 +48,11 @@ func (t *Tree) descend(p *page, key, to []byte) (alone bool, err error) {
 // read. It is valid until the next call of the tree or of its table.
 type Place struct {
 	// Value is nil if the tree lacks the key.
-	Value    []byte
-	key      []byte
-	leaf     page
+	Value []byte
+	key   []byte
+	leaf  page
+	// from and to are the positions in leaf between which the entry lies. They are equal if the
+	// tree lacks the key.
 	from, to int
 }
 
@@ -108,6 +112,8 @@ func (t *Tree) putAt(at *Place, value []byte, limits limits) error {
 
 // DeleteAt removes the key of a place that was looked up before.
 func (t *Tree) DeleteAt(at *Place) error {
+	// An absent key takes the general path. So does the only entry of a leaf, because the empty
+	// leaf must be removed from its parent.
 	if at.Value == nil || at.from == at.leaf.start && at.to == len(at.leaf.bytes) {
 		return t.Delete(at.key)
 	}
@@ -127,10 +133,13 @@ func (t *Tree) removeInPlace(from, to []byte) (done bool, err error) {
 		_, end = p.seek(first, to)
 	}
 	switch {
+	// No key lies in the range.
 	case first == end || p.corrupt:
 		return true, p.err()
+	// The leaf keeps some entries.
 	case first > p.start || end < len(p.bytes):
 		return true, t.splice(&p, first, end, nil)
+	// The leaf becomes empty, but it is the root, so no parent links to it.
 	case linkedID(t.key[t.prefix:]) == root:
 		return true, t.store(root, false, nil)
 	}

@@ -38,6 +38,7 @@ func (t *Tree) LastKey() (key []byte, err error) {
 // Before returns the entry with the greatest key below key. It is valid until the next call of t.
 func (t *Tree) Before(key []byte) (e Entry, found bool, err error) { return t.before(0, root, key) }
 
+// before does the work of Before for the subtree of the node id.
 func (t *Tree) before(depth int, id uint64, key []byte) (e Entry, found bool, err error) {
 	n, err := t.load(depth, id)
 	if err != nil {
@@ -50,6 +51,8 @@ func (t *Tree) before(depth int, id uint64, key []byte) (e Entry, found bool, er
 		return e, false, nil
 	}
 
+	// The child that may hold key can have no smaller key. The result is then in the child before
+	// it.
 	for i := n.child(key); i >= 0 && !found && err == nil; i-- {
 		e, found, err = t.before(depth+1, n.childID(i), key)
 	}

@@ -32,7 +32,8 @@ type Log struct {
 	unread Extent
 	open   page
 	at     int
-	blank  [firstSegmentBytes << segmentDoublings]byte
+	// blank is the padding with which Append reserves the memory of a new segment.
+	blank [firstSegmentBytes << segmentDoublings]byte
 }
 
 // NewLog returns the access to the logs in table.
@@ -46,6 +47,7 @@ func (l *Log) SelectKey(group record.KeyGroup, recordKey, name []byte) *Log {
 
 // view opens a segment, which must exist, in the memory of the table.
 func (l *Log) view(p *page, id uint64) error {
+	// The depth 1 makes a missing segment an error. At depth 0, it would pass for an empty tree.
 	if err := l.nodes.view(p, 1, id); err != nil || !p.inner {
 		return err
 	}
@@ -68,6 +70,8 @@ func (l *Log) Append(x *Extent, e Entry) error {
 	// A table keeps the memory of a value that shrinks. A segment that starts at its full size is
 	// therefore not copied while it fills.
 	x.End++
+	// Only a log that has outgrown its first segment reserves memory, and only if the new segment
+	// has room for a second entry of this size. t.buf still holds the encoded e in that case.
 	if x.End-x.First > 1 && t.splicer != nil && 2*len(t.buf) < x.lastLimit() {
 		if err := t.table.Put(t.group, t.keyOf(x.End-1), l.blank[:x.lastLimit()]); err != nil {
 			return step.Fatal(err)
@@ -119,6 +123,7 @@ func (l *Log) firstKey(id uint64) ([]byte, error) {
 func (l *Log) From(x Extent, from []byte) (Entry, error) {
 	l.unread, l.open, l.at = x, page{}, 0
 	e, err := l.Next()
+	// isBelow reports whether e is a real entry that must still be skipped.
 	isBelow := func() bool { return err == nil && e.Key != nil && bytes.Compare(e.Key, from) < 0 }
 	if isBelow() {
 		err = l.skipSegments(from)
@@ -161,7 +166,8 @@ func (l *Log) Next() (e Entry, err error) {
 	return e, p.err()
 }
 
-// NoteEnds adds the segments that Trim and Append read to those that Warm prefetches.
+// NoteEnds notes the first two segments of the selected log, which Trim reads, and the last one,
+// which Append reads. Warm then prefetches them.
 func (l *Log) NoteEnds(x Extent) {
 	t := l.nodes
 	for id := x.First; id < min(x.End, x.First+2); id++ {

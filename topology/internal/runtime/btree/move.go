@@ -43,6 +43,8 @@ func (t *Tree) absentOf(entries []Entry, present func(Entry) error) (absent []En
 	}
 
 	var p page
+	// p is the leaf for the entries before the index end. The search in it continues at the
+	// position at.
 	var at, end int
 	for i := 0; i < len(entries) && err == nil; i++ {
 		if i == end {

@@ -25,7 +25,9 @@ const (
 
 // node is a decoded node. Its entries refer to bytes, or to the memory of the caller.
 type node struct {
-	inner   bool
+	// inner is false for a leaf.
+	inner bool
+	// next is the number of the next unused node. It is 0 except in the root.
 	next    uint64
 	entries []Entry
 	bytes   []byte
@@ -107,8 +109,10 @@ func scattered(key, value []byte) limits {
 	return limits{leaf: min(max(8*(len(key)+len(value)), pageBytes/4), pageBytes), inner: pageBytes}
 }
 
-// split returns the number of entries that go into the first of the nodes that hold entries. An
-// inner node keeps at least two, so that the tree stays shallow with long keys.
+// split returns how many of the entries go into the first node, which is all of them if they need
+// no split. Entries of up to twice the limit are divided evenly. With more, the first node is
+// filled up to the limit. An inner node keeps at least two entries, so that the tree stays shallow
+// with long keys.
 func split(entries []Entry, inner bool, limits limits) int {
 	limit := limits.leaf
 	if inner {

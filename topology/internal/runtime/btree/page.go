@@ -8,6 +8,9 @@ import (
 	"github.com/weirstream/weir/topology/step"
 )
 
+// The lengths in a page are uvarints. A first byte below 0x80 is thus a whole length, called a
+// short length here. The fast paths in this file rely on that.
+
 // page is a stored node that is read without decoding it. A position is an index of bytes at which an
 // entry begins, or the length of bytes.
 type page struct {
@@ -51,8 +54,9 @@ func (p *page) entry(at int) (key, value []byte, next int) {
 	return key, value, len(p.bytes) - len(rest)
 }
 
-// uniformSize returns the size of each of the seekStride entries from at on, or 0 unless they have the
-// same short lengths. Unlike those of skip, its loads do not wait for each other.
+// uniformSize returns the stored size of each of the seekStride entries from the position at on. It
+// returns 0 unless they all have the same short key length and the same short value length. It is
+// faster than walking the entries, because the processor can load all the lengths in parallel.
 func (p *page) uniformSize(at int) int {
 	b := p.bytes[at:]
 	if len(b) == 0 || int(b[0])+1 >= len(b) {
@@ -60,6 +64,7 @@ func (p *page) uniformSize(at int) int {
 	}
 	key, values := b[0], b[int(b[0])+1:]
 	value := values[0]
+	// key and value are lengths here. Each of them takes one byte itself.
 	size := 2 + int(key) + int(value)
 	if key|value >= 0x80 || seekStride*size > len(b) {
 		return 0
@@ -96,16 +101,23 @@ func (p *page) skip(at int) int {
 // headBytes is the length of the head of a key. In most trees, the head is a time or a number.
 const headBytes = 8
 
-// passHeads passes entries from at on whose heads are below that of key, and has the results of
-// seek. It stops early at a key of another length than the first, and at a large or corrupt value.
-// With a fixed length of keys, each step waits for only one load from memory.
+// passHeads is a fast start for seek. From the position at on, it skips the entries whose heads are
+// below that of key. stop is the position of the first entry that it has not skipped. before is the
+// position of the last skipped one, or 0.
+//
+// It stops early at a key of another length than the first, and at a large or corrupt value. With a
+// fixed length of keys, each step waits for only one load from memory.
 func (p *page) passHeads(at int, key []byte) (before, stop int) {
 	b := p.bytes
+	// Both key and the first stored key must have a whole head, and the stored length must be
+	// short.
 	if len(key) < headBytes || at >= len(b) || b[at] < headBytes || b[at] >= 0x80 {
 		return 0, at
 	}
 
 	head, length := binary.BigEndian.Uint64(key), int(b[at])
+	// The stored key begins at at+1, and the length of its value follows it. That length is decoded
+	// here if it has one or two bytes. A longer one gives a size of at least 1<<14.
 	for at+length+2 < len(b) && int(b[at]) == length && binary.BigEndian.Uint64(b[at+1:at+1+headBytes]) < head {
 		value, size := at+length+2, int(b[at+length+1])
 		if size >= 0x80 {
@@ -127,6 +139,7 @@ const seekStride = 8
 // position of the entry in front of that one, or 0 if seek has passed none.
 func (p *page) seek(at int, key []byte) (before, found int) {
 	before, at = p.passHeads(at, key)
+	// Advance by seekStride entries while the keys are below key, and then by single entries.
 	for far := at; far < len(p.bytes); far = p.skip(far) {
 		if k, _, _ := sized.Cut(p.bytes[far:]); bytes.Compare(k, key) >= 0 {
 			break

@@ -15,6 +15,7 @@ import (
 func (t *Tree) WarmRoots(records []record.Record, group func(*record.Record) record.KeyGroup, name []byte) {
 	var previous []byte
 	for i := range records {
+		// Consecutive records with the same key share a root, which is added only once.
 		if r := &records[i]; r.Key != nil && (previous == nil || !bytes.Equal(r.Key, previous)) {
 			previous = r.Key
 			t.SelectKey(group(r), r.Key, name)
@@ -26,6 +27,7 @@ func (t *Tree) WarmRoots(records []record.Record, group func(*record.Record) rec
 
 // descent is a node on the way to the leaf that a record needs.
 type descent struct {
+	// record is an index into the records of WarmLeaves, and node is the number of the node.
 	record int
 	node   uint64
 }
@@ -34,9 +36,10 @@ type descent struct {
 // all children of a node. Further nodes are looked up alone when they are needed.
 const maxDescents, maxScanned = 8 << 10, 2 << 10
 
-// WarmLeaves follows WarmRoots for trees without a name, and prefetches one level after the other.
-// wanted returns the key of the entry that a record needs, or nil for the whole tree. Records without
-// a value are skipped. An error is left to the later access.
+// WarmLeaves prefetches the nodes below the roots, one level after the other. Call it after
+// WarmRoots, and only for trees without a name. wanted returns the key of the entry that a record
+// needs, or nil for the whole tree. Records without a key or a value are skipped. Errors are
+// ignored, because the later access to the node reports them.
 func (t *Tree) WarmLeaves(
 	records []record.Record, group func(*record.Record) record.KeyGroup, wanted func(*record.Record) []byte,
 ) {

@@ -26,6 +26,7 @@ type Short struct {
 // false if the tree is too large.
 func (s *Short) Open(t *Tree, key []byte) (ok bool, err error) {
 	var p page
+	// The tree is too large if its root is an inner node, or a leaf beyond shortBytes.
 	if err := t.view(&p, 0, root); err != nil || p.inner || len(p.bytes) > shortBytes {
 		return false, err
 	}
@@ -55,12 +56,14 @@ func (s *Short) Beyond() []byte {
 // which the table should reserve memory. t must not have been used since Open.
 func (s *Short) Insert(t *Tree, e Entry, displace bool, further int) error {
 	t.buf = sized.Append(sized.Append(t.buf[:0], e.Key), e.Value)
+	// The tree is empty, so e becomes the only entry of a new root.
 	if len(s.leaf) == 0 {
 		s.leaf = appendNode(s.leaf, false, root+1, nil)
 		s.start, s.leaf = len(s.leaf), append(s.leaf, t.buf...)
 		return step.Fatal(t.table.Put(t.group, t.key, s.leaf))
 	}
 	to := s.at
+	// Replace all entries from the new one's position on by e and those entries without the last.
 	if displace {
 		t.buf, to = append(t.buf, s.leaf[s.at:s.last]...), len(s.leaf)
 	}

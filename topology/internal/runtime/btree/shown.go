@@ -44,9 +44,13 @@ type leafMerger struct {
 	// tree has the prefix of the current tree as its key.
 	tree    verb.Entry
 	entries []Entry
-	size    int
+	// size is the stored size in bytes of the nodes that have been collected.
+	size int
 }
 
+// add collects the entries of a stored node. It first flushes those collected so far if the node
+// belongs to another tree, or if they have reached sortedBytes. An entry that is not a node, by its
+// value or for lack of a node number in its key, goes straight to visit.
 func (m *leafMerger) add(e verb.Entry) error {
 	entries, err := Leaf(e.Value)
 	_, suffix, _ := verb.SplitKey(e.Key)
@@ -66,8 +70,12 @@ func (m *leafMerger) add(e verb.Entry) error {
 	return nil
 }
 
-// prefixOf returns the key of a node without its number, which is within the last suffixSize bytes.
-// The end of a name can look like the start of a number. The root, which comes first, settles that.
+// prefixOf returns the key of a node without the node's number. That number is a uvarint within the
+// last suffixSize bytes, after the name of the tree.
+//
+// A name can end in bytes that look like the start of a uvarint, so reading backwards is only the
+// last resort. The root, whose number is the single byte 0, comes first in a scan and tells the
+// true prefix. The following nodes are matched against that prefix.
 func (m *leafMerger) prefixOf(key []byte, suffixSize int) []byte {
 	end := len(key) - 1
 	if key[end] == root {
@@ -86,6 +94,8 @@ func (m *leafMerger) prefixOf(key []byte, suffixSize int) []byte {
 	return key[:end]
 }
 
+// flush sorts the collected entries, and visits them as leaves of about shownBytes. Each leaf has
+// the key of the tree's root.
 func (m *leafMerger) flush() error {
 	rest := m.entries
 	m.entries, m.size = nil, 0

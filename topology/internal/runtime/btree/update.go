@@ -89,6 +89,8 @@ func (p *page) lookUp(at int, key []byte) (value []byte, from, to int) {
 	return value, from, to
 }
 
+// spliceUpdates replaces the entries between two positions of p by t.buf. It writes nothing if both
+// are empty.
 func (t *Tree) spliceUpdates(p *page, start, end int) error {
 	if start == end && len(t.buf) == 0 {
 		return p.err()

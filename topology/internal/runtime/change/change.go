@@ -2,6 +2,10 @@
 //
 // A change is the length of the old row plus one (uvarint, 0 if there is none), the old row, and, if
 // there is a new row, the byte 1 and that row. See AppendFinal for the change that makes a row final.
+//
+// The package also lifts operators: it wraps a stateless operator that was written for single rows,
+// such as a filter, so that it works on changes (lift.go). The readers of a step are the steps that
+// get its results. A mark is an internal header that tells them more about a change.
 package change
 
 import (

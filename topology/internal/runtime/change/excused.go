@@ -31,6 +31,7 @@ func LiftExcused(
 // excusing computes the results that old rows had while their errors were excused.
 type excusing struct {
 	lifted
+	// marked is true if each deletion gets excusedHeader; see LiftExcused.
 	marked bool
 }
 
@@ -51,8 +52,9 @@ func (s SelectExcused) Apply(_ *record.Batch, r *record.Record) (keep bool, err 
 	return s.Keep, nil
 }
 
-// deleteExcused handles an old row without a result. The deletion is a change of its own, because an
-// update to an equal row would be dropped, although the readers may lack that row.
+// deleteExcused is called if the old row of r has no result. It emits the deletion of the result
+// that the row would have with all errors excused, if there is one. The deletion is a change of its
+// own, because an update to an equal row would be dropped, although the readers may lack that row.
 func (l *lifted) deleteExcused(b *record.Batch, r *record.Record, before []byte) error {
 	was, err := l.excused.row(b, r, before, true)
 	if was.Value != nil {

@@ -20,7 +20,8 @@ func Expand(errs Errors, build func(step.Reject) (verb.Operator, error)) (verb.O
 // expanded compares the lists that an operator makes of both rows of each change.
 type expanded struct {
 	lifted
-	// was, is and key are scratch memory.
+	// was and is are the lists of results for the old and the new row. They and key are scratch
+	// memory.
 	was, is [][]byte
 	key     []byte
 }
@@ -65,7 +66,8 @@ func (e *expanded) changes(b *record.Batch, r *record.Record) error {
 	return nil
 }
 
-// appendList appends the values of the operator's results for one row of r.
+// appendList appends the values of the operator's results for one row of r. old is true for the old
+// row.
 func (e *expanded) appendList(dst [][]byte, b *record.Batch, r *record.Record, row []byte, old bool) ([][]byte, error) {
 	if row == nil {
 		return dst, nil

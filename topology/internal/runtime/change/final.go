@@ -26,6 +26,8 @@ func PackFinal(b *record.Batch, row []byte) []byte {
 // IsFinal reports whether a change is final. Rows returns its row twice.
 func IsFinal(change []byte) bool {
 	length, n := binary.Uvarint(change)
+	// length is that of the old row plus one. There must be an old row, and finalMark must follow
+	// it.
 	return n > 0 && length > 0 && length <= uint64(len(change)-n) && change[n+int(length)-1] == finalMark
 }
 

@@ -28,7 +28,8 @@ const (
 
 // formerRow is an input row whose results the readers still have, although it was replaced.
 type formerRow struct {
-	key  string
+	key string
+	// good is the last version of the row that had no error.
 	good []byte
 	// deletions are the results of the change from good to the failing row.
 	deletions record.Batch
@@ -60,14 +61,16 @@ func (all *formerRows) take(e *list.Element) *formerRow {
 	return f
 }
 
-// resumeFormer gives r the former row of its key as its old row, if the key has one.
+// resumeFormer continues from the former row of r's key, if the key has one. It turns the change
+// from "ten" to 10 into one from 5 to 10, discards the deletions that were put off, and cancels the
+// error of "ten".
 func (l *lifted) resumeFormer(b *record.Batch, r *record.Record) error {
 	e := l.former.byKey[string(r.Key)]
 	if e == nil {
 		return nil
 	}
 	before, after, err := Rows(r.Value)
-	if err != nil || before == nil { // a scan is no change of the row
+	if err != nil || before == nil { // an insertion, as from a backfill, does not replace the failing row
 		return err
 	}
 
@@ -77,7 +80,10 @@ func (l *lifted) resumeFormer(b *record.Batch, r *record.Record) error {
 	return nil
 }
 
-// putOff handles the results of r from the index first on, after the new row of r has failed.
+// putOff is called when the new row of r has an error that waits for the barrier. l.out[first:]
+// then has the deletions of the old row's results. putOff marks them as caused by an error, and
+// moves them from l.out into a formerRow. They stay in l.out, and so pass at once, without
+// Errors.KeepsFormer or if the memory for former rows is full.
 func (l *lifted) putOff(r *record.Record, first int) {
 	results := l.out[first:]
 	for i := range results {
@@ -94,7 +100,8 @@ func (l *lifted) putOff(r *record.Record, first int) {
 	l.out = l.out[:first]
 }
 
-// Barrier implements verb.Operator. The operator for rows has no state, and thus no pending output.
+// Barrier implements verb.Operator. It emits the deletions that were put off, for up to
+// formerPerPart rows in one call. The wrapped operator has no state, so its Barrier is not called.
 func (l *lifted) Barrier(_ record.CheckpointID, b *record.Batch) (more bool, err error) {
 	for range min(l.former.order.Len(), formerPerPart) {
 		b.KeepAll(l.former.take(l.former.order.Front()).deletions.Records)

@@ -18,8 +18,9 @@ func (l *lifted) RowOperator() verb.Operator {
 	return l.Operator
 }
 
-// MapChange applies f to both rows of a change, and returns the new change. It returns nil if f
-// returns nil for a row, if the two results are equal, or if the change is corrupt.
+// MapChange applies f to both rows of a change, and returns the new change. A final change stays
+// final. Any other change gives nil if the two results are equal. The result is also nil if f
+// returns nil for a row, or if the change is corrupt.
 func (*lifted) MapChange(b *record.Batch, change []byte, f func(row []byte) []byte) []byte {
 	before, after, err := Rows(change)
 	if err != nil {

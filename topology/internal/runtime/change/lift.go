@@ -44,8 +44,10 @@ func (Unpack) Apply(_ *record.Batch, r *record.Record) (keep bool, err error) {
 
 // Errors tells where the errors of rows go.
 type Errors struct {
+	// Reject applies on_error to a new row that has failed.
 	Reject step.Reject
-	// Failing may be nil.
+	// Failing holds such errors until the checkpoint, so that a later change of the row can cancel
+	// them. It may be nil.
 	Failing *failing.Rows
 	// KeepsFormer is true if a row whose new version fails keeps its previous results until the
 	// barrier. The input must have no final changes.
@@ -57,7 +59,8 @@ type Errors struct {
 // lifted applies an operator to both rows of each change.
 type lifted struct {
 	verb.Operator
-	errs   Errors
+	errs Errors
+	// former has the rows whose deletions are put off until the barrier; see former.go.
 	former formerRows
 	// failed is true if the new row of the current change has an error, and waits is true if that
 	// error waits for the barrier.
@@ -66,7 +69,9 @@ type lifted struct {
 	current *record.Record
 	// retracting is true while the operator has an old row.
 	retracting bool
-	out, one   []record.Record
+	// out collects the results of the batch. one is the batch of a single row that the wrapped
+	// operator gets.
+	out, one []record.Record
 	// excused is nil unless old rows need the extra handling of excused.go.
 	excused *excusing
 	// marksMoves is true if a deletion is marked when its row has only moved to another key or
@@ -76,16 +81,19 @@ type lifted struct {
 	apply func(*record.Batch, *record.Record) error
 }
 
-// Lift returns an operator for changes, made of one that build returns for rows. That one has no
-// state and at most one result for each record, and it may change the key or choose a branch. A row
-// without a result counts as absent. An error in an old row cancels the error that the row had when
-// it was new, unless a checkpoint has reported that.
+// Lift returns an operator for changes, which wraps the operator for rows that build returns. The
+// wrapped operator must have no state and at most one result for each record. It may change the key
+// or choose a branch. A row without a result counts as absent. An error in an old row cancels the
+// error that the row had when it was new, unless a checkpoint has reported that.
 func Lift(errs Errors, build func(step.Reject) (verb.Operator, error)) (verb.Operator, error) {
 	l := new(lifted)
 	l.apply = l.change
 	return l, l.build(errs, build)
 }
 
+// build creates the wrapped operator, with a step.Reject that tells old rows from new ones. The
+// error of a new row goes to errs.Reject. An old row has already had its error when it was new, so
+// its error only cancels that one. A final change cancels nothing, because its row stays.
 func (l *lifted) build(errs Errors, build func(step.Reject) (verb.Operator, error)) (err error) {
 	l.errs = errs
 	l.Operator, err = build(func(r *record.Record, cause error) error {
@@ -150,6 +158,7 @@ func (l *lifted) change(b *record.Batch, r *record.Record) error {
 	}
 
 	was, err := l.row(b, r, before, true)
+	// An old row without a result may have had one before an edit; see excused.go.
 	if err == nil && was.Value == nil && l.excused != nil {
 		err = l.deleteExcused(b, r, before)
 	}
@@ -160,6 +169,8 @@ func (l *lifted) change(b *record.Batch, r *record.Record) error {
 	if err != nil {
 		return err
 	}
+	// The old result needs a deletion of its own if no new result replaces it under the same key
+	// and in the same branch (Side).
 	if was.Value != nil && (is.Value == nil || was.Side != is.Side || !bytes.Equal(was.Key, is.Key)) {
 		was.Value = repack(b, r.Value, was.Value, nil)
 		if l.marksMoves && is.Value != nil {
@@ -174,7 +185,8 @@ func (l *lifted) change(b *record.Batch, r *record.Record) error {
 	return nil
 }
 
-// row returns the operator's result for one row of r. Its value is nil if there is none.
+// row returns the operator's result for one row of r. Its value is nil if there is none. retracting
+// is true for the old row. It overwrites b.Records with the operator's results.
 func (l *lifted) row(b *record.Batch, r *record.Record, row []byte, retracting bool) (record.Record, error) {
 	if row == nil {
 		return record.Record{}, nil
@@ -188,6 +200,7 @@ func (l *lifted) row(b *record.Batch, r *record.Record, row []byte, retracting b
 		return b.Records[0], nil
 	}
 
+	// A new row without a result and without an error has been filtered out.
 	if l.errs.Filtered != nil && !retracting && !l.failed {
 		l.errs.Filtered(r)
 	}

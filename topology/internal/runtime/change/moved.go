@@ -8,9 +8,10 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// A row that moves to another key makes two changes, which may pass different subtasks. The one that
-// takes the row from its old key can have a mark, and its results inherit that. The mark is a hint: a
-// filter may drop the other change, and a step may lose the mark.
+// movedHeader marks the deletion of a row that has only moved to another key. Such a move makes two
+// changes, a deletion and an insertion, which may pass different subtasks. With the mark, package
+// netchange can hold the deletion until the insertion comes. The results of a marked change inherit
+// the mark. It is only a hint: a filter may drop the insertion, and a step may lose the mark.
 const movedHeader = record.InternalPrefix + "moved"
 
 // onlyMoved is shared by all records without other headers.

@@ -16,7 +16,8 @@ type Part uint8
 // The parts. A record with several marks has the greatest.
 const (
 	NoPart Part = iota
-	// Follower is a further pair of a row whose replacement may still be under way.
+	// Follower is the insertion of a second or later pair of the same row. It may overtake the
+	// replacement that the first pair belongs to.
 	Follower
 	// Half is the deletion or the insertion of a replacement.
 	Half

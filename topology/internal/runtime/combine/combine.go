@@ -42,7 +42,8 @@ const (
 	minSaving, maxPause = 16, 64
 )
 
-// folded is the record.Record.Side of a record that a later one stands for. It never leaves Process.
+// folded is the record.Record.Side of a record that has gone into the partial result of a later
+// record. It never leaves Process.
 const folded = record.PartialSide - 1
 
 // Operator is a combiner. It implements verb.Operator.
@@ -64,7 +65,9 @@ func New(folder Folder, validator *step.Validator) *Operator {
 // Folder returns the argument of New.
 func (o *Operator) Folder() Folder { return o.folder }
 
-// Process implements verb.Operator.
+// Process implements verb.Operator. It folds each group of at least minRepeats records with the
+// same key and pane into a partial result. If that hardly shrinks the batch, as with mostly
+// distinct keys, the combiner pauses: it passes the next batches on unexamined.
 func (o *Operator) Process(b *record.Batch) error {
 	before := len(b.Records)
 	if before < minRepeats {
@@ -95,9 +98,13 @@ func (o *Operator) Process(b *record.Batch) error {
 	return nil
 }
 
-// fold folds the group that begins at first. The partial result takes the place of its last record,
-// so it stays ahead of the records that are left. It ends at a record of another source, because a
-// restore drops the in-flight records of a source that is gone.
+// fold folds the group whose first record has the index first. The partial result takes the place
+// of the last folded record, and removeFolded later drops the other folded ones. A record that
+// cannot be read stays as it is.
+//
+// Folding stops once the batch has maxBytes of partial results. It also stops at a record of
+// another source, because a restore drops the in-flight records of a source that is gone. The
+// remaining records of the group then follow the partial result.
 func (o *Operator) fold(b *record.Batch, records []record.Record, first int32) (err error) {
 	var last *record.Record
 	for i, size := first, 0; i != none && size < o.room; i = o.index.next[i] {

@@ -14,7 +14,8 @@ const none = -1
 
 // group is the list of the records with the same key and pane.
 type group struct {
-	pane               int64
+	pane int64
+	// first and last are indexes into the records.
 	first, last, count int32
 }
 
@@ -31,8 +32,9 @@ type index struct {
 func newIndex() index { return index{seed: maphash.MakeSeed()} }
 
 // build returns the groups in the order of their first records. Tombstones, partial results, and
-// records without a key or a pane are in none.
+// records without a key or a pane belong to no group.
 func (x *index) build(records []record.Record, folder Folder) []group {
+	// The size is a power of two, and more than twice the number of records.
 	size := 2 << bits.Len(uint(len(records)))
 	x.slots, x.next = slices.Grow(x.slots[:0], size)[:size], slices.Grow(x.next[:0], len(records))[:len(records)]
 	x.groups = x.groups[:0]
@@ -49,6 +51,7 @@ func (x *index) build(records []record.Record, folder Folder) []group {
 	return x.groups
 }
 
+// add appends records[i] to the group of its key and pane, and creates that group if needed.
 func (x *index) add(records []record.Record, i int32, pane int64) {
 	const spread = 0x9e3779b97f4a7c15 // 2^64 divided by the golden ratio
 	r, mask := &records[i], uint64(len(x.slots)-1)

@@ -6,7 +6,7 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// PostgresProperties returns the keys that tell how to reach a database, followed by further ones.
+// PostgresProperties returns the keys that tell how to reach PostgreSQL, followed by further ones.
 func PostgresProperties(further []verb.Property) []verb.Property {
 	return databaseProperties("postgres", further)
 }
@@ -28,7 +28,8 @@ func databaseProperties(scheme string, further []verb.Property) []verb.Property 
 	}, further...)
 }
 
-// ParsePostgres reads those keys. It returns the zero URL for a section without url.
+// ParsePostgres reads the keys of PostgresProperties. It returns the zero URL for a section without
+// url.
 func ParsePostgres(c *verb.Compiler, section verb.Arg) postgres.URL {
 	given := section.Get("url")
 	if !given.Given() {

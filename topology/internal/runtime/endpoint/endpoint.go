@@ -1,5 +1,7 @@
-// Package endpoint has the keys of a pipeline file that tell how to reach a service. The verb call
-// and the sink option deliver share them. Lookups, fills and sinks share those of a database.
+// Package endpoint declares and parses the keys of a pipeline file that tell how to reach an HTTP
+// service or a database. The verb "call" and the sink option "deliver" share the keys of a service.
+// Lookups, fills and sinks share those of a database. A fill is the section "fill" of a source:
+// rows that the job writes to the source's topic once, before it reads them.
 package endpoint
 
 import (
@@ -13,7 +15,7 @@ import (
 // maxSocketBytes is the longest path that the address of a Unix socket holds on Linux.
 const maxSocketBytes = 107
 
-// Properties returns the keys. None of them affects stored state.
+// Properties returns the keys that tell how to reach a service. None of them affects stored state.
 func Properties() []verb.Property {
 	return []verb.Property{
 		{
@@ -100,6 +102,8 @@ func parseHeaders(c *verb.Compiler, mapping verb.Arg, seen map[string]bool) map[
 	return headers
 }
 
+// parseTLS reads the section tls. It reports settings without an https URL, and a client
+// certificate or key that lacks the other.
 func parseTLS(c *verb.Compiler, section verb.Arg, url string) service.TLS {
 	t := service.TLS{
 		CAFile: section.Get("ca").Text, ServerName: section.Get("server_name").Text,

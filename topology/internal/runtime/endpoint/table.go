@@ -20,7 +20,8 @@ func TableProperties() []verb.Property {
 		{Name: "local_times", Form: verb.Strings,
 			Doc: "The columns that are read as clock times in the URL's zone. Other times become UTC."},
 	})
-	// Package config knows whether the variable of a URL may be unset.
+	// The first property is url. It is optional here, because a trial run and a plan leave out a
+	// URL whose environment variable is not set. Package config requires it where it is needed.
 	inPostgres[0].Required, inMySQL[0].Required = false, false
 
 	return []verb.Property{
@@ -29,7 +30,8 @@ func TableProperties() []verb.Property {
 	}
 }
 
-// TableSection returns the one of those sections that parent has.
+// TableSection returns the section mysql of parent if it is given, and otherwise the section
+// postgres.
 func TableSection(parent verb.Arg) verb.Arg {
 	if section := parent.Get("mysql"); section.Given() {
 		return section
@@ -37,7 +39,8 @@ func TableSection(parent verb.Arg) verb.Arg {
 	return parent.Get("postgres")
 }
 
-// ParseTable returns the database and the name of the table in that section.
+// ParseTable returns the database and the name of the table that parent names. parent must have
+// exactly one of the sections of TableProperties.
 func ParseTable(c *verb.Compiler, parent verb.Arg) (o dblookup.Options) {
 	if parent.Get("postgres").Given() == parent.Get("mysql").Given() {
 		c.Errorf(parent, "needs either postgres or mysql")
@@ -61,6 +64,8 @@ func ParseTable(c *verb.Compiler, parent verb.Arg) (o dblookup.Options) {
 	return o
 }
 
+// localTimes returns the columns in mysql.local_times, each of which must be among parent's
+// columns.
 func localTimes(c *verb.Compiler, parent verb.Arg) (names []string) {
 	for _, a := range parent.Get("mysql").Get("local_times").Items {
 		if !parent.Get("columns").Get(a.Text).Given() {

@@ -1,4 +1,5 @@
-// Package eventtime reads the event time of the records of a source.
+// Package eventtime reads the event time of the records of a source. All times are in milliseconds
+// since 1970.
 package eventtime
 
 import (
@@ -32,32 +33,37 @@ type Assigner struct {
 	// Ahead is how far an event time may lie in the future.
 	Ahead time.Duration
 	Now   func() time.Time
-	// Stamp receives each record that passes. hasTime is false for a record without a valid time.
+	// Stamp receives each record that passes, so that the source can give it a due time and advance
+	// its watermark. hasTime is false for a record without a valid time.
 	Stamp func(r *record.Record, hasTime bool)
 	// Early receives a record before Stamp if its event time is more than Tolerance after its Kafka
 	// timestamp. Early and Notices may be nil.
 	Early     func(r *record.Record, eventTime int64)
 	Tolerance time.Duration
 	Notices   *notice.Counters
-	// DatesDeletes makes a tombstone without an event time due at its timestamp.
+	// DatesDeletes makes a tombstone without an event time due at its Kafka timestamp; see
+	// stampDelete.
 	DatesDeletes bool
-	// KeepsInvalid passes a record without a valid time on, like a tombstone without one. It leaves
-	// times in the future to Stamp.
+	// KeepsInvalid passes a record without a valid time on, instead of rejecting it. The Assigner
+	// then does not check Ahead, and leaves times in the future to Stamp.
 	KeepsInvalid bool
-	// KeepsKafkaTime sets record.Record.Written. ShowsKafkaTime makes that the visible timestamp.
+	// KeepsKafkaTime saves the Kafka timestamp in record.Record.Written. With ShowsKafkaTime, sinks
+	// and expressions see that timestamp instead of the event time.
 	KeepsKafkaTime, ShowsKafkaTime bool
-	// now caches the wall clock, which is read again before it refuses a record.
+	// now caches the wall clock. checkAhead reads the clock again before it refuses a record.
 	now int64
 }
 
 var (
 	errNoTimestamp = errors.New("the record has no Kafka timestamp; set time.from to a field that has the event time")
 	errNull        = errors.New("the event time is missing")
-	// Steps that also read records without event time refuse such a time, as Kafka does.
+	// errBefore1970 applies only with KeepsInvalid. Steps that also read records without event time
+	// refuse a negative time, as Kafka does.
 	errBefore1970 = errors.New("the event time is before 1970")
 )
 
-// Apply implements step.Func.
+// Apply implements step.Func. A record whose time is missing, invalid or too far ahead gets an
+// error, unless KeepsInvalid is set. A tombstone has no fields, so it passes even if From fails.
 func (a *Assigner) Apply(_ *record.Batch, r *record.Record) (keep bool, err error) {
 	t := r.Timestamp
 	if a.KeepsKafkaTime {
@@ -83,6 +89,7 @@ func (a *Assigner) Apply(_ *record.Batch, r *record.Record) (keep bool, err erro
 	if err != nil {
 		return false, err
 	}
+	// The time is valid, but may come from a wrong unit or clock; see suspect.go.
 	if t < endOf1970 || t > r.Timestamp {
 		a.watch(t, r)
 	}
@@ -110,6 +117,8 @@ func (a *Assigner) stampDelete(r *record.Record) {
 	a.Stamp(r, false)
 
 	due := r.Due()
+	// A tombstone that is due at record.Beginning, before all event times, stays so. A Kafka
+	// timestamp that is not positive is no usable time.
 	if !a.DatesDeletes || due == record.Beginning || own <= max(due, 0) {
 		return
 	}
@@ -133,7 +142,9 @@ func (a *Assigner) evaluate(r *record.Record) (t int64, err error) {
 	return t, nil
 }
 
-// checkAhead refuses a time that would close windows long before their records have come.
+// checkAhead refuses a time that would close windows long before their records have come. The time
+// may be up to a.Ahead after the record's Kafka timestamp. The wall clock takes the place of that
+// timestamp if the record has none, or if the timestamp is itself the event time.
 func (a *Assigner) checkAhead(t int64, r *record.Record) error {
 	base, name := r.Timestamp, "the record's Kafka timestamp"
 	if a.From == nil || r.Timestamp < 0 {
@@ -180,6 +191,7 @@ func Parse(v row.Value, unit string) (int64, error) {
 	return t, nil
 }
 
+// ofText reads a written time, or a decimal number in the given unit.
 func ofText(text []byte, unit string) (t int64, ok bool) {
 	if at, _, ok := timetext.Parse(string(text)); ok {
 		return at.UnixMilli(), true
@@ -194,6 +206,8 @@ func ofText(text []byte, unit string) (t int64, ok bool) {
 	return ofFloat(f, unit), err == nil
 }
 
+// ofInt converts n from the given unit to milliseconds. Seconds are clamped first, so that the
+// product cannot overflow. A clamped number still gives a time that Parse refuses.
 func ofInt(n int64, unit string) int64 {
 	switch unit {
 	case "s":
@@ -206,7 +220,8 @@ func ofInt(n int64, unit string) int64 {
 	return n
 }
 
-// ofFloat rounds to microseconds first, because 1700000000.123 is slightly less than that as a float.
+// ofFloat rounds to microseconds first, because 1700000000.123 is slightly less than that as a
+// float. NaN and huge numbers give record.EndOfTime, which Parse refuses.
 func ofFloat(f float64, unit string) int64 {
 	switch unit {
 	case "s":

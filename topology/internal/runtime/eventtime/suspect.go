@@ -21,6 +21,7 @@ const endOf1970, firstRecent, lastRecent = 31_536_000_000, 631_152_000_000, 4_10
 // unit.
 func (a *Assigner) watchUnit(t int64, r *record.Record) {
 	meant := t
+	// Try the units that are larger than a.Unit, from the nearest up to seconds.
 	for _, unit := range slices.Backward(Units()[:max(slices.Index(Units(), a.Unit), 0)]) {
 		meant *= 1000
 		if meant >= lastRecent {
@@ -36,7 +37,9 @@ func (a *Assigner) watchUnit(t int64, r *record.Record) {
 	}
 }
 
-// watch examines the event time t of a record that still has its Kafka timestamp.
+// watch examines the event time t of a record that still has its Kafka timestamp. It checks the
+// unit of a time in 1970, and calls a.Early if t is more than a.Tolerance after a valid Kafka
+// timestamp.
 func (a *Assigner) watch(t int64, r *record.Record) {
 	if t < endOf1970 && t > 0 {
 		a.watchUnit(t, r)

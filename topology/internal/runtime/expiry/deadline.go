@@ -53,6 +53,7 @@ func CompileDeadline(c *verb.Compiler, inputs ...format.Shape) TTL {
 	}
 
 	at := c.Expression(arg)
+	// The type row.Any is known only at run time, where Deadline.Last checks it.
 	if at != nil && at.Type() != row.Int && at.Type() != row.Any {
 		c.Errorf(arg, "the expression is of type %s, expected an integer of epoch milliseconds", at.Type())
 	}
@@ -65,7 +66,7 @@ type Deadline struct {
 	program *expression.Program
 }
 
-// Deadline returns nil without final_at.
+// Deadline returns the evaluator of final_at for a subtask, or nil without that option.
 func (t TTL) Deadline(ctx *verb.Context) *Deadline {
 	if t.at == nil {
 		return nil
@@ -89,6 +90,7 @@ func (d *Deadline) Last(r *record.Record) (_ int64, err error) {
 }
 
 // Late returns the cause for on_late if a record of a stream is due after last, and otherwise nil.
+// last is the result of Deadline.Last for the record.
 func Late(r *record.Record, last int64) error {
 	if r.Due() <= last {
 		return nil

@@ -14,6 +14,9 @@
 // TTL has the rules. Timers applies them for a verb that stores the time of each key with its other
 // state, and Keys also stores that time. Horizon removes keys without timers. Package keyed has the
 // clock and sends final rows. All times are in milliseconds.
+//
+// A "call" is a keyed.Call: the handling of one record or timer of one key. To renew a key is to
+// start its TTL again.
 package expiry
 
 import (
@@ -108,8 +111,9 @@ func (t TTL) CheckTime(c *keyed.Call) error {
 // this itself, because the result must not depend on whether the key's timer has fired yet.
 func (t TTL) Passed(last, now int64) bool { return t.Expires() && now-last >= t.Millis }
 
-// LastLive returns the last time at which a record of a stream still finds the state of a key,
-// given the time of the key's last record.
+// LastLive returns the last time at which a record of a stream still finds the state of a key. last
+// is the time of the key's last record, and found is false if the key has no state. The result is
+// record.EndOfTime for such a key, and without a TTL.
 func (t TTL) LastLive(last int64, found bool) int64 {
 	if !found || !t.Expires() {
 		return record.EndOfTime
@@ -117,7 +121,8 @@ func (t TTL) LastLive(last int64, found bool) int64 {
 	return last + t.Millis - 1
 }
 
-// Pace returns what a verb with this TTL needs of the order of its records.
+// Pace returns what a verb with this TTL needs of the order of its records; see package pace. With
+// final_at it needs nothing, because the end of a key does not depend on the gaps between records.
 func (t TTL) Pace(order pace.Order) pace.Needs {
 	if t.at != nil {
 		return pace.Needs{}
@@ -176,12 +181,15 @@ func (t TTL) FirstTimer(c *keyed.Call, from int64) int64 {
 	return t.Removal(from)
 }
 
-// Due reports, in the call for a timer, whether a key with the given last record has expired. If
-// not, it sets the timer again.
+// Due reports, in the call for a timer, whether a key may be removed. last is the time of the key's
+// last record. If the key must stay, Due sets the timer again. It can have to stay beyond Removal,
+// because Kafka timestamps count too; see keyed.Call.GroupEnd.
 func (t TTL) Due(c *keyed.Call, last int64) (bool, error) {
 	return dueAt(c, c.GroupEnd(t.Removal(last)))
 }
 
+// dueAt reports whether the timer of the call has reached the given time. If not, it sets a timer
+// for that time.
 func dueAt(c *keyed.Call, at int64) (bool, error) {
 	if at > c.Time {
 		return false, c.SetTimer(at, nil)

@@ -71,13 +71,14 @@ type Horizon struct {
 	// reached is the Mark that the watermark has reached in this run. It applies to all key groups, and
 	// Store merges it into marks.
 	reached Mark
-	// elapsed is the latest time at which the current record may count when Expired judges its key.
-	// Begin sets it, because a slower partition may still have a record that renews the key.
+	// elapsed caps the time of the current record in Expired. It is below that time if a slower
+	// partition may still have a record that renews the key; see keyed.Call.Elapsed.
 	elapsed int64
 	buf     []byte
 }
 
-// OpenHorizon returns the horizon whose marks are in the named table.
+// OpenHorizon returns the horizon whose marks are in the named table. cleared are the tables from
+// which the store is to drop expired entries. Each of their entries must begin with a Use.
 func OpenHorizon(ctx *verb.Context, name string, ttl TTL, cleared []verb.Table) (*Horizon, error) {
 	table, err := ctx.Table(name)
 	if err != nil {
@@ -107,6 +108,7 @@ func OpenHorizon(ctx *verb.Context, name string, ttl TTL, cleared []verb.Table) 
 	return h, nil
 }
 
+// since returns the current threshold of a key group.
 func (h *Horizon) since(group record.KeyGroup) int64 {
 	return max(h.marks[group].Since, h.reached.Since)
 }
@@ -116,7 +118,8 @@ func (h *Horizon) Removed(group record.KeyGroup, u Use) bool { return u.Kept < h
 
 // Expired reports whether a record must start its key from empty state. u is the stored Use of the
 // key, and at is the time of the record. The key has expired if it is below the threshold, or if
-// the record comes a TTL or more after the previous one.
+// the record comes a TTL or more after the previous one. The second rule needs both times, so it
+// does not apply if either is Undated.
 func (h *Horizon) Expired(group record.KeyGroup, u Use, at int64) bool {
 	return h.Removed(group, u) || at != Undated && u.Dated() && h.ttl.Passed(u.Last, min(at, h.elapsed))
 }
@@ -156,8 +159,11 @@ func (h *Horizon) save(group record.KeyGroup, mark Mark) error {
 	return h.table.Put(group, nil, h.buf)
 }
 
+// step returns the least advance of the threshold, in milliseconds, that is worth telling the
+// store.
 func (h *Horizon) step() int64 { return max(1, h.ttl.Millis/Steps) }
 
+// least returns the lowest threshold in the marks of the subtask's key groups.
 func (h *Horizon) least() int64 {
 	least := int64(math.MaxInt64)
 	for _, group := range h.owned {

@@ -55,7 +55,7 @@ func Open(ctx *verb.Context, ttl TTL) (keys *Keys, err error) {
 	return keys, err
 }
 
-// Ahead implements step.Ahead.
+// Ahead implements step.Ahead. It prefetches the stored times for the keys of the records.
 func (k *Keys) Ahead(records []record.Record) int {
 	if k == nil {
 		return len(records)
@@ -111,6 +111,7 @@ func (k *Keys) Renew(c *keyed.Call, at int64) (expired bool, err error) {
 		return false, nil
 	}
 
+	// With final_at, the time comes from the row. Only a TTL depends on when records came.
 	if k.deadline == nil {
 		c.NoteUse()
 		at = c.UsedAt(at)
@@ -126,6 +127,7 @@ func (k *Keys) Renew(c *keyed.Call, at int64) (expired bool, err error) {
 	} else {
 		err = k.timers.StartAt(c, at)
 	}
+	// The table keeps the greatest time, so a record that is not later changes nothing there.
 	if err != nil || found && now <= last {
 		return false, err
 	}
@@ -151,6 +153,7 @@ func (k *Keys) Due(c *keyed.Call) (bool, error) {
 	}
 
 	last, found, err := k.lastUse(c)
+	// A key without a stored time has already outlived its TTL, as when Recheck has set this timer.
 	if err != nil || !found {
 		return err == nil, err
 	}
@@ -176,6 +179,7 @@ func (k *Keys) FinalAt(c *keyed.Call, hasRows func() (bool, error)) (int64, erro
 		return record.EndOfTime, nil
 	}
 	last, found, err := k.lastUse(c)
+	// The TTL of the key is still running.
 	if err != nil || found && k.timers.Removal(last) >= c.Time {
 		return record.EndOfTime, err
 	}

@@ -25,9 +25,9 @@ func (s DeadlineState) HasDeadline() bool { return s.FinalAt != "" }
 // operator does (verb.Compiled.Does).
 func (s DeadlineState) DeadlineText() string { return DeadlineOption + ": " + s.FinalAt }
 
-// DeadlineRefusal returns why an edit of final_at cannot keep the stored keys, or "" if it can. was
-// is the description in the checkpoint, and s is the new one. expired is true if the stored
-// operator had ttl or final_at.
+// DeadlineRefusal returns why an edit of final_at cannot keep the stored keys, or "" if it can. The
+// parameter was is the description in the checkpoint, and s is the new one. expired is true if the
+// stored operator had ttl or final_at. Otherwise it has no timers that could be wrong.
 func (s DeadlineState) DeadlineRefusal(was DeadlineState, expired bool) string {
 	switch {
 	case !expired || was == s:

@@ -65,10 +65,14 @@ func (t *Timers) Renew(c *keyed.Call, at int64) error {
 // key.
 func (t *Timers) End(c *keyed.Call, last int64) (int64, error) {
 	end := t.Removal(last)
+	// No lookup is needed if the key stays anyway, or if Renew has stored nothing for its key
+	// group.
 	if end > c.Time || t.renewed == nil || c.Renewed() == 0 {
 		return end, nil
 	}
 
+	// live is the earliest renewal that still keeps a key beyond this timer. c.Renewed is the
+	// latest renewal in the key group.
 	live := c.Time - t.Removal(0) + 1
 	t.expired = max(t.expired, min(live, c.Renewed()+1))
 	t.renewed.Expire(t.expired)

@@ -20,7 +20,8 @@ type Uptime struct {
 	unsaved bool
 }
 
-// NewUptime starts the key groups without a stored mark at the wall clock.
+// NewUptime returns the Uptime that drives h. The time of a key group without a stored Mark starts
+// at the wall clock.
 func NewUptime(h *Horizon, now func() time.Time) *Uptime {
 	u := &Uptime{horizon: h, now: now}
 	start := now().UnixMilli()
@@ -36,8 +37,9 @@ func NewUptime(h *Horizon, now func() time.Time) *Uptime {
 // Now returns the time of a key group.
 func (u *Uptime) Now(group record.KeyGroup) int64 { return u.horizon.marks[group].Now }
 
-// Step advances the time at a barrier. A step is shorter than the TTL, so a key that was used since
-// the previous step survives it.
+// Step advances the time of each key group at a barrier, by the wall-clock time since the previous
+// step. A step is capped below the TTL, so a key that was used since the previous step survives it.
+// Step does nothing until a hundredth of the TTL has passed, unless a new Mark must be saved.
 func (u *Uptime) Step() error {
 	h, now := u.horizon, u.now()
 	if u.stepped.IsZero() {

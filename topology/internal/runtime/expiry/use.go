@@ -53,8 +53,9 @@ func (h *Horizon) FirstUse(c *keyed.Call, at int64) Use {
 	return u
 }
 
-// NextUse returns the Use of a dated key after a further record. Without event time, even a record
-// far older than the estimated watermark keeps its key alive.
+// NextUse returns the Use of a dated key after a further record with the given time. An Undated
+// record changes nothing. Without event time, even a record far older than the estimated watermark
+// keeps its key alive.
 func (h *Horizon) NextUse(c *keyed.Call, was Use, at int64) Use {
 	if at == Undated {
 		return was

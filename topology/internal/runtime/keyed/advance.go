@@ -14,10 +14,14 @@ import (
 // from the queue and passes them to the handler. It stops after one part, and reports that more
 // remains, so that a barrier can pass in between.
 
-// absorbLeaves is the number of inbox leaves that one call of Advance moves.
+// absorbLeaves is the number of inbox leaves that one call of Advance moves. After a restore with
+// another number of key groups, the items lie in an inbox, and must be moved into the queue before
+// any can leave; see package queue.
 const absorbLeaves = 128
 
-// Advance implements verb.Timed.
+// Advance implements verb.Timed. It appends the results of one part of the due items to b. Alarms
+// fire once no other item is due. While a queue still has an inbox, the call only moves leaves from
+// there, and reports no watermark.
 func (o *Operator) Advance(w record.Watermark, b *record.Batch) (p verb.Progress, err error) {
 	if !o.ctx.Timed && o.ctx.Pace.TTL > 0 { // the wall clock must not expire the keys of a backlog
 		w.Time = min(w.Time, w.Front.Settled)
@@ -61,7 +65,8 @@ func (o *Operator) Advance(w record.Watermark, b *record.Batch) (p verb.Progress
 	return p, err
 }
 
-// fireDue handles a part of the timers and records that may leave the queue.
+// fireDue handles a part of the timers and records that may leave the queue. Once none is left, it
+// moves the records of a backlog that need wait no longer ahead of the timers, for the next part.
 func (o *Operator) fireDue(b *record.Batch, w record.Watermark, p *verb.Progress) (err error) {
 	limit := o.limit(w)
 	if o.settles() {
@@ -90,6 +95,7 @@ func (o *Operator) limit(w record.Watermark) int64 {
 	switch {
 	case o.opts.Ordered:
 		return w.Time
+	// Nothing leaves while the table is loading.
 	case o.opts.Holds != nil && w.Loading:
 		return record.NoTime
 	case o.opts.TimersLag:
@@ -97,10 +103,13 @@ func (o *Operator) limit(w record.Watermark) int64 {
 	case !o.ctx.Timed: // the watermark is an estimate that follows the wall clock on a quiet topic
 		w.Time = min(w.Time, o.newest)
 	}
+	// Held records are due whatever the watermark is.
 	return max(w.Time, o.afterHeld())
 }
 
-// ring fires the alarms that are due. On a stream with event time their results need a watermark.
+// ring fires the alarms that are due by the wall clock, and sets p.Alarm to the time of the next
+// one. On a stream with event time, their results take their time from the watermark, so no alarm
+// fires until there is one.
 func (o *Operator) ring(b *record.Batch, w record.Watermark, p *verb.Progress) (err error) {
 	if !o.ctx.Timed || w.Time >= record.MinTime {
 		p.More, err = o.fireAll(b, o.alarms, o.ctx.Now().UnixMilli()+1, &p.Fired, w)
@@ -112,7 +121,9 @@ func (o *Operator) ring(b *record.Batch, w record.Watermark, p *verb.Progress) (
 	return err
 }
 
-// fireAll handles the items before limit, and reports whether it has left some for the next part.
+// fireAll handles the items of q whose time is before limit, and counts them in *fired. It also
+// handles later records of a backlog that backlog.mayLeave allows. It reports whether it has left
+// some items for the next part.
 func (o *Operator) fireAll(
 	b *record.Batch, q *queue.Queue, limit int64, fired *int, w record.Watermark,
 ) (more bool, err error) {
@@ -126,6 +137,8 @@ func (o *Operator) fireAll(
 			}
 		}
 		full := *fired >= partItems || c.Full()
+		// A full part goes on while the records have the same time, because ties.go sorts their
+		// results together. A paused handler ends the part in any case.
 		if full && !o.backlog.isWithinTie() || o.opts.Paused != nil && o.opts.Paused() {
 			return true, nil
 		}
@@ -134,6 +147,7 @@ func (o *Operator) fireAll(
 			return false, err
 		}
 		c.Time, c.due = it.Time, record.NoTime
+		// For alarms, limit-1 is the wall clock; see Call.SetAlarm.
 		if q == o.alarms {
 			c.Time = limit - 1
 			if o.ctx.Timed {
@@ -150,7 +164,9 @@ func (o *Operator) fireAll(
 	}
 }
 
-// fire handles one item, and queues it again if the handler asks for that.
+// fire handles one item, and queues it again if the handler has called Call.Resume. If the handler
+// fails, on_error applies, and only the results of this call are discarded. Those from before a
+// Resume have already been passed on.
 func (o *Operator) fire(it *queue.Item) error {
 	c, d := &o.call, reader{rest: it.Value}
 	key, order := it.Parts()
@@ -177,7 +193,8 @@ func (o *Operator) fire(it *queue.Item) error {
 	return o.queue.Push(it.Time, it.Group, key, order, o.value)
 }
 
-// handle calls the handler for the item in o.call. stored is its value after the progress.
+// handle calls the handler for the timer or the record in the item, whose key and order are in
+// o.call. stored is the value of the item after its progress (stored.go).
 func (o *Operator) handle(stored []byte, it *queue.Item) (err error) {
 	defer step.Recover(&err)
 	c := &o.call
@@ -193,11 +210,15 @@ func (o *Operator) handle(stored []byte, it *queue.Item) (err error) {
 		return err
 	}
 	o.stored.Key, o.stored.Group = c.Key, c.Group
-	wasSorted := o.opts.Ordered && o.opts.SortKey == nil && hasArrivalOrder(c.order) // before an edit
+	// An Ordered operator finds a record in the order of arrival if that record is carried, or was
+	// queued before an edit made the operator Ordered.
+	wasSorted := o.opts.Ordered && o.opts.SortKey == nil && hasArrivalOrder(c.order)
 	order := c.order[:len(c.order)-sequenceSize]
 	c.cause, c.order = &o.stored, order
 	c.begin(&o.stored)
 	c.inOrder = o.opts.Ordered && it.Time == c.Time
+	// The order of such a record, of a held one and of one from a backlog is not its origin. The
+	// origin must then come from the record itself, which a nil c.order tells Call.Origin.
 	if wasSorted || !o.opts.Ordered && (it.Time < o.afterHeld() || o.backlog != nil) {
 		c.order = nil
 		o.restoreHeldOrigin(order)

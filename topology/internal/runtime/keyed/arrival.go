@@ -71,16 +71,21 @@ func CutArrival(stored []byte) (a Arrival, rest []byte, ok bool) {
 // so the usual row stores nothing more.
 func (c *Call) Arrival(counted int64) (a Arrival) {
 	o := c.op
+	// Timers and records without a Kafka timestamp have no arrival. The TTL of a carried record
+	// starts at the wall clock instead.
 	if !o.bothTimes || c.cause == nil || !c.cause.Written.Known() || c.Carried() {
 		return a
 	}
 
+	// A Kafka timestamp in the future is believed only up to the time at which the record counts.
 	written := min(o.kafkaTime(c.cause), max(o.now, counted))
 	if max(written-counted, counted-written) > sameTime {
 		a.Timestamp = written
 	}
 
-	// Final rows and sorted results must not depend on when the job has read a record.
+	// A producer can set an old timestamp, so the wall clock is the safer bound for a record that
+	// may just have been written: the job has no backlog, or the timestamp is at most a day old.
+	// But final rows and sorted results must not depend on when the job has read a record.
 	isRecent := o.watermark.Front.Current != record.NoTime || written >= o.now-margin
 	if isRecent && !o.ctx.Pace.Finalizes && !o.opts.Ordered {
 		written = o.now

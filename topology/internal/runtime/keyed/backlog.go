@@ -38,10 +38,14 @@ type backlog struct {
 	op *Operator
 	// expirer may be nil.
 	expirer Expirer
-	live    liveness
+	// live tells live records from those of a backlog.
+	live liveness
+	// waiting summarizes the records in the queue.
 	waiting waiting
-	ties    ties
-	marks   barrierMarks
+	// ties restores the order of arrival among the results of one time.
+	ties ties
+	// marks tells since which checkpoint records have been waiting.
+	marks barrierMarks
 	// end is the greatest place of a record that was queued as part of a backlog. Live records can wait
 	// too, but do not count here.
 	end int64
@@ -49,6 +53,9 @@ type backlog struct {
 	carrying bool
 }
 
+// newBacklog returns the backlog of o, and rebuilds its summaries from the records in a restored
+// queue. If those were queued by an Ordered operator, before an edit, they become held records
+// instead.
 func newBacklog(o *Operator) (*backlog, error) {
 	b := &backlog{op: o, live: newLiveness(o.ctx.Pace.TTL), end: record.NoTime}
 	b.expirer, _ = o.handler.(Expirer)
@@ -151,7 +158,9 @@ func (b *backlog) inPresent(r *record.Record, around int64) int64 {
 	return around
 }
 
-// needsNoOrder reports whether the record of the call has the same effect now as in its turn.
+// needsNoOrder reports whether the record of the call has the same effect if it is handled at once
+// as if it waited for its turn. That is always so with pace.Any. With pace.AnyBetweenExpiries, it
+// is so if no expiry of the key can lie between the record and those that it would overtake.
 func (b *backlog) needsNoOrder(c *Call) (bool, error) {
 	paced, front := &b.op.ctx.Pace, &b.op.watermark.Front
 	if paced.Order != pace.AnyBetweenExpiries || b.expirer == nil {
@@ -192,6 +201,7 @@ func (b *backlog) mayStillBeRenewed(c *Call, side uint8) (bool, error) {
 // at a later place, it gets that place instead.
 func (b *backlog) push(r *record.Record, place int64) error {
 	behind := b.waiting.predecessor(r)
+	// The record counts later than its own time. Call.Outlast and Call.InOrder need to know that.
 	if behind > place && b.op.ctx.Timed {
 		b.op.call.NoteRenewed(behind)
 	}
@@ -242,6 +252,7 @@ func (b *backlog) mayLeave(c *Call) (bool, error) {
 // ahead. It is then queued again at its own time, and leave reports false.
 func (b *backlog) leave(c *Call, r *record.Record, it *queue.Item) (bool, error) {
 	q, front, due := b.op.queue, &b.op.watermark.Front, r.Due()
+	// The record has overtaken the timers, or is held or resumed. b.waiting does not count it.
 	if it.Time == record.Beginning {
 		c.released = front.Settled < front.Released && front.Released < record.EndOfTime
 		if due == unplaced || b.live.isFuture(due, front) {
@@ -252,8 +263,11 @@ func (b *backlog) leave(c *Call, r *record.Record, it *queue.Item) (bool, error)
 
 	b.waiting.remove(r, it.Time)
 	switch {
+	// The record has no time of its own.
 	case due == unplaced:
 		c.moveTo(b.timeFor(r, it.Time))
+	// The record keeps its own time: it has waited until that time, is not from the future, or
+	// there is no other time to compare it with.
 	case due <= max(it.Time, b.live.horizon()), front.Greatest == record.NoTime:
 	case !b.live.isFuture(due, front): // all times have turned out to run ahead
 		key, order := it.Parts()
@@ -313,6 +327,8 @@ func (b *backlog) holdBack(w record.Watermark) record.Watermark {
 	}
 
 	w.Front.Written = b.op.unhandled()
+	// A record of the backlog still waits, and not only live ones. If the results feed the table of
+	// a lookup (Pace.Loads), that table is still loading.
 	if b.waiting.first <= b.end {
 		w.Front.Current = record.NoTime
 		w.Loading = w.Loading || b.op.ctx.Pace.Loads
@@ -348,11 +364,13 @@ func (b *backlog) isWithinTie() bool {
 // isEmpty reports whether no record waits. b may be nil.
 func (b *backlog) isEmpty() bool { return b == nil || b.waiting.count == 0 }
 
-// isSorting reports whether the next records will probably wait. b may be nil.
+// isSorting reports whether the next records will probably wait. b may be nil. That is so during a
+// backlog, if the verb needs its records by time (pace.ByTime or pace.ByArrival).
 func (b *backlog) isSorting() bool {
 	return b != nil && b.op.ctx.Pace.Order <= pace.ByArrival && !b.live.isCurrent(&b.op.watermark.Front)
 }
 
+// readClock caches the wall clock for a batch, if the operator needs it.
 func (o *Operator) readClock() {
 	if o.backlog != nil || o.bothTimes {
 		o.now = o.ctx.Now().UnixMilli()

@@ -23,18 +23,24 @@ type Call struct {
 	op *Operator
 	// cause is the record of the call, and nil for a timer.
 	cause *record.Record
-	// order is the class and the origin or the tag, if the call comes from the queue.
+	// order is the order of the item (stored.go) if the call comes from the queue: its class,
+	// followed by the origin of a record or the tag of a timer. It is nil if the record itself
+	// tells its origin.
 	order []byte
 	// setBy is the due time and the origin of the record, if SetRecordTimer has caused the call.
 	setBy []byte
 	// emitted counts the results of the record or timer, those before a Resume included.
 	emitted uint32
-	resume  []byte
+	// resume is the cursor that the handler has passed to Resume in this call. It is empty
+	// otherwise.
+	resume []byte
 	// due replaces the due time of the results, unless it is record.NoTime.
 	due int64
 	// inOrder is true if the operator takes the record in the order of time.
 	inOrder bool
-	// released is true if the record has left the queue while record.Front.Settled was held back.
+	// released is true if the record was moved to the head of the queue, and has left it while
+	// Front.Settled was behind Front.Released. Earlier records may then still come, so Elapsed does
+	// not go beyond Front.Settled.
 	released bool
 }
 
@@ -121,6 +127,8 @@ func (c *Call) SetRecordTimer(at int64, tag []byte) error {
 	return c.setTimer(at, tag, o.value)
 }
 
+// setTimer queues a timer with the given stored value. In an Ordered operator, time must not run
+// backwards, so a timer in the past is set for c.Time.
 func (c *Call) setTimer(at int64, tag, value []byte) error {
 	o := c.op
 	if o.opts.Ordered {
@@ -147,8 +155,9 @@ func (c *Call) Full() bool { return c.op.outBytes >= partBytes || len(c.op.out) 
 // Options.Arrival. With these options, no other call for the key comes first.
 func (c *Call) Resume(cursor []byte) { c.resume = append(c.resume[:0], cursor...) }
 
-// LastOfStep reports whether no further record of the key has the same due time. It is always true
-// in an operator that is not Ordered.
+// LastOfStep reports whether no further record of the key has the same due time. "Step" here means
+// the records of one key and due time. The result is always true in an operator that is not
+// Ordered.
 func (c *Call) LastOfStep() (bool, error) {
 	if c.op.bypass.active {
 		return c.op.bypass.lastOfStep, nil

@@ -26,6 +26,7 @@ const carriedShift = record.MaxTime - record.MinTime + 1
 // move by the same distance, so they keep their order.
 func carry(it *queue.Item, r *record.Record) {
 	it.Time = max(min(it.Time, record.MaxTime)-carriedShift, record.Beginning)
+	// The initial rows of a table have no time from either clock, and keep their due time.
 	if r.Due() > record.Initial {
 		it.Value = withTimes(it.Value, func(t *Times) { t.Due = carriedDue })
 	}

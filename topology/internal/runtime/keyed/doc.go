@@ -47,6 +47,32 @@
 //
 // The planner tells each operator in ctx.Pace whether it sorts or settles; see package pace.
 //
+// An edit is a change of the pipeline between a checkpoint and its restore. The plan version is
+// the version of the format in which a checkpoint describes its pipeline. A backfill emits the
+// stored rows of a table again.
+//
+// # Fields of the front
+//
+// The rules in this package use these fields of [record.Front]:
+//
+//   - Read: Kafka had no unread record before this time.
+//   - Settled: as Read, and no active producer is expected to write such a record either.
+//   - Released: records before this time wait no longer, even if it is not settled.
+//   - Greatest: the greatest time of any record, apart from those of a fast clock.
+//   - Current: when, by the wall clock, no partition had a backlog. It is record.NoTime during one.
+//   - Written: the Kafka timestamp that the slowest partition has reached.
+//
+// # Special times
+//
+// Times are in milliseconds. Some values lie before any time that occurs in practice, and serve as
+// markers. They are, in ascending order:
+//
+//   - record.NoTime: nothing is known yet.
+//   - record.Beginning: the time of held records, and of timers that fire at once.
+//   - carriedDue: the due time of a carried record.
+//   - record.Initial: the due time of the initial rows of a table without event time.
+//   - unplaced: the place of a record whose time cannot be chosen yet (liveness.go).
+//
 // # Outside a running job
 //
 // A restore after an edit, and the command weir state, work on the stored entries of a queue

@@ -16,6 +16,7 @@ import (
 // Options.Estimates, it does not fall at a restart.
 func (c *Call) Estimate() int64 { return c.op.estimateOf(c.Group) }
 
+// estimateOf returns the estimate, but at least the one that the key group has stored.
 func (o *Operator) estimateOf(group record.KeyGroup) int64 {
 	if stored := o.queue.Clock(group).Estimate; stored > 0 {
 		return max(o.estimate(), stored)
@@ -23,6 +24,8 @@ func (o *Operator) estimateOf(group record.KeyGroup) int64 {
 	return o.estimate()
 }
 
+// estimate returns the estimate of this attempt, without the stored ones. If records may wait for a
+// TTL, or if the operator settles, that is the time before which all items have left the queue.
 func (o *Operator) estimate() int64 {
 	if o.ctx.Pace.TTL > 0 || o.settles() { // the watermark may be beyond records that still wait
 		return o.passed
@@ -39,6 +42,7 @@ func (c *Call) Renewed() int64 { return c.op.queue.Clock(c.Group).Renewed }
 // earlier offset with a later time.
 func (c *Call) NoteRenewed(at int64) { c.op.queue.RaiseClock(c.Group, queue.Clock{Renewed: at}) }
 
+// storeClock raises the stored times of all key groups of the subtask to those in clock.
 func (o *Operator) storeClock(clock queue.Clock) {
 	for group := range record.KeyGroup(o.ctx.Groups) {
 		if o.ctx.Owns(group) {

@@ -15,6 +15,7 @@ func (c *Call) Forward() {
 	c.op.out[len(c.op.out)-1].Side = c.cause.Side
 }
 
-// NoteFinal tells an operator without event time that the record of the call is a final change. The
-// input has then got beyond that time, so a timer for it needs only the watermark and no later record.
+// NoteFinal tells an operator without event time that the record of the call is a final change.
+// Timers there normally wait for a record with a later timestamp (estimate.go). A final change
+// proves that the input has got beyond c.Time, so a timer for that time needs only the watermark.
 func (c *Call) NoteFinal() { c.op.newest = max(c.op.newest, min(c.Time, record.MaxTime)+1) }

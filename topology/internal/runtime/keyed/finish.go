@@ -13,8 +13,8 @@ type Finisher interface {
 }
 
 // Defer reports whether the record of the call stays valid until a call of Finisher.Finish. If not,
-// the handler must finish at once. bytes estimates the memory that the deferred work and its results
-// take. The operator divides a batch by it.
+// the handler must do the work at once. bytes estimates the memory that the deferred work and its
+// results take. It counts towards the size of the current part, so that the part ends in time.
 func (c *Call) Defer(bytes int) bool {
 	if c.op.defers {
 		c.op.outBytes += bytes

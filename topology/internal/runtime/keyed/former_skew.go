@@ -7,9 +7,12 @@ import "github.com/weirstream/weir/record"
 // An operator that restores such a skew extends its TTLs by it, until the rows of that version have
 // had their time.
 
-// formerSkew has milliseconds. until is on the wall clock.
+// formerSkew is a restored skew. millis is its size, and until is the wall-clock time at which it
+// ends, one TTL after the restore.
 type formerSkew struct{ millis, until int64 }
 
+// restoreSkew takes over the skew in the checkpoint, unless the operator is Ordered. It ignores a
+// skew beyond record.FarFuture, which no time zone can explain.
 func (o *Operator) restoreSkew() {
 	if millis := o.queue.Latest().Skew; millis > 0 && millis <= record.FarFuture && !o.opts.Ordered {
 		o.skew = formerSkew{millis: millis, until: o.ctx.Now().UnixMilli() + o.ctx.Pace.TTL}
@@ -19,7 +22,9 @@ func (o *Operator) restoreSkew() {
 // FormerSkew returns by how many milliseconds the time of a row without an Arrival may be off.
 func (c *Call) FormerSkew() int64 { return c.op.skew.millis }
 
-// allowForSkew holds w back, unless that would delay windows.
+// allowForSkew returns w, held back by the skew so that timers fire later. It leaves w as it is
+// without Pace.Settles, because windows would then be delayed too. It drops the skew once the
+// sources have caught up beyond its end, or the input has ended.
 func (o *Operator) allowForSkew(w record.Watermark) record.Watermark {
 	if w.Front.Current >= o.skew.until || w.Time == record.EndOfTime {
 		o.skew = formerSkew{}

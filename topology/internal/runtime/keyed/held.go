@@ -27,12 +27,15 @@ import (
 // afterHeld returns a time after all held records, and before every event time.
 func (o *Operator) afterHeld() int64 {
 	if o.opts.Holds != nil && !o.opts.Ordered {
+		// This leaves room for the sequence numbers that hold adds to record.Beginning.
 		return record.Beginning / 2
 	}
 	return record.Beginning + 1
 }
 
-// holds reports whether r must wait, because it would overtake the table or held records.
+// holds reports whether r must wait. With Options.Holds, a selected record waits while the table is
+// loading, and after that while earlier records are still held. With Options.Arrival, every record
+// waits while others are held.
 func (o *Operator) holds(r *record.Record) bool {
 	if o.opts.Holds != nil {
 		return (o.watermark.Loading || o.holding()) && o.opts.Holds(r)
@@ -40,7 +43,8 @@ func (o *Operator) holds(r *record.Record) bool {
 	return o.opts.Arrival && o.holding()
 }
 
-// holding reports whether the queue may have held records.
+// holding reports whether the queue may have held records. A queue that is not ready after a
+// restore cannot tell, so it counts as having some.
 func (o *Operator) holding() bool { return !o.queue.Ready() || o.queue.Next() < o.afterHeld() }
 
 // hold queues the record of the call behind the other held records of its key.
@@ -61,10 +65,14 @@ func (o *Operator) arrivalOrder(r *record.Record) []byte {
 	return order
 }
 
+// isRecord reports whether an order is that of a record. The length tells it from firstOrder, which
+// has the same class.
 func isRecord(order []byte) bool { return len(order) > sequenceSize && order[0] == recordClass }
 
-// hasArrivalOrder reports whether the order of a record begins with a sequence number. The first two
-// bytes of one are zero. An origin begins with the name of its source, or has the partition -1.
+// hasArrivalOrder reports whether the order of a record has a sequence number after its class, as
+// that of a held record or a backlog does. An Ordered operator without a sort key has the origin
+// there. The first two bytes of a sequence number are zero. Those of an origin are not, because it
+// begins with the name of its source, or has the partition -1.
 func hasArrivalOrder(order []byte) bool { return order[1] == 0 && order[2] == 0 }
 
 // renumbered returns the order with which a queued record is held behind all others.
@@ -98,8 +106,9 @@ func (o *Operator) releaseBuffered() (err error) {
 	return err
 }
 
-// InOrder reports whether every record that the key has afterwards is due at c.Time or later. It is
-// also false unless c.Time is after every time that the key group has passed to NoteRenewed.
+// InOrder reports whether every later record of the key is due at c.Time or later. Only an Ordered
+// operator can promise that. The result is also false until c.Time is beyond Call.Renewed, because
+// up to that time a record may wait at a place after its due time.
 func (c *Call) InOrder() bool { return c.inOrder && c.Time > c.Renewed() }
 
 // WasSorted is for a source that has no event time now. It reports whether the record was queued

@@ -28,10 +28,11 @@ type Handler interface {
 
 // Options choose how an operator schedules its Handler.
 type Options struct {
-	// Ordered requires an input with event time.
+	// Ordered queues each record until the watermark has passed it, so that the handler gets the
+	// records of a key by time. It requires an input with event time.
 	Ordered bool
-	// Arrival replaces Ordered for order: arrival. The operator continues from the state of an
-	// Ordered one, and the other way round.
+	// Arrival replaces Ordered for the option "order: arrival". The handler gets each record as it
+	// arrives. The operator can continue from the state of an Ordered one, and the other way round.
 	Arrival bool
 	// Holds, in an operator that is not Ordered, selects records that wait while a table is loading.
 	// They keep their order. Timers wait too.
@@ -75,9 +76,10 @@ const partItems, partBytes = 4096, 1 << 20
 
 // Operator implements verb.Timed and topology.Parted.
 type Operator struct {
-	ctx       *verb.Context
-	opts      Options
-	handler   Handler
+	ctx     *verb.Context
+	opts    Options
+	handler Handler
+	// ahead is the handler if it prefetches state for arriving records, and otherwise nil.
 	ahead     step.Ahead
 	validator *step.Validator
 	// finisher may be nil. defers is true while it can count on a call of Finish.
@@ -87,21 +89,27 @@ type Operator struct {
 	flusher Flusher
 	// alarms is nil without Options.Alarms.
 	queue, alarms *queue.Queue
-	due           lookahead
+	// due takes the due items from either queue, and lets the handler prefetch their state.
+	due lookahead
 	// watermark is the last one that Advance has received.
 	watermark record.Watermark
 	// atBarrier is the time of that watermark at the last barrier.
 	atBarrier int64
 	// newest is the greatest timestamp so far on a stream without event time, or in its sources.
 	newest int64
+	// call is reused for every call of the handler. stamps allocates the stamps of results.
 	call   Call
 	stamps record.Stamps
+	// bypass tells whether the current record skips the queue; see presorted.go.
 	bypass bypass
 	// backlog is nil unless the operator sorts a backlog.
-	backlog  *backlog
+	backlog *backlog
+	// longWait ends the wait of records on a quiet input; see settle.go.
 	longWait waitTimer
-	skew     formerSkew
-	// bothTimes is true if Kafka timestamps count for a TTL. Only then are slowest and read in use.
+	// skew is zero unless the state comes from plan version 1; see former_skew.go.
+	skew formerSkew
+	// bothTimes is true if Kafka timestamps count for a TTL. Only then are slowest (slowest.go) and
+	// read (removal.go) in use.
 	bothTimes bool
 	slowest   queue.Times
 	read      readProgress
@@ -129,6 +137,7 @@ func New(ctx *verb.Context, opts Options, h Handler) (*Operator, error) {
 	o.finisher, _ = h.(Finisher)
 	o.flusher, _ = h.(Flusher)
 	o.due.timers, _ = h.(TimerPrefetcher)
+	// Prefetching on arrival helps only if records can go straight to the handler.
 	if !opts.Ordered || ctx.Presorted || ctx.Immediate {
 		o.ahead = o.due.handler
 	}
@@ -141,14 +150,18 @@ func New(ctx *verb.Context, opts Options, h Handler) (*Operator, error) {
 	if err == nil && o.queue.Sequenced() {
 		o.lastDue = record.EndOfTime // the times of restored records are unknown
 	}
-	// Without event time, the queue may still have records from when the input had it.
+	// ctx.Immediate asks for records on arrival, so it turns Ordered into Arrival. An operator that
+	// is not Ordered also needs Arrival if its queue may have records (Sequenced), as from before
+	// an edit that has removed the event time.
 	if err == nil && ctx.Immediate && (opts.Ordered || o.queue.Sequenced()) {
 		o.opts.Ordered, o.opts.Arrival = false, true
 	}
 	o.bothTimes = countsBothTimes(&ctx.Pace, o.opts)
 
 	switch {
+	// These operators use a restored queue as it is.
 	case err != nil, o.opts.Ordered, o.opts.Holds != nil:
+	// The operator sorts backlogs, or has restored records from when it did.
 	case ctx.Pace.Sorts, ctx.Pace.Resumes && o.queue.Sequenced():
 		o.opts.Arrival = true
 		o.backlog, err = newBacklog(o)
@@ -173,9 +186,13 @@ func (o *Operator) Process(b *record.Batch) error {
 // Handler that gets its records on arrival may return it.
 var ErrPaused = errors.New("the operator waits for a retry")
 
-// ProcessPart implements topology.Parted.
+// ProcessPart implements topology.Parted. It handles the records of b until their results have the
+// given number of bytes, or the handler returns ErrPaused. It leaves the results in b, and returns
+// the records that it has not handled. on_error applies to a record that fails.
 func (o *Operator) ProcessPart(b *record.Batch, bytes int) (rest []record.Record, err error) {
 	in := b.Records
+	// A full Flusher emits a part of its results first, and all records come again. Process, which
+	// passes math.MaxInt, cannot hand records back.
 	if o.mustFlush() && bytes < math.MaxInt {
 		b.Records = nil
 		_, err = o.flush(b)
@@ -209,10 +226,13 @@ func (o *Operator) ProcessPart(b *record.Batch, bytes int) (rest []record.Record
 	return nil, nil
 }
 
-// arriveAll handles the records from *done on, up to the first error or until there are bytes results.
+// arriveAll handles the records from in[*done] on, and advances *done. It stops once the results
+// have the given number of bytes, or at the first error, which belongs to in[*done].
 func (o *Operator) arriveAll(b *record.Batch, in []record.Record, done *int, bytes int) (err error) {
 	defer step.Recover(&err)
 	for seen := 0; *done < len(in) && o.outBytes < bytes; *done++ {
+		// The handler has prefetched the state for the records before the index seen. Prefetching
+		// is skipped while the records will probably wait in the queue.
 		if o.ahead != nil && *done >= seen && !o.backlog.isSorting() {
 			seen = *done + o.ahead.Ahead(in[*done:])
 		}
@@ -244,6 +264,8 @@ func (o *Operator) newCall(b *record.Batch, r *record.Record) *Call {
 	return c
 }
 
+// arrive validates a record, and either queues it or passes it to the handler. A record whose
+// handler has called Call.Resume is held, so that Advance continues with it.
 func (o *Operator) arrive(b *record.Batch, r *record.Record) error {
 	c := o.newCall(b, r)
 	if r.Key == nil {
@@ -272,7 +294,8 @@ func (o *Operator) arrive(b *record.Batch, r *record.Record) error {
 	return o.hold(r)
 }
 
-// buffer queues the record of the call, with the progress that the call has made.
+// buffer queues the record of the call at the given time, with the progress that the call has made.
+// It appends a sequence number to order, which makes the item unique.
 func (o *Operator) buffer(r *record.Record, at int64, order []byte) error {
 	o.order = binary.BigEndian.AppendUint64(order, o.queue.Sequence())
 	o.lastDue = max(o.lastDue, at)
@@ -292,7 +315,9 @@ func (o *Operator) reject(r *record.Record, cause error) error {
 	return step.Refuse(o.ctx.Reject, r, cause)
 }
 
-// Barrier implements verb.Operator.
+// Barrier implements verb.Operator. It first emits what a Flusher has put off, one part in each
+// call. Then it writes the queues to the state, with the clocks of the key groups. A clock
+// (queue.Clock) has the times that the operator needs again after a restore.
 func (o *Operator) Barrier(_ record.CheckpointID, b *record.Batch) (more bool, err error) {
 	if flushed, err := o.flush(b); flushed || err != nil {
 		return flushed, err
@@ -301,9 +326,13 @@ func (o *Operator) Barrier(_ record.CheckpointID, b *record.Batch) (more bool, e
 	if planted.Is(planted.LoseTimers) {
 		return false, nil
 	}
+	// No record is left in the queue. Resetting the sequence tells the next restore that it need
+	// not search for any.
 	if o.opts.Arrival && o.queue.Sequenced() && !o.holding() && o.backlog.isEmpty() {
 		o.queue.ResetSequence()
 	}
+	// An operator that settles can have passed the watermark. It then stores how far it has got, so
+	// that no record counts before that time after a restore either; see Operator.floor.
 	if o.opts.Estimates || o.ctx.Timed && o.passed > o.watermark.Time && o.settles() {
 		o.storeClock(queue.Clock{Estimate: o.estimate()})
 	} else if o.ctx.Timed && o.queue.Ready() { // the watermark has caught up with the clocks

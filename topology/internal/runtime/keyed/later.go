@@ -35,8 +35,9 @@ func (c *Call) ForTimer(key []byte, group record.KeyGroup, at int64, name string
 	c.setBy = nil
 }
 
-// Detach stores the origin of the call's record in r, which is that record or a copy. A record from
-// the queue has its origin only in the call otherwise.
+// Detach prepares r, which is the record of the call or a copy, to be kept beyond the call. The
+// origin of a record from the queue is only in the order of its item, so Detach stores it in the
+// stamp of r. It adds no stamp if r gives the same origin without one.
 func (c *Call) Detach(r *record.Record) {
 	if c.order == nil {
 		return

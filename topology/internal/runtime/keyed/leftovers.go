@@ -10,7 +10,8 @@ import (
 // queue must not be lost then. The restore extracts them without the timers, and the new step takes
 // them from its state through Leftovers.
 
-// Extractor returns a Regrouper that makes a QueueTable of the rewritten records in a stored one.
+// Extractor returns a Regrouper that builds a new QueueTable from a stored one. It keeps the
+// records, rewritten by f, and drops the timers. groups is the new number of key groups.
 func (f Rewrite) Extractor(groups int) verb.Regrouper {
 	return queue.NewExtractor(queueTable, groups, func(it queue.Item) ([]byte, error) {
 		if _, order := it.Parts(); !isRecord(order) {

@@ -11,10 +11,11 @@ const (
 	// staleAfter is the age of record.Front.Current from which it is outdated, as after a pause of the
 	// process. The slack is added, because the clocks of two instances may differ.
 	staleAfter = 3000
-	// The slack of a liveness is a hundredth of the TTL, within these bounds.
+	// minSlack and maxSlack bound liveness.slack, which is otherwise a hundredth of the TTL.
 	minSlack, maxSlack = 1000, 60_000
-	// unplaced is the place of a record from the future or without a time that precedes all others.
-	// It waits until the sources tell which times the others have.
+	// unplaced is the place of a record that is from the future or has no time, and that arrives
+	// before any record with a usable time. It waits until the sources tell which times the others
+	// have.
 	unplaced = record.Initial + 1
 )
 
@@ -34,7 +35,8 @@ type liveness struct {
 	punctual bool
 	// least is the least time so far. onTime is when the last live record had the time of the wall clock.
 	least, onTime int64
-	// unread is the greatest unexpected time. Other partitions may have records before it.
+	// unread is the greatest time that has started or belonged to a backlog, or record.NoTime.
+	// Other partitions may have unread records before it; see noteBacklog.
 	unread int64
 }
 
@@ -84,7 +86,8 @@ func (l *liveness) accepts(t int64, front *record.Front) bool {
 	return false
 }
 
-// isCurrent reports whether the sources have no backlog.
+// isCurrent reports whether the sources have no backlog. They must have read beyond l.unread, and
+// must have reported recently that no partition has a backlog.
 func (l *liveness) isCurrent(front *record.Front) bool {
 	isRead := l.unread == record.NoTime || max(front.Read, front.Released) > l.unread
 	return isRead && front.Current >= l.now-staleAfter-l.slack

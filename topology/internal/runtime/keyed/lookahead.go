@@ -30,7 +30,9 @@ type lookahead struct {
 	keys    tables.Keys
 	// shadows has a record with the key and the key group of each prepared item.
 	shadows []record.Record
-	// Of the prepared items, the handler has seen the first seen, and taken have left the queue.
+	// prepared is the number of items that the queue has sorted for the next calls of pop. Of
+	// those, seen counts the ones that the handler has been shown, and taken the ones that have
+	// left the queue.
 	prepared, seen, taken int
 }
 
@@ -48,6 +50,9 @@ func (l *lookahead) pop(q *queue.Queue, limit int64) (*queue.Item, error) {
 	return q.Pop()
 }
 
+// prepare lets q sort its next items before limit, and fills l.shadows with their keys if the
+// handler prefetches. A TimerPrefetcher is shown all of them at once, with the tag of each timer as
+// the value. Any other handler is shown them by pop, as many at a time as it takes.
 func (l *lookahead) prepare(q *queue.Queue, limit int64) (err error) {
 	l.reset()
 	l.prepared, err = q.Prepare(limit)

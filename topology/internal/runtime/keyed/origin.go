@@ -43,6 +43,7 @@ func (c *Call) stamp(timestamp, due int64) *record.Stamp {
 		return o.stamps.New(due, o.origin)
 	case o.ctx.Timed && due > timestamp: // the verb behind an order stage may read the due time
 		return o.stamps.New(due, nil)
+	// A TTL here or downstream counts the due time, and a carried result is recognized by it.
 	case o.ctx.Pace.TTL > 0 && due != timestamp, due == carriedDue:
 		return o.stamps.New(due, nil)
 	}
@@ -51,6 +52,8 @@ func (c *Call) stamp(timestamp, due int64) *record.Stamp {
 
 // resultOriginBound returns the most bytes that appendResultOrigin adds.
 func (c *Call) resultOriginBound() int {
+	// btree.AppendTerminated at most doubles a text, and adds two bytes. Each origin also has one
+	// leading byte and four for the number of the result. The time of a timer takes eight.
 	terminated := func(text []byte) int { return 2*len(text) + 2 }
 	size := 1 + terminated(c.Key) + 4
 	switch {

@@ -41,7 +41,8 @@ func Pending(e verb.Entry, visit func(due int64, r *record.Record)) error {
 // Queued is a record in a stored QueueTable.
 type Queued struct {
 	record.Record
-	// Place sorts the records of one key as they would leave the queue.
+	// Place is the time of the item (8 bytes) followed by its order. Compared as bytes, it sorts
+	// the records of one key as they would leave the queue.
 	Place []byte
 }
 

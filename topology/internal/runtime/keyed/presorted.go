@@ -29,8 +29,9 @@ func (o *Operator) catchUp(b *record.Batch, records []record.Record) error {
 	o.bypass = bypass{}
 	due := records[0].Due()
 	// In-flight records, held records and preloaded rows need not be in order. They all precede the
-	// first watermark beyond record.Beginning. A backfill keeps the watermark just beyond that, so that
-	// later changes wait for its scan.
+	// first watermark beyond record.Beginning. A backfill keeps the watermark just beyond that, so
+	// that later changes wait for its scan. A record behind the watermark is buffered too, and so
+	// is any record while the queue is not ready after a restore.
 	if w := o.watermark.Time; w <= record.Beginning+1 || due < w || !o.queue.Ready() {
 		return nil
 	}
@@ -50,7 +51,8 @@ func (o *Operator) catchUp(b *record.Batch, records []record.Record) error {
 	return nil
 }
 
-// arriveOrdered buffers a record of an Ordered operator, unless it bypasses the queue.
+// arriveOrdered buffers a record of an Ordered operator, unless it bypasses the queue. A record
+// that bypasses it is buffered after all if the handler calls Call.Resume.
 func (o *Operator) arriveOrdered(r *record.Record) error {
 	c := &o.call
 	if c.Carried() {
@@ -72,6 +74,7 @@ func (o *Operator) arriveOrdered(r *record.Record) error {
 			return err
 		}
 	}
+	// Columns that nothing reads need not be stored.
 	if o.ctx.Prune != nil {
 		o.ctx.Frame.Load(r)
 		r.Value = o.ctx.Prune(c.Batch, r.Value)
@@ -84,6 +87,7 @@ func (o *Operator) arriveOrdered(r *record.Record) error {
 // without calling the handler, and advances *done. It leaves the last such record to the usual
 // path. It also stops once the results have the given number of bytes.
 func (o *Operator) passRun(b *record.Batch, in []record.Record, done *int, bytes int) {
+	// The usual path validates records, and rejects one without a key.
 	if o.validator != nil || in[*done].Key == nil {
 		return
 	}
@@ -92,6 +96,8 @@ func (o *Operator) passRun(b *record.Batch, in []record.Record, done *int, bytes
 	c.due = record.NoTime
 	for ; *done+2 < len(in) && o.outBytes < bytes; *done++ {
 		r := &in[*done]
+		// The caller goes on with the record at which this loop stops, as one that bypasses the
+		// queue. So the loop passes r only if the next record meets the conditions of catchUp too.
 		if due := in[*done+1].Due(); due < o.watermark.Time || due >= next || in[*done+2].Key == nil {
 			return
 		}

@@ -7,6 +7,8 @@ import "github.com/weirstream/weir/record"
 // no results. The time is at least c.Time, and adding a duration to it cannot overflow.
 func (c *Call) QuietUntil() int64 {
 	o := c.op
+	// Nothing beyond c.Time is certain if records come on arrival, if a buffered record may be due
+	// later, or if the watermark has not passed c.Time.
 	if !o.opts.Ordered || o.lastDue > c.Time || o.watermark.Time <= c.Time {
 		return c.Time
 	}

@@ -39,7 +39,7 @@ type readProgress struct {
 	// older and newer summarize the recent writes, because a group does not store when it was written.
 	// New writes go into newer, which replaces older once the TTLs of older have ended.
 	older, newer writes
-	// started is true once they also cover the writes of earlier attempts.
+	// started is true once older and newer also cover the writes of earlier attempts.
 	started bool
 }
 
@@ -72,9 +72,13 @@ func (o *Operator) hasBacklog() bool {
 	return o.watermark.Front.Current == record.NoTime || !b.isEmpty() && b.waiting.first <= b.end
 }
 
-// noteRead notes how far the operator has got, from the wall-clock time at which no partition had a
-// backlog. That time does not count at first, because an operator upstream that sorts may still
-// hold the end of a backlog.
+// noteRead updates o.read for a new watermark. It raises upTo by Front.Current, the wall-clock time
+// at which no partition had a backlog. That time does not count in the first minute after the
+// sources have caught up, because an operator upstream that sorts may still hold the end of a
+// backlog.
+//
+// It also keeps the summaries of writes current. If the first real watermark is behind the wall
+// clock, the restored groups count as just written. A summary whose TTLs have ended is dropped.
 func (o *Operator) noteRead() {
 	r, current := &o.read, o.watermark.Front.Current
 	switch {
@@ -121,6 +125,8 @@ func (o *Operator) noteWrite(t, written int64) {
 // old times have changed groups within the last TTL.
 func (o *Operator) Removable(t int64) int64 {
 	ended := t > record.MaxTime || o.watermark.Time > record.MaxTime && o.backlog.isEmpty()
+	// The watermark alone decides if Kafka timestamps do not count, if t is no real time yet, or if
+	// the input has ended and no record waits.
 	if !o.bothTimes || t < record.MinTime || ended {
 		return t
 	}
@@ -128,6 +134,9 @@ func (o *Operator) Removable(t int64) int64 {
 	handled := o.handled()
 	limit := min(t, o.watermarkAt(handled, t))
 	for _, w := range [...]writes{o.read.older, o.read.newer} {
+		// The TTLs of these writes have not ended on the wall clock. Their groups look up to w.lag
+		// older than they are, so the limit stays that far behind upTo. bound ends the wait once
+		// the job has read margin beyond the TTL.
 		if w.until > o.read.upTo {
 			bound := min(t, handled-w.kafkaLag) - margin
 			limit = min(limit, max(o.read.upTo-w.lag+sameTime, bound))
@@ -166,6 +175,8 @@ func (c *Call) FirstCheck(a Arrival, since, ttl int64) int64 {
 		r.backlogFrom = 0
 		return since + ttl
 	}
+	// No delay is needed if the row reached Kafka at about its own time, if its TTL has already
+	// ended on the wall clock, or if it has no real time.
 	if a.Latest == 0 || a.Latest+ttl <= o.now || since < record.MinTime {
 		return since + ttl
 	}
@@ -187,6 +198,8 @@ func (c *Call) Stays(a Arrival, since, ttl int64) (next int64, stays bool) {
 		return 0, false
 	}
 
+	// until is one TTL after the row reached Kafka. A row that reached Kafka later than its own
+	// time (a.Latest) stays until the job has read that far, or the timer has got there.
 	until, handled := cmp.Or(a.Latest, a.Timestamp, since)+ttl, o.handled()
 	if read := max(o.read.upTo, c.Time, handled-margin); a.Latest > 0 && read < until {
 		// The watermark may advance at any speed. The step grows with the row's age, and shrinks near the end.
@@ -195,7 +208,10 @@ func (c *Call) Stays(a Arrival, since, ttl int64) (next int64, stays bool) {
 		return min(max(c.Time+distance, o.watermark.Time), until), true
 	}
 
-	// The watermark is beyond the arrival, but the event times of a partition may be ahead or behind.
+	// The watermark is beyond the arrival, but the event times of a partition may be ahead or
+	// behind. missing is the most milliseconds that are still lacking: until the slowest partition
+	// reaches the end of the TTL, until a backlog is handled that far, or until the wall clock gets
+	// there. The row stays at most margin beyond its end.
 	end := since + ttl
 	missing := end - min(o.watermarkAt(handled, c.Time), end)
 	if o.hasBacklog() && handled > 0 {

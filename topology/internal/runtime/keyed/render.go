@@ -16,6 +16,8 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// This file shows the timers and records of a stored queue as JSON, for the command "weir state".
+
 // Input describes the values of buffered records, so that "weir state" can show them.
 type Input struct {
 	// Values is zero if the format is unknown. JSON and text then show as such, and other bytes in base64.
@@ -49,6 +51,9 @@ func renderItem(it *queue.Item, inputs []Input) ([]byte, error) {
 	return append(text, '}'), nil
 }
 
+// renderRecord returns a stored record as a JSON object. It has the source, the partition and the
+// offset only if the record has a source, and the side only if the operator has several inputs or
+// the side is not 0.
 func renderRecord(stored []byte, inputs []Input) ([]byte, error) {
 	r, err := ReadRecord(stored, nil)
 	if err != nil {
@@ -98,6 +103,8 @@ func (in Input) appendMembers(dst, value []byte) ([]byte, error) {
 	return in.appendValue(append(dst, `,"new":`...), after)
 }
 
+// appendValue appends a value as JSON. Without a known format it guesses: bytes that are not text
+// appear in base64, valid JSON appears as it is, and other text becomes a string.
 func (in Input) appendValue(dst, value []byte) ([]byte, error) {
 	binary := func(r rune) bool { return unicode.IsControl(r) && !unicode.IsSpace(r) }
 	switch {

@@ -8,13 +8,15 @@ import (
 // An edit can change how waiting records must be sorted, by giving their source another clock or
 // the operator another sort key. This file moves the records of a stored queue during the restore.
 
-// Resort appends the new order of a record with the given value. stored is its former result of
-// Options.SortKey, followed by bytes that must stay at the end.
+// Resort appends the order that a queued record gets under the new sort key. value is the record's
+// value. stored is its old order without the class: the old result of Options.SortKey, followed by
+// the origin and the sequence number, which must stay at the end.
 type Resort func(dst, stored, value []byte) ([]byte, error)
 
 // Requeuing gives the records of a stored queue other places.
 type Requeuing struct {
-	// Carries is true if the records of a backlog go over to another clock.
+	// Carries is true if the edit changes where the times come from, so that the records of a
+	// backlog become carried; see carried.go.
 	Carries bool
 	// Resort, if set, applies to the records that wait for the watermark.
 	Resort Resort
@@ -25,6 +27,9 @@ func (q Requeuing) Regrouper(groups int) verb.Regrouper {
 	return queue.NewRescheduler(queueTable, groups, q.move)
 }
 
+// move changes the time or the order of a queued record, and leaves timers alone. Only records in
+// the order of arrival are carried. The others wait for the watermark, and only they have a sort
+// key.
 func (q Requeuing) move(it *queue.Item) error {
 	_, order := it.Parts()
 	if !isRecord(order) {

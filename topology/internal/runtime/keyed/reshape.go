@@ -29,10 +29,12 @@ type Reshaping struct {
 	// Casts has the columns of Retyped whose stored types do not tell their conversion.
 	Casts map[string]Cast
 
+	// same is true if the stored rows need no conversion.
 	same bool
 	// sources has the index in from for each column of to, or -1.
 	sources []int
-	// A column that stays of type any is a string in from and to, so that its bytes are copied.
+	// from and to are the old and the new columns. A column that stays of type any is a string in
+	// both, so that its bytes are copied.
 	from, to row.Schema
 	// convert replaces the matching of columns, and is nil except after NewConversion.
 	convert func(stored []byte) ([]byte, error)
@@ -41,7 +43,8 @@ type Reshaping struct {
 // Cast converts the values of a column.
 type Cast struct {
 	// Apply gets no null.
-	Apply   func(row.Value) (row.Value, error)
+	Apply func(row.Value) (row.Value, error)
+	// MayFail is true if Apply can return an error. The column is then listed in Reshaping.Checked.
 	MayFail bool
 }
 
@@ -51,15 +54,16 @@ type Edits struct {
 	// Renamed maps the new name of a column to the stored one. AppendObject does not apply it.
 	Renamed map[string]string
 	Casts   map[string]Cast
-	// Unread names the columns that become null if their values cannot have the new type.
+	// Unread names the columns that become null if their values cannot have the new type. For any
+	// other column, such a type makes the conversion impossible.
 	Unread []string
 	// Lenient applies to a column of Unread whose new type holds only some of the old values. A value
 	// that does not fit then becomes null, and does not fail the conversion.
 	Lenient bool
 }
 
-// NewReshaping returns the conversion from stored values to those of now. It reports false if the
-// formats differ, or if the values of a column cannot have its new type.
+// NewReshaping returns the conversion from the stored values to the current ones. It reports false
+// if the formats differ, or if the values of a column cannot have its new type.
 func NewReshaping(stored, now Values) (*Reshaping, bool) { return Edits{}.Reshaping(stored, now) }
 
 // NewConversion returns the Reshaping that applies a function to each stored row.
@@ -67,9 +71,9 @@ func NewConversion(to Values, convert func(stored []byte) ([]byte, error)) *Resh
 	return &Reshaping{To: to, to: to.Writer().schema, convert: convert}
 }
 
-// Reshaping returns the conversion from stored values to those of now, with the renames and casts
-// of e. It reports false if the formats differ, or if the values of a column cannot have its new
-// type.
+// Reshaping returns the conversion from the stored values to the current ones, with the renames and
+// casts of e. It reports false if the formats differ, or if the values of a column cannot have its
+// new type.
 func (e Edits) Reshaping(stored, now Values) (*Reshaping, bool) {
 	renames := slices.ContainsFunc(now.Columns, func(c [2]string) bool { return e.Renamed[c[0]] != "" })
 	r := &Reshaping{To: now, Casts: e.Casts}
@@ -87,6 +91,8 @@ func (e Edits) Reshaping(stored, now Values) (*Reshaping, bool) {
 		}
 
 		unread := slices.Contains(e.Unread, is.Name)
+		// If the stored values cannot have the new type, a column of e.Unread loses them and counts
+		// as added.
 		if source >= 0 && !r.match(&r.from.Columns[source], is, unread && e.Lenient) {
 			if !unread {
 				return nil, false
@@ -129,7 +135,9 @@ func (r *Reshaping) match(was, is *row.Column, lenient bool) bool {
 			was.Type, is.Type = row.String, row.String
 		}
 		return true
+	// Every old value converts to the new type.
 	case is.Type == row.Any, was.Type == row.Int && (is.Type == row.Float || is.Type == row.Decimal):
+	// Only some old values convert, such as a string that holds a number.
 	case was.Type == row.Any, is.Type == row.Decimal && (was.Type == row.Float || was.Type == row.String):
 		if lenient {
 			r.Partial = append(r.Partial, is.Name)
@@ -176,6 +184,8 @@ func (r *Reshaping) Row(stored []byte) (_ []byte, err error) {
 	return r.to.Append(nil, values)
 }
 
+// cast applies the Cast of a column to v. For a column of r.Partial, it returns null in place of a
+// value that does not fit the new type.
 func (r *Reshaping) cast(column row.Column, v row.Value) (row.Value, error) {
 	if cast, ok := r.Casts[column.Name]; ok && v.Kind() != row.Null {
 		return cast.Apply(v)
@@ -216,6 +226,8 @@ func (r *Reshaping) AppendObject(dst, stored []byte) ([]byte, error) {
 	return append(dst, '}'), nil
 }
 
+// appendMember appends the converted JSON value of a column. text is the stored member, or nil if
+// the object lacks it. A current column is in r.Removed if it has lost its values with its type.
 func (r *Reshaping) appendMember(dst []byte, c row.Column, text []byte) ([]byte, error) {
 	switch {
 	case text == nil, slices.Contains(r.Removed, c.Name):

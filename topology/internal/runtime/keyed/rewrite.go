@@ -44,7 +44,8 @@ func (f Rewrite) Migration(other func(verb.Entry) ([]byte, error)) verb.Migratio
 }
 
 // Redate returns a migration that rewrites the queued records, and also raises the timestamp of
-// each to at. Its due time stays. other rewrites the entries of the other tables, and may be nil.
+// each to at least the given time. The due times stay. other rewrites the entries of the other
+// tables, and may be nil.
 func (f Rewrite) Redate(at int64, other func(verb.Entry) ([]byte, error)) verb.Migration {
 	return rewriteItems(func(it queue.Item) ([]byte, error) {
 		value, err := f.item(it)
@@ -73,8 +74,9 @@ func withTimes(value []byte, edit func(*Times)) []byte {
 	return slices.Concat(head, encoded[:putVarints(encoded[:], &numbers)], rest)
 }
 
-// Rewind returns the migration that gives a cursor to each record whose call was resumed. A timer of
-// TimerWriter.SetFirst loses its cursor.
+// Rewind returns a migration for the calls that a checkpoint has interrupted after Call.Resume.
+// Each such record gets the given cursor in place of its own. A timer of TimerWriter.SetFirst loses
+// its cursor, and so starts again. A join uses this when an edit makes it revise its results.
 func Rewind(cursor []byte) verb.Migration {
 	return rewriteItems(func(it queue.Item) ([]byte, error) {
 		_, order := it.Parts()
@@ -91,6 +93,8 @@ func Rewind(cursor []byte) verb.Migration {
 	}, nil)
 }
 
+// rewriteItems returns a migration that gives each item in QueueTable the value that item returns.
+// other, unless it is nil, does the same for the entries of the other tables.
 func rewriteItems(item func(queue.Item) ([]byte, error), other func(verb.Entry) ([]byte, error)) verb.Migration {
 	buffered := queue.NewRewriter(queueTable, item)
 	return verb.Migration{Finish: buffered.Finish, Value: func(e verb.Entry) ([]byte, bool, error) {
@@ -139,6 +143,8 @@ func (f Rewrite) Stored(stored []byte, start int) ([]byte, error) {
 	value, err := f(&r)
 	if slices.ContainsFunc(r.Headers, record.Header.Internal) {
 		d := reader{rest: stored[start:]}
+		// The source keeps its stored name, which is passed as the only element of the list of
+		// sources.
 		original.Source, original.Headers, original.Value = 0, r.Headers, value
 		return AppendRecord(slices.Clip(stored[:start]), &original, []string{string(d.source())}), err
 	}

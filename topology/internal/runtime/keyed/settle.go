@@ -26,15 +26,20 @@ func (o *Operator) settles() bool {
 	return o.ctx.Pace.Finalizes
 }
 
-// settledLimit returns the time before which items are due in an operator that settles.
+// settledLimit returns the time before which items are due in an operator that settles. That is
+// normally Front.Settled.
 func (o *Operator) settledLimit(w record.Watermark) int64 {
 	front := w.Front
 	switch {
 	case w.Loading && o.opts.Ordered:
 		return record.NoTime
+	// The front goes on while a topic is quiet, but timers must not pass the newest record.
 	case !o.ctx.Timed:
 		return min(front.Settled, front.Greatest+1)
 	case o.opts.Ordered && front.Settled <= record.MaxTime:
+		// The input is quiet, because the front has passed all records of the sources. But a
+		// buffered record may be due just beyond the front. After maxQuietWait, the first items
+		// leave anyway.
 		waits := front.Settled > front.Greatest && o.queue.Next() <= min(o.lastDue, front.Settled+maxDrift)
 		if o.longWait.timedOut(waits, front) {
 			return o.queue.Next() + 1
@@ -43,15 +48,20 @@ func (o *Operator) settledLimit(w record.Watermark) int64 {
 	return front.Settled
 }
 
-// releaseLimit returns the time before which the records of a backlog overtake timers.
+// releaseLimit returns the time before which the records of a backlog overtake timers. That is
+// normally the later of Front.Settled and Front.Released. If the front has released all times that
+// the sources have read, and records still wait maxQuietWait later, they all leave.
 func (o *Operator) releaseLimit(front record.Front) int64 {
 	if o.longWait.timedOut(front.Released > front.Greatest && o.backlog.waiting.count > 0, front) {
 		return record.EndOfTime
 	}
 
 	limit := max(front.Settled, front.Released)
+	// The backlog is released although it is not settled, and the sources have caught up. The live
+	// records that were queued behind it leave with it. They would otherwise wait for the same
+	// period again.
 	if b := o.backlog; front.Settled <= b.live.unread && b.live.unread < front.Released && b.live.isCurrent(&front) {
-		return max(limit, b.end+1) // the others have waited only for the backlog before them
+		return max(limit, b.end+1)
 	}
 	return limit
 }
@@ -76,13 +86,16 @@ func (t *waitTimer) timedOut(waits bool, front record.Front) bool {
 	return front.Current != record.NoTime && front.Current-t.since >= maxQuietWait
 }
 
-// floor makes a record with event time due no earlier than the items that have left the queue.
+// floor makes a record with event time due no earlier than the items that have left the queue. It
+// leaves a record alone whose due time is a marker before record.MinTime, or is unplaced.
 func (o *Operator) floor(r *record.Record) {
 	floor := o.estimateOf(o.ctx.Group(r))
 	if due := r.Due(); due >= floor || due < record.MinTime || due == unplaced {
 		return
 	}
 
+	// The step merges the changes of one due time. The raised time may separate r from those that
+	// have already left, so the user gets a notice.
 	if o.ctx.Pace.Merges {
 		o.ctx.Notices.Add(notice.SplitByQuiet, 1)
 	}
@@ -93,7 +106,9 @@ func (o *Operator) floor(r *record.Record) {
 	r.Stamp = &stamp
 }
 
-// progress returns the watermark behind the results so far.
+// progress returns the watermark to send downstream, given the received one. It is lowered so that
+// it does not pass the results that the items in the queue may still have. more is true if due
+// items remain for the next part.
 func (o *Operator) progress(w record.Watermark, more bool) record.Watermark {
 	next := o.queue.Next()
 	if next < o.afterHeld() {
@@ -101,6 +116,7 @@ func (o *Operator) progress(w record.Watermark, more bool) record.Watermark {
 	}
 	w.Loading = w.Loading || more
 	switch {
+	// Due or held items remain, so the whole front waits for them too.
 	case more, next == record.Beginning:
 		w = w.HeldAt(next)
 	case o.ctx.Timed && !o.opts.TimersLag:
@@ -108,6 +124,7 @@ func (o *Operator) progress(w record.Watermark, more bool) record.Watermark {
 	}
 
 	switch {
+	// Some results come only when the watermark advances, so the front must not run ahead of it.
 	case o.ctx.Pace.Closes, o.opts.Ordered && !o.ctx.Pace.Settles:
 		w.Front = w.Front.Pending(w.Time)
 	case o.opts.Ordered:
@@ -125,16 +142,19 @@ func (o *Operator) progress(w record.Watermark, more bool) record.Watermark {
 func (c *Call) begin(r *record.Record) {
 	c.Time, c.due, c.released = r.Due(), record.NoTime, false
 	switch {
+	// A carried record and an initial row have markers as due times, and count at their timestamps.
 	case c.Time == carriedDue:
 		c.Time = r.Timestamp
 	case c.Time == record.Initial && !c.op.ctx.Timed:
 		c.Time, c.due = r.Timestamp, record.Initial
+	// The record is due before its timestamp, as one from the future is once it has been moved.
 	case c.Time < r.Timestamp && c.Time > record.Initial && c.op.ctx.Pace.TTL > 0:
 		c.moveTo(c.Time)
 	}
 }
 
-// moveTo lets the record of the call count at an earlier time than its own.
+// moveTo lets the record of the call count at t instead of its own time. Its results become due at
+// t too, but only if no record can be late here or downstream (Pace.Settles).
 func (c *Call) moveTo(t int64) {
 	c.Time = t
 	if c.op.ctx.Pace.Settles {
@@ -145,7 +165,8 @@ func (c *Call) moveTo(t int64) {
 // SetDue gives the further results of the call a due time.
 func (c *Call) SetDue(t int64) { c.due = t }
 
-// resultDue returns the due time of a result that would have the given one.
+// resultDue returns the due time that a result really gets, given its usual one. The results of a
+// carried record are carried too. Otherwise a time from SetDue or moveTo replaces the usual one.
 func (c *Call) resultDue(due int64) int64 {
 	if c.Carried() {
 		return carriedDue

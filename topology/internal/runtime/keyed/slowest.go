@@ -27,6 +27,8 @@ func isLoadedWith(last, next queue.Times) bool {
 // timestamp. known is false if r has no such timestamp, or if the operator does not count them. r
 // may be nil.
 func (o *Operator) kafkaPosition(r *record.Record) (written int64, known bool) {
+	// The result of a timer has no source. A due time up to unplaced is a marker. Without event
+	// time, r.Timestamp is the Kafka timestamp, so r.Written is not needed.
 	if !o.bothTimes || r == nil || r.Source < 0 || r.Due() <= unplaced || o.ctx.Timed && !r.Written.Known() {
 		return 0, false
 	}
@@ -49,7 +51,8 @@ func (c *Call) ownTime() int64 {
 // NoteUse must be called for each record that renews a group, or stores a row of a stream. It keeps
 // track of the slowest partition, whose event times are furthest behind its Kafka timestamps. The
 // record replaces the remembered one if it continues the same partition or bulk load, if it lags at
-// least as much, or if the remembered one is a TTL old.
+// least as much, or if the remembered one is a TTL old. An event time in the future does not count
+// as a continuation.
 func (c *Call) NoteUse() {
 	o, s := c.op, &c.op.slowest
 	written, known := o.kafkaPosition(c.cause)
@@ -71,8 +74,12 @@ func (c *Call) NoteUse() {
 	}
 }
 
-// watermarkAt returns the event time that the slowest partition has at a Kafka timestamp, if that is
-// before t, and otherwise record.EndOfTime. The result is at most margin before t.
+// watermarkAt returns the event time that the slowest partition has at the Kafka timestamp written,
+// if that is more than a minute before t. The result is at most margin before t.
+//
+// Otherwise it returns record.EndOfTime, which sets no limit. It also does so if no slowest
+// partition is known, if its last record is a TTL old by then, or if the times belong to one bulk
+// load.
 func (o *Operator) watermarkAt(written, t int64) int64 {
 	s, at := &o.slowest, queue.Times{Event: t, Written: min(written, o.now)}
 	behind := s.Lag() - at.Lag()

@@ -94,6 +94,7 @@ const hasWritten = 1 << 8
 // endOfName is a byte that the name of no source has.
 const endOfName = 0
 
+// appendInternal appends the keys and values of the internal headers, which never leave the job.
 func appendInternal(dst []byte, headers []record.Header) []byte {
 	for _, h := range headers {
 		if h.Internal() {
@@ -103,6 +104,7 @@ func appendInternal(dst []byte, headers []record.Header) []byte {
 	return dst
 }
 
+// appendOptional appends the length of b plus one and then b, or only a 0 for nil.
 func appendOptional(dst, b []byte) []byte {
 	if b == nil {
 		return append(dst, 0)
@@ -121,8 +123,8 @@ func ReadRecord(stored []byte, sources []string) (r record.Record, err error) {
 // Times are the event time and the due time of a record.
 type Times struct{ Event, Due int64 }
 
-// ReadValue returns only the times and the value of the result of ReadRecord. appendRecordHead
-// lists the six numbers that it reads.
+// ReadValue decodes only the times and the value of what AppendRecord wrote. appendRecordHead lists
+// the six numbers that it reads.
 func ReadValue(stored []byte) (_ Times, value []byte, err error) {
 	_, rest, ok := sized.Cut(stored)
 	var numbers [6]int64
@@ -152,6 +154,8 @@ func readRecord(r *record.Record, stored []byte, sources []string) error {
 		return step.Fatal(errCorrupt)
 	}
 	d, internal := reader{rest: rest[n:]}, reader{}
+	// The field is usually just the name of the source. If no source has that name, internal
+	// headers may follow it; see AppendRecord.
 	r.Source = indexOf(sources, field)
 	if r.Source < 0 {
 		field, internal.rest, _ = bytes.Cut(field, []byte{endOfName})

@@ -21,17 +21,23 @@ type ties struct {
 	scratch []record.Record
 }
 
+// tiedResult is a result of a run. sequence numbers its record by arrival, and index is its
+// position in the operator's results.
 type tiedResult struct {
 	sequence uint64
 	index    int
 }
 
-// continuesAt reports whether a part should take a further item, so that it does not end within a run.
+// continuesAt reports whether a part should take a further item with the given time, so that it
+// does not end within a run. A run is cut anyway at partItems results, or if the part has twice its
+// usual size.
 func (t *ties) continuesAt(time int64, outBytes int) bool {
 	return len(t.results) > 0 && time == t.time && len(t.results) < partItems && outBytes < 2*partBytes
 }
 
-// note takes an item whose results are out[from:].
+// note adds the results out[from:] of an item that has just left the queue to the run. A record
+// with another time finishes the run and starts a new one. A timer or a record at record.Beginning
+// finishes it, and belongs to no run.
 func (t *ties) note(it *queue.Item, out []record.Record, from int) {
 	_, order := it.Parts()
 	ofRecord := isRecord(order) && it.Time != record.Beginning

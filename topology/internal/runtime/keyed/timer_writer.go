@@ -14,8 +14,8 @@ func NewTimerWriter(groups int, emit func(verb.Entry) error) TimerWriter {
 	return TimerWriter{queue.NewWriter(queueTable, groups, emit)}
 }
 
-// Set sets a timer. In an operator that is not Ordered, such timers fire at the start. Its watermark
-// reports Loading until they all have.
+// Set sets a timer at record.Beginning. In an operator that is not Ordered, such timers fire as
+// soon as the job starts. The operator's watermark reports Loading until they all have.
 func (w TimerWriter) Set(key, tag []byte) error { return w.SetAt(record.Beginning, key, tag) }
 
 // SetFirst sets a timer with an empty tag, which fires before the held records of its key.

@@ -20,6 +20,9 @@ type timestamps []waitingTimestamp
 // timestamp, and place is their greatest place, so they have all left once the queue is beyond it.
 type waitingTimestamp struct{ written, place int64 }
 
+// add notes a waiting record with its Kafka timestamp and its place. The record shares the last
+// entry of the heap if that has the same timestamp, or if the heap is full. Sharing can only make
+// the result of earliest too early, which is safe.
 func (t *timestamps) add(written, place int64) {
 	if n := len(*t); n == 0 || n < maxTimestamps && (*t)[n-1].written != written {
 		*t = append(*t, waitingTimestamp{written, place})

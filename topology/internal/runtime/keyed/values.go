@@ -106,6 +106,7 @@ func (v Values) AppendJSON(dst, value []byte) ([]byte, error) {
 		if err == nil && decoded.Kind() == row.IsJSON {
 			return compact(dst, decoded.Text())
 		}
+		// A value that cannot be decoded, and a string that is not UTF-8, appear in base64.
 		if err == nil && (decoded.Kind() != row.IsString || utf8.Valid(value)) {
 			text, err := decoded.AppendJSON(nil)
 			if err != nil {
@@ -166,8 +167,9 @@ func (w *Writer) NullNonFinite(value []byte) ([]byte, error) {
 	return w.schema.Append(nil, values)
 }
 
-// AppendJSON does what Values.AppendJSON does.
+// AppendJSON appends a value as JSON, with the same result as Values.AppendJSON.
 func (w *Writer) AppendJSON(dst, value []byte) ([]byte, error) {
+	// A valid JSON object needs no decoding.
 	if w.objects != nil && len(value) > 0 && value[0] == '{' && w.objects.Locate(value, nil) == nil {
 		return compact(dst, value)
 	}

@@ -44,7 +44,8 @@ type waiting struct {
 	shared bool
 }
 
-// lane is the hash of a key in a partition. The hash 0 stands for all keys.
+// lane identifies a key, by its hash, within one partition. The hash 0 stands for all keys. It is
+// unrelated to the lanes of calls to a service.
 type lane struct {
 	hash              uint64
 	source, partition int32
@@ -55,6 +56,8 @@ type tail struct{ offset, place int64 }
 
 func laneOf(r *record.Record) lane { return lane{xxhash.Sum64(r.Key), r.Source, r.Partition} }
 
+// add notes a record that enters the queue at the given place. With byArrival, the record also
+// becomes the tail of its lane, unless that tail has the same or a later place.
 func (w *waiting) add(r *record.Record, place int64) {
 	if w.count == 0 {
 		w.places, w.tails = map[uint64]int64{}, map[lane]tail{}
@@ -80,6 +83,7 @@ func (w *waiting) add(r *record.Record, place int64) {
 	}
 }
 
+// notePlace raises the greatest place of a key, or w.others if places is full.
 func (w *waiting) notePlace(hash uint64, place int64) {
 	if len(w.places) >= maxPlaces {
 		w.others = max(w.others, place)
@@ -140,6 +144,8 @@ func (w *waiting) predecessor(r *record.Record) int64 {
 	return place
 }
 
+// tailBefore returns the place of a lane's tail if its offset is not after the given one, and
+// otherwise record.NoTime.
 func (w *waiting) tailBefore(l lane, offset int64) int64 {
 	if t, found := w.tails[l]; found && t.offset <= offset {
 		return t.place

@@ -39,7 +39,8 @@ func (m *barrierMarks) add(place int64) {
 	}
 }
 
-// postpone notes that a record of unknown age has moved to a later place.
+// postpone notes that a record has moved to a later place. It is not known which barrier first
+// found the record, so the oldest mark is raised.
 func (m *barrierMarks) postpone(place int64) {
 	if len(m.list) > 0 {
 		m.list[0].place = max(m.list[0].place, place)

@@ -34,7 +34,8 @@ func New(keyOf func(number int) []byte) *Index {
 	return &Index{keyOf: keyOf, seed: maphash.MakeSeed(), slots: make([]slot, minSlots)}
 }
 
-// Find returns the number of key, or -1.
+// Find returns the number of key, or -1, and the Place to pass to Set. The search ends at a free
+// slot or at the key. It compares the hashes first, which saves most calls of keyOf.
 func (x *Index) Find(key []byte) (int, Place) {
 	hash, mask := uint32(maphash.Bytes(x.seed, key)), uint32(len(x.slots)-1)
 	for at := hash & mask; ; at = (at + 1) & mask {
@@ -62,6 +63,7 @@ func (x *Index) Set(p Place, number int) {
 	}
 }
 
+// grow doubles the table. The slots have their hashes, so no key is read.
 func (x *Index) grow() {
 	old := x.slots
 	x.slots = make([]slot, 2*len(old))

@@ -1,6 +1,6 @@
-// Package keylist is a list of record keys in keyed state. It is the cursor of a scan over a state
-// table, which has no order of its own. Unlike a position, a list stays valid when the number of
-// key groups changes.
+// Package keylist is a list of record keys in keyed state. A state table has no order, so a scan
+// over it cannot remember a position. The scan lists the keys that it has yet to visit instead, and
+// takes them from the list one by one. The list stays valid when the number of key groups changes.
 //
 // Each key group has a stack of pages:
 //
@@ -36,6 +36,8 @@ func (s size) encode() []byte {
 	return binary.AppendUvarint(binary.AppendUvarint(nil, s.pages), s.keys)
 }
 
+// decodeSize reverses size.encode. An empty stack is not stored, and no page is empty, so a valid
+// size has at least one page, and at least one key for each.
 func decodeSize(stored []byte) (size, error) {
 	pages, n := binary.Uvarint(stored)
 	keys, m := binary.Uvarint(stored[max(n, 0):])
@@ -58,6 +60,8 @@ func CompositeTable(name string) verb.TableSpec {
 	})
 }
 
+// tableOf describes the table of a list. recordKey returns the part of a listed key that decides
+// its key group.
 func tableOf(name string, recordKey func(listed []byte) []byte) verb.TableSpec {
 	return verb.TableSpec{Name: name, Keys: verb.MixedKeys, Hidden: true, Regroup: func(groups int) verb.Regrouper {
 		return regrouper{NewWriter(name), groups, recordKey}
@@ -70,9 +74,11 @@ type List struct {
 	// groups are the key groups with keys, and sizes has an entry for each of them.
 	groups []record.KeyGroup
 	sizes  map[record.KeyGroup]size
-	keys   int64
-	page   []byte
-	// scanned is the argument of PrefetchFrom, or nil.
+	// keys is the number of keys in all key groups.
+	keys int64
+	page []byte
+	// scanned is the argument of PrefetchFrom, or nil. upcoming collects the keys to prefetch
+	// there.
 	scanned  tables.Warmer
 	upcoming tables.Keys
 }
@@ -148,6 +154,9 @@ func (l *List) Take(visit func(record.KeyGroup, []byte) (more bool, err error)) 
 	return err
 }
 
+// takePage passes the keys in the top page of a key group to visit, until visit returns false. It
+// then stores the rest of the page, or deletes the page if no key is left. more is the last result
+// of visit.
 func (l *List) takePage(
 	group record.KeyGroup, visit func(record.KeyGroup, []byte) (bool, error),
 ) (more bool, err error) {
@@ -178,6 +187,7 @@ func (l *List) takePage(
 	return more, l.resize(group, s)
 }
 
+// readTop copies the last page of a key group that has keys into l.page.
 func (l *List) readTop(group record.KeyGroup) error {
 	stored, _, err := l.table.Get(group, pageKey(l.sizes[group].pages-1))
 	l.page = append(l.page[:0], stored...)

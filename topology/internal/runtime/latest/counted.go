@@ -9,9 +9,10 @@ import (
 
 // Equal rows of a key are stored once, with their number.
 
-// The value of a counted row in a tree is the number of such rows (uvarint), which is never 0, and the
-// row. From plan 2 on, a row with which its key ends is not stored again. The value is then rowInKey,
-// the number, and the length of the row (uvarint).
+// rowInKey begins the short form of a counted row. The usual value in the tree is the number of
+// equal rows (uvarint), which is never 0, followed by the row. If the key of the entry ends with
+// the row, the row is not stored again. The value is then rowInKey, the number, and the length of
+// the row (uvarint). Checkpoints have this form from plan version 2 on.
 const rowInKey = 0
 
 // AppendCounted appends the value for count equal rows with the given key.

@@ -31,6 +31,7 @@ func (v Version) Oldest() Version {
 	return v
 }
 
+// aged lowers the first byte of a version. It stops at 1, so that the zero Version stays the least.
 func aged(first byte) byte {
 	if first <= 1 {
 		return first
@@ -40,6 +41,8 @@ func aged(first byte) byte {
 
 // inIndex reports whether a stored entry is a node of a key's index, and whether it is the root.
 func inIndex(e verb.Entry) (found, root bool) {
+	// After the record key come the name of the tree and the number of the node. The index has the
+	// one-byte name indexTree, and the root has the number 0. The tree of rows has no name.
 	_, node, _ := verb.SplitKey(e.Key)
 	found = e.Table == Table && len(node) > 1 && node[0] == indexTree
 	return found, found && node[1] == 0
@@ -57,8 +60,10 @@ func Age(e verb.Entry) (value []byte, keep bool, err error) {
 
 	value, err = btree.Patch(e.Value, func(key, value []byte) {
 		switch {
+		// A sorting entry has the inverted version in its key; see rows.go.
 		case len(key) > 1 && key[0] == orderEntry:
 			key[1] = ^aged(^key[1])
+		// The values of the entries 'v' and 'f' begin with a version. That of 'w' is shorter.
 		case len(value) >= versionBytes:
 			value[0] = aged(value[0])
 		}
@@ -100,6 +105,7 @@ func FinalIn(e verb.Entry) (f Final, found bool, err error) {
 	n := copy(f.Version[:], entries[i].Value)
 	f.Stored = entries[i].Value[n:]
 	f.Key, _, _ = verb.SplitKey(e.Key)
+	// Only a root from WalkMerged is the whole index. Each row that can change has a version entry.
 	f.Alone = root && find(versionEntry) < 0
 	return f, true, nil
 }

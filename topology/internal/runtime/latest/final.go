@@ -13,9 +13,11 @@ import (
 // deletion of that row would then delete the key from a sink. So a key whose rows are all final
 // stays until the watermark has passed their final changes.
 
+// waitEntry is the key of the index entry with the greatest time of a final change; see rows.go.
 const waitEntry = 'w'
 
-// TimeUse tells how the verb uses time.
+// TimeUse tells how a verb that uses this package uses time. It needs timers only if rows of its
+// input can become final.
 func TimeUse(c *verb.Compiler) verb.TimeUse {
 	if c.In.Final {
 		return verb.OnArrivalWithExpiry
@@ -32,7 +34,9 @@ func (o *operator) awaitWatermark(c *keyed.Call) error {
 	return c.SetTimer(at, nil)
 }
 
-// Timer implements keyed.Handler. It does nothing if the key has got another row since.
+// Timer implements keyed.Handler. It ends a key whose rows are all final. It does nothing if a
+// later final change has extended the wait, if the key is gone, or if it has got a row that can
+// change.
 func (o *operator) Timer(c *keyed.Call, _ []byte) error {
 	o.rows.group, o.rows.key = c.Group, c.Key
 	if at, err := o.rows.endOfWait(); err != nil || at > c.Time {
@@ -52,8 +56,8 @@ func (o *operator) end(c *keyed.Call, stored []byte) (err error) {
 		return err
 	}
 
-	// A job of release 23b9540, which has no FinalSide, may find this record in a checkpoint. The
-	// record has the current result, so that job takes it for the same row again.
+	// After a rollback, release 0.3.0 may find this record in a checkpoint. That release does not
+	// know FinalSide. The record has the current result, so it passes for the same row again.
 	final := c.Blank()
 	if final.Value, err = o.form.Result(c, stored); err != nil {
 		return err

@@ -7,6 +7,10 @@
 //
 // The origin of a row is a hash of its key in the input table, and tells equal rows apart. A final
 // row can no longer change, as after its TTL. A backfill computes the rows again after an edit.
+//
+// An edit is a change of the pipeline between a checkpoint and its restore. The place of a row is
+// its position among the rows of its key. "Origin" and "place" have other meanings in package
+// keyed.
 package latest
 
 import (
@@ -33,17 +37,22 @@ type Form interface {
 // maxWatched bounds operator.shared, which serves only to tell the user that rows share a key.
 const maxWatched = 4096
 
+// operator is the keyed.Handler of the step, and wraps the keyed.Operator that calls it.
 type operator struct {
 	*keyed.Operator
-	ctx   *verb.Context
-	form  Form
-	rows  rows
+	ctx  *verb.Context
+	form Form
+	rows rows
+	// saved has the places of rows from before a running backfill; see saved.go.
 	saved savedPlaces
 	// shared has the keys that have changed lately, and have several rows.
-	shared    map[string]sharedKey
+	shared map[string]sharedKey
+	// replacing holds results back while an outer join upstream replaces a row; see
+	// replacements.go.
 	replacing replacements
 }
 
+// sharedKey is a key with several rows. example locates the record at which that was noticed.
 type sharedKey struct {
 	example notice.Example
 	// pastBarrier is true if the key had several rows at the last barrier too.
@@ -66,6 +75,7 @@ func New(ctx *verb.Context, table verb.Table, form Form) (_ verb.Operator, err e
 // CatchesUpAtStop reports whether an edit may need a checkpoint in which no change waits.
 func (o *operator) CatchesUpAtStop() bool { return o.sorts() }
 
+// sorts reports whether changes wait for the watermark, instead of being applied on arrival.
 func (o *operator) sorts() bool { return o.ctx.Timed && !o.ctx.Immediate }
 
 // Ahead implements step.Ahead.
@@ -112,10 +122,13 @@ func (o *operator) Record(c *keyed.Call, r *record.Record) error {
 	o.replacing.pass(c, r, result, awaited)
 
 	switch {
+	// The key has no row left.
 	case stored == nil:
 		return step.Fatal(o.rows.forget())
+	// A row can still change, so the key stays.
 	case open > 0:
 		return nil
+	// Only a final row is left, and no earlier change can follow.
 	case c.InOrder():
 		return step.Fatal(o.end(c, stored))
 	}
@@ -131,6 +144,7 @@ func (o *operator) apply(c *keyed.Call, r *record.Record) error {
 	t := takeTag(r)
 
 	was, err := o.remove(r, before, t.origin)
+	// A deletion has no new row, and remove has already stored the row of a final change.
 	if err != nil || after == nil || change.IsFinal(r.Value) {
 		return err
 	}
@@ -139,6 +153,7 @@ func (o *operator) apply(c *keyed.Call, r *record.Record) error {
 	if err != nil {
 		return err
 	}
+	// Only a row from the scan of a backfill takes its saved place back. A real change is newer.
 	if !saved || r.Partition != change.ScannedPartition {
 		p = place{version: t.version(c, r, was)}
 	}
@@ -150,7 +165,8 @@ func (o *operator) apply(c *keyed.Call, r *record.Record) error {
 	return o.rows.add(placed{id, t.origin, p}, stored)
 }
 
-// remove takes an old row out of those that can change, and returns its version.
+// remove takes an old row out of those that can change, and returns its version. If r is a final
+// change, the row is kept as a final row; see rows.keepFinal.
 func (o *operator) remove(r *record.Record, row, origin []byte) (v Version, err error) {
 	if row == nil {
 		return v, nil
@@ -178,8 +194,9 @@ func (o *operator) watch(r *record.Record, several bool) {
 	}
 }
 
-// Barrier implements verb.Operator. It counts a key at its second barrier, because the first one may
-// have overtaken the deletion of the other row.
+// Barrier implements verb.Operator. It first emits the results that wait for a replacement. It then
+// reports the keys with several rows in a notice. A key counts only at its second barrier, because
+// the first one may have overtaken the deletion of the other row.
 func (o *operator) Barrier(n record.CheckpointID, b *record.Batch) (more bool, err error) {
 	if more, err := o.replacing.releasePart(b); more || err != nil {
 		return more, err

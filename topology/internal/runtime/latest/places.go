@@ -62,6 +62,8 @@ func (s *rows) orderEntryOf(row placed) btree.Entry {
 
 // readOrderEntry reverses orderEntryOf, and reports false for other entries. It always sets the tie.
 func readOrderEntry(e btree.Entry) (row placed, ok bool) {
+	// The first byte of the value is the length of the origin, with which the key ends. end is
+	// where the origin begins.
 	end := len(e.Key)
 	if len(e.Value) > 0 {
 		end -= int(e.Value[0])

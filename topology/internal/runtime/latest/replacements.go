@@ -36,9 +36,11 @@ type replacements struct {
 	bytes int
 	// releasing has the keys that the current barrier has yet to release.
 	releasing []string
-	sources   []string
+	// sources has the names of the sources, which keyed.AppendRecord needs.
+	sources []string
 }
 
+// replacement is the state of one key whose row is being replaced.
 type replacement struct {
 	// surplus tells whether a half is missing. Both halves come from one input record, so they have the
 	// same hash from causeOf. An insertion adds that hash and a deletion subtracts it, which gives 0
@@ -62,6 +64,8 @@ func (o *operator) track(r *record.Record) (*replacement, error) {
 		return nil, nil
 	}
 	part, open := change.PartOf(r), o.replacing.byKey[string(r.Key)]
+	// Nothing waits for an unmarked change of a key without a replacement, or for a row of a
+	// backfill.
 	if part == change.NoPart && open == nil || r.Partition == change.ScannedPartition {
 		return nil, nil
 	}
@@ -77,6 +81,8 @@ func (o *operator) track(r *record.Record) (*replacement, error) {
 	isFirst := false
 	if open == nil {
 		isFirst, err = o.isFirstRow(added)
+		// A Follower begins a replacement only as the first row of its key. It has then overtaken
+		// the unmatched row, which must not displace it.
 		if err != nil || part == change.Follower && !isFirst {
 			return nil, err
 		}
@@ -112,6 +118,8 @@ func addedRows(r *record.Record) (int, error) {
 	return -1, nil
 }
 
+// isFirstRow reports whether a change inserts a row for a key that has none. added is the result of
+// addedRows.
 func (o *operator) isFirstRow(added int) (bool, error) {
 	if added < 0 {
 		return false, nil
@@ -139,7 +147,8 @@ func (s *replacements) begin(key []byte, group record.KeyGroup) *replacement {
 	return p
 }
 
-// count adds a half to p, which may be nil. It returns nil if that completes p.
+// count adds a half to p, which may be nil. half is the hash of causeOf, negated for a deletion. If
+// that completes p, count removes p and returns nil. Otherwise it returns p.
 func (s *replacements) count(key []byte, p *replacement, half uint64) *replacement {
 	if p == nil {
 		return nil

@@ -26,8 +26,8 @@ import (
 //
 // A row gets its entry 'o' once the key has a second row.
 //
-// Release 23b9540 maintains only the first tree. So a row may have no version, which makes it the
-// oldest, and the index may name a row that is gone.
+// Release 0.3.0 maintains only the first tree. In state that it has written, a row may have no
+// version, which makes it the oldest, and the index may name a row that is gone.
 const (
 	indexTree                            = 0
 	versionEntry, orderEntry, finalEntry = 'v', 'o', 'f'
@@ -133,6 +133,8 @@ func (s *rows) add(row placed, stored []byte) error {
 	}
 
 	was, found, err := s.find(row.id, row.origin)
+	// Keep the later version of an equal row. If count is 0, an entry in the index names a row that
+	// is gone, and is replaced.
 	if err != nil || count > 0 && was.version.after(row.version) {
 		return err
 	}
@@ -144,6 +146,7 @@ func (s *rows) add(row placed, stored []byte) error {
 	return s.addToIndex(row, len(others) > 0 || len(row.tie) > 0)
 }
 
+// addToIndex stores the entry 'v' of a row, and also its entry 'o' if ordered is true.
 func (s *rows) addToIndex(row placed, ordered bool) error {
 	if bytes.Equal(row.tie, row.id) {
 		row.tie = nil
@@ -157,7 +160,8 @@ func (s *rows) addToIndex(row placed, ordered bool) error {
 	return s.index().PutNext(s.orderEntryOf(row))
 }
 
-// remove removes one row, and returns its version.
+// remove removes one copy of a row, and returns its version. The last copy takes all index entries
+// of its ID with it.
 func (s *rows) remove(id, origin []byte) (v Version, err error) {
 	count, err := s.load(id)
 	if err != nil {
@@ -175,6 +179,7 @@ func (s *rows) remove(id, origin []byte) (v Version, err error) {
 		return v, err
 	}
 	row, found, err := s.find(id, origin)
+	// Copies without an origin share one index entry, which the remaining ones still need.
 	if err != nil || !found || len(origin) == 0 {
 		return row.version, err
 	}
@@ -219,6 +224,7 @@ func (s *rows) last() (stored []byte, open int, err error) {
 	}
 
 	row := placed{id: ids[0]}
+	// The version is needed only if there is another row to compare it with.
 	if len(ids) > 1 || final != nil {
 		if row, err = s.lastInOrder(row.id); err != nil {
 			return nil, 0, err

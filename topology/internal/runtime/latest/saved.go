@@ -18,7 +18,8 @@ import (
 // origin takes the place back. The places that are left at the end of the scan are deleted.
 //
 // savedTable has the saved places, and savedListTable lists their keys, so that the remaining ones
-// can be deleted. Both have entries only in a checkpoint with a backfill of backfill.SecondVersion.
+// can be deleted. Both have entries only in a checkpoint that was taken during a backfill, and only
+// from backfill.SecondVersion on.
 const savedTable, savedListTable = "saved_places", "saved_places_list"
 
 // sweepPlaces is the most places that one call of Advance deletes.
@@ -78,6 +79,8 @@ func (o *operator) Advance(w record.Watermark, b *record.Batch) (verb.Progress, 
 	if err != nil || o.saved.names.Len() == 0 {
 		return p, err
 	}
+	// The scan is still running, or its rows still wait in the queue, so the places may yet be
+	// taken.
 	if p.Watermark.Loading || o.sorts() && p.Watermark.Time <= record.Beginning {
 		p.Watermark = record.NoWatermark()
 		return p, nil
@@ -102,6 +105,8 @@ func PlacesIn(e verb.Entry, visit func(name, place []byte) error) error {
 
 	key, _, _ := verb.SplitKey(e.Key)
 	entries, err := btree.Leaf(e.Value)
+	// Each origin is saved once. Rows without an origin cannot be recognized again, and are
+	// skipped.
 	seen := map[string]bool{"": true}
 	for _, entry := range entries {
 		row, ok := readOrderEntry(entry)

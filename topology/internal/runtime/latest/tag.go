@@ -67,7 +67,8 @@ type tag struct {
 	origin []byte
 }
 
-// takeTag removes the header from r.
+// takeTag removes the tag from r and returns its content. The tag must be the last header. If that
+// is another header, or has the wrong size, r stays unchanged and the result is zero.
 func takeTag(r *record.Record) tag {
 	last := len(r.Headers) - 1
 	if last < 0 || !r.Headers[last].Internal() || !bytes.Equal(r.Headers[last].Key, tagHeader) {

@@ -22,6 +22,8 @@ type Version [versionBytes]byte
 
 func (v Version) after(other Version) bool { return bytes.Compare(v[:], other[:]) > 0 }
 
+// sameTime reports whether two versions have the same time. It skips the first byte, so aging does
+// not matter.
 func (v Version) sameTime(other Version) bool {
 	return bytes.Equal(v[1:timeBytes], other[1:timeBytes])
 }
@@ -51,6 +53,8 @@ func (v Version) At(time uint64) Version {
 // after the call. It can be if the join has stored the row before an edit changed the source's
 // time, and the row would then win against later ones.
 func (v Version) Capped(c *keyed.Call) Version {
+	// The two times are comparable only if the operator sorts, if versions hold event times and not
+	// Kafka timestamps, and if the call has a real time.
 	if time, offset := v.Parts(); c.InOrder() && !c.ShowsKafkaTime() && c.Time > record.Beginning && time > c.Time {
 		return NewVersion(c.Time, offset)
 	}
@@ -74,7 +78,9 @@ func (v Version) Header(b *record.Batch) record.Header {
 }
 
 // Dating returns the time that the key of a row contains, in the form of record.AppendTime. It
-// returns zero for a key without one.
+// returns zero for a key without one. The key of a join's result, for example, has the times of its
+// stream records. That time dates the row better than its last change: renaming a shop changes the
+// results of all its orders, and must not make an old order the latest.
 type Dating func(key []byte) (time uint64)
 
 var versionHeader = []byte("row version")
