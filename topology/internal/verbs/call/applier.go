@@ -43,7 +43,8 @@ type applier struct {
 	resultBytes int
 
 	effects invoke.Effects
-	buf     []byte
+	// buf is scratch memory for the value of one result.
+	buf []byte
 }
 
 // answer is what the function has made of one record.
@@ -113,7 +114,8 @@ func (o *applier) newRow(r *record.Record) (current record.Record, err error) {
 	return current, err
 }
 
-// evaluate returns the arguments as JSON, or nil if r needs no call.
+// evaluate returns the arguments as JSON, or nil if r needs no call. The expression args yields an
+// object of arguments, true for a function without arguments, or null to skip the call.
 func (o *applier) evaluate(r *record.Record) ([]byte, error) {
 	if r.Value == nil {
 		return nil, nil
@@ -194,7 +196,8 @@ func jsonList(results []service.Result) []byte {
 	return append(list, ']')
 }
 
-// Poll implements verb.Async.
+// Poll implements verb.Async. It runs the lanes, and then releases the records at the head of the
+// queue whose answers are complete.
 func (o *applier) Poll(b *record.Batch) (worked bool, err error) {
 	// While the first record waits, the other lanes must not pile up results without a limit.
 	o.only = nil
@@ -256,7 +259,8 @@ func (o *applier) withResult(b *record.Batch, value, result []byte) (_ []byte, e
 	return format.Copy(b, o.buf), nil
 }
 
-// Advance implements verb.Timed. Watermarks ascend, so the first record has the least hold.
+// Advance implements verb.Timed. It holds the watermark back for the records in the queue.
+// Watermarks ascend, so the first record has the least item.hold.
 func (o *applier) Advance(w record.Watermark, _ *record.Batch) (verb.Progress, error) {
 	o.watermark = w
 	if len(o.queue.items) > 0 {
@@ -270,13 +274,15 @@ func (o *applier) Advance(w record.Watermark, _ *record.Batch) (verb.Progress, e
 // Waiting implements verb.Async.
 func (o *applier) Waiting() int { return len(o.answers) }
 
-// Full implements verb.Async.
+// Full implements verb.Async. The queue has limits of its own, because finished records stay in it
+// for as long as an earlier record waits for its call.
 func (o *applier) Full() bool {
 	return o.Waiting() >= o.capacity() || o.queue.bytes+o.resultBytes >= 2*o.lanes*service.MaxCallBytes ||
 		o.dispatcher.Full()
 }
 
-// Pending implements verb.Async. A restore repeats the calls for the answers that have not left.
+// Pending implements verb.Async. It returns all records of the queue, including those that have
+// their answers. A restore calls the function for them again.
 func (o *applier) Pending() []record.Record {
 	var own record.Batch // which is never reset
 	for _, it := range o.queue.items {

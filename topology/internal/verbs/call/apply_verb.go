@@ -64,13 +64,17 @@ type application struct {
 	in format.Shape
 	// result has the field, the arguments and the name of the function.
 	result verb.Edit
-	list   bool
+	// list is true if the field gets a list of any number of results.
+	list bool
 	// returns checks the type of a result. It is nil without the key type.
 	returns *sqleval.Repairer
-	// builtin is nil for a function of the user, and for the stand-in of a test.
+	// builtin is nil for a function of the user, and for a function that a test has registered in
+	// the place of the real one (invoke.StandIn).
 	builtin *builtin
 }
 
+// compileApply compiles the section apply. functions are the Go functions that the program has
+// registered. Over a table, the compiled operator also stores its results.
 func compileApply(c *verb.Compiler, functions []invoke.Function) verb.Compiled {
 	section := c.Args.Get("apply")
 	if c.In.Format != format.JSON && c.In.Format != format.Row {
@@ -171,7 +175,8 @@ func functionSettings(c *verb.Compiler, section verb.Arg, functions []invoke.Fun
 	return s
 }
 
-// applyRoles leaves out how an instance reaches the function.
+// applyRoles declares which keys of the section affect the results. Only those of functionKeys do.
+// The others, such as the address of the service, tell how an instance reaches the function.
 func applyRoles() verb.Roles {
 	roles := verb.Roles{"apply": verb.RoleNone}
 	for _, key := range functionKeys() {

@@ -10,7 +10,8 @@ type backlog struct {
 	pool  *pool
 }
 
-// add appends an item with a copy of r. value replaces the value of r for the service, unless it is nil.
+// add appends an item with a copy of r. The service gets value in place of the value of r, unless
+// value is nil. hold is the greatest watermark that may leave the operator while the item waits.
 func (b *backlog) add(r *record.Record, value []byte, hold int64) *item {
 	it := b.pool.take()
 	it.set(r, value)

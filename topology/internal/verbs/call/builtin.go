@@ -15,7 +15,7 @@ import (
 type builtin struct {
 	// result returns JSON, or nil for null.
 	result func(record.Watermark) []byte
-	// kind and text describe the exception to repeatable results.
+	// kind and text tell the user why a replay gives other results; see verb.Nondeterminism.
 	kind, text string
 }
 
@@ -28,7 +28,9 @@ var builtins = map[string]*builtin{
 		"The watermark that a record meets depends on batches and on the pace of the partitions."},
 }
 
-// neverCalled is the function of the idle lane that an operator with a builtin has.
+// neverCalled takes the place of the Go function in an operator with a builtin. Such an operator
+// still has a dispatcher, whose lanes get no items. Comparing settings.local with the address of
+// neverCalled identifies the operator.
 var neverCalled = invoke.Function{New: func() invoke.Func { return nil }}
 
 func randomSeed(record.Watermark) []byte {
@@ -37,9 +39,12 @@ func randomSeed(record.Watermark) []byte {
 
 func randomUUID(record.Watermark) []byte { return strconv.AppendQuote(nil, uuid.NewString()) }
 
-// firstMillis and lastMillis are the limits of a SQL timestamp.
+// firstMillis and lastMillis are the limits of a SQL timestamp, the years 1 to 9999, in
+// milliseconds since 1970.
 const firstMillis, lastMillis = -62135596800000, 253402300799999
 
+// currentWatermark returns the watermark in milliseconds, or null if there is none yet. The
+// watermark at the end of the input becomes the greatest SQL timestamp.
 func currentWatermark(w record.Watermark) []byte {
 	if w.Time < firstMillis {
 		return nil

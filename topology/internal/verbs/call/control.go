@@ -30,7 +30,8 @@ type controller interface {
 type control [][]byte
 
 // passes makes the control calls, and reports whether the function accepts more of the arguments
-// than it fails on. A call has at most size events.
+// than it fails on. A call has at most size events. beside is the real call, from which the control
+// calls take the operator's name and the time.
 func (c control) passes(ctx context.Context, client transport, beside *service.Call, size int) bool {
 	var t tally
 	for part := range slices.Chunk(c, size) {
@@ -53,6 +54,8 @@ func (c control) passes(ctx context.Context, client transport, beside *service.C
 // samples holds recent arguments of calls in which nothing has failed. Other calls do not count,
 // because a broken release may still work for a few events.
 type samples struct {
+	// ring has the last samples. count is the number of all samples so far, so the next one goes to
+	// count modulo the length of ring.
 	ring  [controlEvents][]byte
 	count int
 }
@@ -83,8 +86,12 @@ func (s *samples) add(arguments []byte) {
 	s.count++
 }
 
-// control implements controller. Only dead letters can be redriven after a wrong verdict, so the other
-// policies get no control. Until a call has succeeded, waiting arguments take the place of the samples.
+// control implements controller. A control can be wrong and blame good records. Only dead letters
+// can be sent through the job again after that, so there is no control unless on_error writes a
+// dead letter for each record of the request.
+//
+// The control consists of the samples. Until there are any, it consists of the arguments of waiting
+// records, in the hope that those are good.
 func (o *applier) control(l *lane) (c control) {
 	for i := range l.request.entries {
 		waiting := &o.queue.items[l.request.entries[i].first.record.Offset-o.released].record
@@ -100,7 +107,8 @@ func (o *applier) control(l *lane) (c control) {
 		return c
 	}
 
-	o.queueLimit = o.capacity() // the end of the run may still be unread
+	// The good records after a run of bad ones may still be in Kafka, so let the backlogs fill.
+	o.queueLimit = o.capacity()
 	for _, it := range l.guess() {
 		if len(it.value) <= maxControlBytes {
 			c = append(c, bytes.Clone(it.value))

@@ -55,14 +55,19 @@ type dispatcher struct {
 	breaker  breaker
 	// samples is nil unless the handler is a controller.
 	samples *samples
-	// queueLimit is the last result of the function queueLimit, a number of waiting items.
+	// queueLimit is the number of items that should wait at most, given the recent speed of the
+	// service; see room.go.
 	queueLimit int
 	// only, unless it is nil, is the one lane that may start a call.
 	only *lane
-	// noPartial is true if the service has announced "partial" and then omitted "handled".
+	// noPartial is true if the service has announced that it can stop within an entry ("partial"),
+	// and has then not said how many events it has handled. The announcement is ignored from then
+	// on.
 	noPartial bool
 
-	// watermark is the last one of the input. hold is the least item.hold, unless stale is true.
+	// watermark is the last watermark of the input. hold is the least item.hold of all backlogs.
+	// stale is true if items may have left since hold was computed, so that holdBack must compute
+	// it again.
 	watermark record.Watermark
 	hold      int64
 	stale     bool
@@ -72,7 +77,8 @@ type dispatcher struct {
 	flights sync.WaitGroup
 }
 
-// newDispatcher returns a dispatcher that calls the service of s.
+// newDispatcher returns a dispatcher that calls the service of s. If keyed is true, the items of
+// one key share an entry of a request. Otherwise each item has its own.
 func newDispatcher(ctx *verb.Context, s *settings, h handler, keyed bool) (*dispatcher, error) {
 	d, err := newLanes(ctx, s, h, keyed)
 	if err != nil {
@@ -123,7 +129,9 @@ func (d *dispatcher) accept(b *record.Batch, r *record.Record, earliest int64) (
 }
 
 // enqueue adds an item to the lane of its key group. Lanes take new key groups in turn, because the
-// groups of a subtask may all have the same remainder.
+// groups of a subtask may all have the same remainder. No result of the item is due before the time
+// earliest, so the item holds the watermark there. While a table upstream is loading, it holds back
+// every watermark.
 func (d *dispatcher) enqueue(r *record.Record, value []byte, earliest int64) *item {
 	if d.laneOf[r.Group] == nil {
 		d.laneOf[r.Group] = d.all[d.assigned%len(d.all)]
@@ -136,7 +144,8 @@ func (d *dispatcher) enqueue(r *record.Record, value []byte, earliest int64) *it
 	return d.laneOf[r.Group].backlog.add(r, value, earliest)
 }
 
-// holdBack returns w, or less if an item waits.
+// holdBack returns the watermark w, lowered to the least hold of the waiting items. The result also
+// says that a table is loading for as long as an item from that phase waits.
 func (d *dispatcher) holdBack(w record.Watermark) record.Watermark {
 	if d.stale {
 		d.hold, d.stale = record.EndOfTime, false
@@ -168,7 +177,8 @@ func (d *dispatcher) Full() bool {
 // capacity returns the number of items at which the backlogs are full.
 func (d *dispatcher) capacity() int { return 2 * d.lanes * d.batch }
 
-// Pending implements verb.Async.
+// Pending implements verb.Async. It omits the copies of events that wait for a retry (item.lent),
+// because the state has those events.
 func (d *dispatcher) Pending() []record.Record {
 	var own record.Batch // which is never reset
 	for _, l := range d.all {
@@ -191,7 +201,8 @@ func (d *dispatcher) Close() {
 	d.client.Close()
 }
 
-// poll finishes the flights that have landed and starts new ones.
+// poll finishes the flights that have landed and starts new ones. worked is true if the state or a
+// backlog has changed.
 func (d *dispatcher) poll() (worked bool, err error) {
 	for i, l := range d.all {
 		if l.flight != idle && l.landed.Load() {
@@ -253,6 +264,7 @@ func (d *dispatcher) launch(l *lane) error {
 	return nil
 }
 
+// takeOff starts the goroutine of a flight, which wakes the subtask when it has landed.
 func (d *dispatcher) takeOff(l *lane, kind flight) {
 	pause := l.pause
 	l.flight, l.pause = kind, 0

@@ -8,6 +8,10 @@
 // stays unchanged, until the subtask's goroutine applies the reply. A failed call therefore needs no
 // undo: the lane builds a new request from its backlog.
 //
+// An entry is the part of a request for one key: its state and its events, which are records or a
+// timer. An outcome is the part of the reply for one entry. An outage is a failure for which no event
+// is blamed, so the lane waits and repeats the call.
+//
 // The dispatcher runs the lanes. What depends on whether the operator has a key is in stateful and
 // stateless. A Fetcher runs the same dispatcher against a database, for the verb lookup.
 //

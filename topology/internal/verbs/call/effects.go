@@ -13,7 +13,8 @@ import (
 // gives, and handles the events that the service has rejected.
 
 // convert sets effects to those of an outcome, and checks the results of each event. The results of
-// one event are adjacent, and have its index in Of.
+// one event are adjacent, and have its index in Of. A result that branches does not allow gives an
+// outcomeError.
 func convert(effects *invoke.Effects, o *service.Outcome, branches managed.Branches) error {
 	*effects = invoke.Effects{State: o.State, Results: effects.Results[:0], Timers: effects.Timers[:0]}
 	for _, t := range o.Timers {

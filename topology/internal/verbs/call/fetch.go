@@ -35,7 +35,8 @@ type Enricher interface {
 	Key(r *record.Record) ([]byte, error)
 	// Known returns the answer for key if the Store need not be asked, and otherwise nil.
 	Known(key []byte, now time.Time) []byte
-	// Learn offers an answer that is not older than asked.
+	// Learn offers a fetched answer for caching. The parameter asked is a time before the fetch
+	// began.
 	Learn(key, answer []byte, asked time.Time)
 	// Emit appends the results of r to dst, with their values in b. Its error ends the attempt.
 	Emit(dst []record.Record, b *record.Batch, r *record.Record, answer []byte) ([]record.Record, error)
@@ -88,7 +89,8 @@ type fetching struct {
 	// asked is a time before the current flight began.
 	asked time.Time
 
-	// These describe the current call of Process or Poll.
+	// The remaining fields describe the current turn, which is one call of Process or Poll. memory
+	// is the batch that holds the values of the results.
 	now         time.Time
 	memory      *record.Batch
 	results     []record.Record
@@ -102,6 +104,7 @@ func (o *fetching) beginTurn(b *record.Batch) {
 	o.resultBytes, o.stopped = 0, false
 }
 
+// endTurn replaces the records of b by the results of the turn.
 func (o *fetching) endTurn(b *record.Batch) { b.Records, o.results = o.results, b.Records[:0] }
 
 // Process implements verb.Operator. A record with a known answer passes at once, unless others wait.
@@ -111,6 +114,9 @@ func (o *fetching) Process(b *record.Batch) error {
 	return o.Each.Process(b)
 }
 
+// arrive emits the results of r at once if its answer is known, no earlier record waits, and the
+// turn has room for more results. Otherwise it adds r to the backlog. keep is always false, because
+// the results are collected in o.results.
 func (o *fetching) arrive(_ *record.Batch, r *record.Record) (keep bool, err error) {
 	key, err := o.enricher.Key(r)
 	if err != nil {
@@ -152,7 +158,8 @@ func (o *fetching) Poll(b *record.Batch) (worked bool, err error) {
 }
 
 // open finishes the records with known answers at the head of the backlog. Once the request has an
-// entry, later records must not overtake it, so they keep their known answers in their entries.
+// entry, later records must not overtake it, so they keep their known answers in their entries. The
+// same holds once the results of the turn have reached maxTurnBytes.
 func (o *fetching) open(e *entry) error {
 	o.asked = o.now
 	e.state = o.enricher.Known(e.first.value, o.now)

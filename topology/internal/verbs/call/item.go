@@ -16,6 +16,7 @@ type item struct {
 	value []byte
 	// hold is the greatest watermark that may leave the operator while the item waits.
 	hold int64
+	// done is true once the item is finished. backlog.sweep then removes it.
 	done bool
 	// lent is true for the copy of an event that waits for a retry in the state.
 	lent bool

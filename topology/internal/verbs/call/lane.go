@@ -24,6 +24,7 @@ type lane struct {
 	request request
 	reply   service.Reply
 
+	// flight is what the lane's goroutine is doing. That goroutine sets err, and then landed.
 	flight flight
 	landed atomic.Bool
 	err    error
@@ -33,23 +34,27 @@ type lane struct {
 	// duration.
 	size int
 	took time.Duration
-	// doubted is true from a call that the breaker has refused until most events succeed again.
-	// Such calls may have a control, a further call with arguments that are expected to work; see
-	// control.go. cleared is true if the control has passed before and after the call.
+	// doubted is true from the time that the breaker has refused a call, because too many events
+	// failed, until a call has no more failed events than accepted ones. The calls in that period
+	// may have a control, which is a further call with arguments that are expected to work; see
+	// control.go. cleared is true if the control has passed both before and after the current call.
 	doubted, cleared bool
 	control          control
 	// guesses counts how often the lane has picked waiting items for a control; see lane.guess.
 	guesses int
 
+	// caller is the lane's place at the throttle, and limits are its own bounds on the next call.
 	caller *service.Caller
 	limits limits
 	// throttled is true if the throttle has kept items of the backlog out of the request.
 	throttled bool
-	// resampled counts the replies in a row that were discarded for a larger call.
+	// resampled counts the replies in a row that were discarded because most of their events failed
+	// and a larger call would tell more; see applyReply.
 	resampled int
-	// probed is true if a call with no keys has succeeded since the last failure.
+	// probed is true if a probe, which is a call with no keys, has succeeded since the last
+	// failure.
 	probed bool
-	// pause comes before the next probe.
+	// pause is the time to wait before the next probe. delay computes it.
 	pause time.Duration
 	delay backoff.Delay
 	// retries is true if the previous call has failed, and down is true if that counts as an outage.

@@ -4,6 +4,7 @@ package call
 
 const (
 	// maxStrikes is how often an event must fail in a call of its own before it goes to on_error.
+	// Each such failure is called a strike.
 	maxStrikes = 3
 	// outageEvents is the number of failed events in a row that count as an outage of the service.
 	outageEvents = 10
@@ -20,14 +21,16 @@ const (
 	// someBlame is for a timeout at the least load while other events time out too. The service is
 	// probably stuck, but several poison events look the same, and they must not block it for ever.
 	someBlame blame = 1
-	// fullBlame is one strike.
+	// fullBlame is for a failure that only the event explains. It is one strike, and weighs as much
+	// as four of someBlame.
 	fullBlame blame = 4
 )
 
 // limits bound the next call of a lane. They shrink after failures until the call has only the event
 // that causes them.
 type limits struct {
-	// batch is the configured limit. entries and events are the current ones.
+	// batch is the configured limit of events in a call. entries and events are the current limits
+	// of keys and of events.
 	batch, entries, events int
 	// suspects is the number of events of the last failed call that have not succeeded since.
 	suspects int
@@ -86,7 +89,9 @@ type tally struct {
 	failed, accepted int
 }
 
-// breaker keeps a broken release of the service from sending a whole topic to on_error. All lanes share it.
+// breaker keeps a broken release of the service from sending a whole topic to on_error. Once failed
+// events outnumber accepted ones by outageEvents, it refuses further failures, and the lane treats
+// them as an outage. All lanes of a dispatcher share it.
 type breaker struct {
 	// excess is the number by which failed events outnumber accepted ones, since the last call that had
 	// only accepted ones. So a release that still works for a few events is an outage too.

@@ -25,7 +25,8 @@ func (e outcomeError) Unwrap() error { return e.error }
 // maxCause limits the bytes of a handler's error in the status.
 const maxCause = 300
 
-// land finishes the flight of l.
+// land handles the result of the call or the probe that l has finished. An error other than a
+// service.Error ends the attempt. After a call, the finished items leave the backlog.
 func (d *dispatcher) land(l *lane) error {
 	kind := l.flight
 	l.flight = idle
@@ -47,6 +48,8 @@ func (d *dispatcher) land(l *lane) error {
 		return d.applyReply(l)
 	}
 	l.probed = true
+	// A successful probe ends an outage only for a lane without work. Any other lane must first get
+	// a call through.
 	if len(l.backlog.items) == 0 {
 		l.recovered()
 		d.updateStatus()
@@ -54,7 +57,9 @@ func (d *dispatcher) land(l *lane) error {
 	return nil
 }
 
-// callFailed follows a call with events that has got no valid reply.
+// callFailed handles a call with events that has got no valid reply. A failure of the kind
+// service.Failed may be caused by an event, so the lane searches for that event. Any other kind is
+// an outage.
 func (d *dispatcher) callFailed(l *lane, cause *service.Error) error {
 	entries, events := len(l.request.entries), l.request.count
 	switch {
@@ -85,8 +90,10 @@ func (d *dispatcher) outage(l *lane, cause *service.Error) error {
 	return nil
 }
 
-// narrow follows a failure that an event of the call may have caused. isolated is true if the
-// call's only event is to blame.
+// narrow follows a failure that an event of the call may have caused. The lane probes the service
+// and calls again, within the limits that the caller has lowered. isolated is true if the call's
+// only event is to blame. That event is then rejected, unless the breaker takes its failure for an
+// outage.
 func (d *dispatcher) narrow(l *lane, cause error, isolated bool) error {
 	r := &l.request
 	l.probed, l.retries = false, true
@@ -100,6 +107,7 @@ func (d *dispatcher) narrow(l *lane, cause error, isolated bool) error {
 		return d.doubt(l, cause.Error())
 	}
 	d.count(l, tally{failed: 1})
+	// The event has caused the timeouts, so the throttle may raise the load again.
 	if l.suspect {
 		d.throttle.Excuse()
 	}
@@ -181,7 +189,8 @@ func (d *dispatcher) applyReply(l *lane) error {
 	return nil
 }
 
-// succeeded follows a call whose reply is applied.
+// succeeded follows a call whose reply is applied. It collects samples for later control calls,
+// notes the speed of the service, and ends the lane's outage. t counts the events of the call.
 func (d *dispatcher) succeeded(l *lane, t tally) {
 	if l.cleared {
 		d.samples.adopt(l.control)
@@ -197,8 +206,10 @@ func (d *dispatcher) succeeded(l *lane, t tally) {
 	d.updateStatus()
 }
 
-// lacksHandled reports whether an entry with several due times has an outcome from a service that
-// does not stop at timers. That happens if the service was replaced after the last probe.
+// lacksHandled reports whether an entry with several due times has an outcome that does not say how
+// many events were handled. Such entries are only sent to a service that has announced that it
+// stops where a timer is due between two events. The service was therefore replaced after the last
+// probe, and may have passed over a timer.
 func (d *dispatcher) lacksHandled(r *request, outcomes []service.Outcome) bool {
 	for i := 0; d.ctx.Timed && i < len(outcomes); i++ {
 		e, o := &r.entries[i], &outcomes[i]

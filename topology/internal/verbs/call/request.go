@@ -49,17 +49,20 @@ func (e *entry) timeOf(i int) int64 {
 type request struct {
 	call    service.Call
 	entries []entry
-	// scanned is the number of the backlog's first items among which those of the request are.
+	// scanned is the number of items at the head of the backlog that build has looked at. The items
+	// of the request are among them.
 	scanned int
-	// size estimates the bytes of the call.
+	// size estimates the bytes of the call, and count is the number of its events.
 	size, count int
 	// finished is true if an item was done without a call.
 	finished bool
 
-	// byKey has the index of each key's entry. Its keys are views into items.
+	// byKey has the index of each key's entry. Its keys are views into items. It is nil for an
+	// operator without key, where each item is an entry of its own.
 	byKey map[string]int
 	// opened is the entry that the handler prepares. A local variable would move to the heap.
 	opened entry
+	// states, items and events are the memory of the entries and of the call.
 	states []byte
 	items  []*item
 	events []service.Event
@@ -68,8 +71,8 @@ type request struct {
 // eventOverhead is about the size of an event without its value and its headers.
 const eventOverhead = 100
 
-// build makes a request of the first items of a backlog, which may be done without a call. It
-// takes at most size events.
+// build makes a request of at most size events from the first items of a backlog. The handler may
+// finish some of the items without a call.
 //
 // An item joins the entry of its key, or opens a new one. Items of further keys are skipped once
 // the request has as many entries as the limits allow.
@@ -151,7 +154,9 @@ func (r *request) add(e *entry) bool {
 	return true
 }
 
-// extend adds it to the entry of its key if it may join. It reports false if the call is full.
+// extend adds an item to the entry e of its key. A wake-up, or a record after e.horizon, closes the
+// entry instead, because a timer may have to fire first. That item and the later ones of the key
+// wait for another call. extend reports false only if the call is full.
 func (r *request) extend(e *entry, it *item) bool {
 	if e.closed = e.closed || managed.IsWakeup(&it.record) || it.record.Due() > e.horizon; e.closed {
 		return true
@@ -163,7 +168,8 @@ func (r *request) extend(e *entry, it *item) bool {
 	return true
 }
 
-// complete fills in the entries of the call.
+// complete fills in r.call from the entries that build has chosen, and sets the items of each
+// entry.
 func (r *request) complete(events *managed.Events) {
 	for i := range r.entries {
 		e, firstEvent, firstItem := &r.entries[i], len(r.events), len(r.items)

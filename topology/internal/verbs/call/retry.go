@@ -67,7 +67,8 @@ func (o *stateful) lend(k *retry.Key, b *record.Batch, limit int) error {
 	return nil
 }
 
-// refuse applies on_error to a waiting record that has no JSON form, once it is the first of its key.
+// refuse applies on_error to a waiting record that has no JSON form. It does nothing while earlier
+// events of the key are lent. A later call of lend meets the record again, as the first of its key.
 func (o *stateful) refuse(k *retry.Key, r *record.Record, cause error) error {
 	if k.Lent > 0 {
 		return nil

@@ -15,18 +15,20 @@ const (
 	leastQueue = 32
 )
 
-// queueLimit returns the number of items that may wait for lanes, of which one has just finished a call
-// with the given events. size is the throttle's limit for a call.
+// queueLimit returns the number of items that may wait in all lanes together. It extrapolates from
+// one call, which had the given number of events and lasted for the duration took. size is the most
+// events that the throttle allows in a call.
 //
-// Each lane needs a full call in reserve, or calls would never grow. The throttle keeps a call within
-// half of the timeout, so the queue of a slow service drains within the timeout.
+// Each lane needs a full call in reserve, or calls would never grow. The throttle keeps a call
+// within half of the timeout, so the queue of a slow service drains within the timeout.
 func queueLimit(lanes, size, events int, took time.Duration) int {
 	quick := events * int(queueTime/max(took, time.Millisecond))
 	return max(leastQueue, lanes*max(2*size, quick))
 }
 
-// Room returns the number of further records that the service would finish soon. The subtask reads its
-// sources by it.
+// Room returns the number of further records that the service would finish soon. The subtask limits
+// by that number how much it reads from its sources. An operator with a builtin function makes no
+// calls, and so sets no limit.
 func (d *dispatcher) Room() int {
 	if d.local == &neverCalled {
 		return math.MaxInt32

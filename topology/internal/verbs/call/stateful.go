@@ -25,17 +25,21 @@ type stateful struct {
 	*dispatcher
 	keyed *keyed.Operator
 	store *managed.Store
-	// held is nil unless the operator has the option retry.
+	// held has the keys whose events wait in the state for a retry; see retry.go. It is nil unless
+	// the operator has the option retry.
 	held *retry.Keys
 	// stopping is true after PrepareStop.
 	stopping bool
-	// call is valid during Poll.
+	// call gives access to the timers and the output of the keyed operator. It is valid during
+	// Poll.
 	call    *keyed.Call
 	effects invoke.Effects
 	// emitted counts the results of each event of an entry.
 	emitted []uint32
 }
 
+// newStateful returns the operator of one subtask. Its keyed operator pauses while the operator is
+// full.
 func newStateful(ctx *verb.Context, s *settings, state *managed.State) (_ verb.Async, err error) {
 	o := new(stateful)
 	if o.store, err = managed.Open(ctx, state); err != nil {
@@ -53,7 +57,9 @@ func newStateful(ctx *verb.Context, s *settings, state *managed.State) (_ verb.A
 	return o, err
 }
 
-// Process implements verb.Operator. It returns the wake-ups among in-flight records to their queues.
+// Process implements verb.Operator. After a restore, b may contain the wake-ups that a checkpoint
+// has stored among the in-flight records. They become timers again, and the real records go to the
+// keyed operator.
 func (o *stateful) Process(b *record.Batch) error {
 	err := o.keyed.Later(b, func(c *keyed.Call) (err error) {
 		for i := 0; i < len(b.Records) && err == nil; i++ {
@@ -91,7 +97,8 @@ func (o *stateful) Barrier(n record.CheckpointID, b *record.Batch) (more bool, e
 	return o.keyed.Barrier(n, b)
 }
 
-// Advance implements verb.Timed.
+// Advance implements verb.Timed. It first moves the events whose retry is due to the backlogs. The
+// watermark is held back for the backlogs and for the events that still wait for a retry.
 func (o *stateful) Advance(w record.Watermark, b *record.Batch) (verb.Progress, error) {
 	o.watermark = w
 	released, err := o.release(b, o.capacity())
@@ -112,7 +119,8 @@ func (o *stateful) Full() bool { return o.dispatcher.Full() || o.held.Full() && 
 // overtake records. The sources have stopped, so only the contents of the channels can still arrive.
 func (o *stateful) PrepareStop() { o.stopping = true }
 
-// Poll implements verb.Async.
+// Poll implements verb.Async. It applies the replies and starts further calls. If an operator with
+// the option retry was full, Poll also releases events whose retry is due.
 func (o *stateful) Poll(b *record.Batch) (worked bool, err error) {
 	wasFull := o.held != nil && o.Full()
 	err = o.keyed.Later(b, func(c *keyed.Call) (err error) {
@@ -138,7 +146,8 @@ func (o *stateful) Poll(b *record.Batch) (worked bool, err error) {
 // Ahead implements step.Ahead.
 func (o *stateful) Ahead(records []record.Record) int { return o.store.Ahead(records) }
 
-// Record implements keyed.Handler.
+// Record implements keyed.Handler. It adds r to a backlog. If an earlier event of the key waits for
+// a retry, r waits behind it in the state instead.
 func (o *stateful) Record(c *keyed.Call, r *record.Record) error {
 	c.Detach(r)
 	r.Group = c.Group
@@ -148,7 +157,7 @@ func (o *stateful) Record(c *keyed.Call, r *record.Record) error {
 	return o.accept(c.Batch, r, o.earliest(c))
 }
 
-// Timer implements keyed.Handler.
+// Timer implements keyed.Handler. It queues a wake-up in the same way as Record queues a record.
 func (o *stateful) Timer(c *keyed.Call, tag []byte) error {
 	wakeup := managed.Wakeup(c, tag)
 	if k := o.held.Find(c.Key); k != nil {
@@ -167,7 +176,8 @@ func (o *stateful) earliest(c *keyed.Call) int64 {
 }
 
 // open implements handler. It adds the key's state to the entry. If a timer of the key is due
-// before the first item, the entry is for that timer instead.
+// before the first item, the entry is for that timer instead. A wake-up for which no timer is due
+// is finished without a call.
 func (o *stateful) open(e *entry) error {
 	r := &e.first.record
 	k := o.held.Find(r.Key)
@@ -208,7 +218,8 @@ func (o *stateful) apply(e *entry, outcome *service.Outcome) error {
 	return o.applyHandled(e, outcome)
 }
 
-// applyHandled finishes the events that an outcome covers, of which there is at least one.
+// applyHandled finishes the events that an outcome covers, of which there is at least one. If the
+// events were copies of ones that wait for a retry, it also removes the originals from the state.
 func (o *stateful) applyHandled(e *entry, outcome *service.Outcome) error {
 	err := convert(&o.effects, outcome, o.branches)
 	switch {
@@ -286,7 +297,8 @@ func (o *stateful) applyTimer(e *entry, outcome *service.Outcome) error {
 	return o.ctx.Reject(&cause, fmt.Errorf("timer %q: %w", e.timer, rejection(outcome.Rejections[0])))
 }
 
-// save applies the state and the timers of o.effects to the loaded key.
+// save applies the state and the timers of o.effects to the loaded key. If the store refuses them,
+// the error is an outcomeError, unless it is fatal.
 func (o *stateful) save(e *entry, event *invoke.Event) error {
 	o.store.Continue(event, e.state != nil)
 	if err := o.store.Apply(event, &o.effects); err != nil {

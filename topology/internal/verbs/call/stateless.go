@@ -50,6 +50,9 @@ func (o *stateless) Poll(b *record.Batch) (worked bool, err error) {
 
 func (*stateless) open(*entry) error { return nil }
 
+// apply implements handler. It emits the results of the entry's record, or applies on_error to it.
+// Without a key, there is no place to store a retry, a timer or state, so an outcome with one of
+// those is an error. A state of null is accepted, because it stores nothing.
 func (o *stateless) apply(e *entry, outcome *service.Outcome) error {
 	if outcome.Retry != nil {
 		return errNeedsRetry

@@ -49,11 +49,14 @@ func serviceKeys() []verb.Property {
 
 // settings are what the pipeline file says about one operator.
 type settings struct {
+	// operator is the operator's name, which each call carries.
 	operator     string
 	endpoint     service.Endpoint
 	batch, lanes int
-	input        managed.Input
-	branches     managed.Branches
+	// input describes the records that become events, and branches the outputs that a result may
+	// name.
+	input    managed.Input
+	branches managed.Branches
 	// local is nil unless a Go function takes the place of the service.
 	local *invoke.Function
 	// retry is nil unless the operator has that option.
@@ -72,6 +75,7 @@ func newSettings(c *verb.Compiler, section verb.Arg, e service.Endpoint) *settin
 	return s
 }
 
+// compile compiles the verb call. The operator has state and timers only if it has a key.
 func compile(c *verb.Compiler) verb.Compiled {
 	section := c.Args.Get("call")
 	compiled, state := managed.Compile(c, "call")
@@ -96,6 +100,7 @@ func (s *settings) probe(ctx context.Context) error {
 	return client.Probe(ctx, s.operator)
 }
 
+// count returns the value of a, which must be from 1 to most, or byDefault if a is not given.
 func count(c *verb.Compiler, a verb.Arg, byDefault, most int64) int {
 	if !a.Given() {
 		return int(byDefault)

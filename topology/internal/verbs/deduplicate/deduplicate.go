@@ -50,13 +50,16 @@ func Verb() verb.Verb {
 // that has passed; see passage.go. Each key has a timer that removes it. earlier.go describes the
 // table "earlier".
 type State struct {
+	// Resorter converts the sort keys of the waiting records after an edit of then_by.
 	top.Resorter
 
+	// Form is the version of the stored bytes.
 	Form int `json:"form"`
 	// Timed is true if the times are due times, and false if they are Kafka timestamps.
 	Timed bool `json:"timed"`
 }
 
+// passedTable is described at State. timeSize is the number of bytes of a stored time.
 const passedTable, timeSize = "passed", 8
 
 var errCorrupt = step.Fatal(errors.New("the stored time of a key is corrupt"))
@@ -64,7 +67,8 @@ var errCorrupt = step.Fatal(errors.New("the stored time of a key is corrupt"))
 // Waiting tells whether records wait for the watermark.
 func (s *State) Waiting() ordering.Waiting { return ordering.UnlessArrival.If(s.Timed) }
 
-// Sorting implements ordering.Sorter.
+// Sorting implements ordering.Sorter. With event time, the operator sorts its input. A record
+// passes with its own key and due time, so the results are sorted too.
 func (s *State) Sorting() (sorts, inStep bool) { return s.Timed, true }
 
 // OnlyQueuesRecords declares that no other table than the queue has input records.
@@ -94,6 +98,9 @@ func render(e verb.Entry, _ verb.GroupValues) (verb.Rendered, error) {
 	return verb.Rendered{JSON: fmt.Appendf(nil, `{"passed":%q}`, eventtime.Format(last.at))}, nil
 }
 
+// compile compiles the section deduplicate. An input with event time is sorted by due time, unless
+// the operator has order: arrival. An input without event time is judged by its Kafka timestamps,
+// and its keys expire by a watermark that is estimated from those.
 func compile(c *verb.Compiler) verb.Compiled {
 	within := compileWithin(c)
 	timed, arrival := c.In.Timed, ordering.OnArrival(c)
@@ -141,18 +148,24 @@ func compile(c *verb.Compiler) verb.Compiled {
 	}
 }
 
+// handler decides for each record whether it passes, and removes expired keys. It implements
+// keyed.Handler.
 type handler struct {
 	// arrival is true for order: arrival on a stream with event time.
 	arrival bool
-	table   verb.Table
-	ctx     *verb.Context
-	within  int64
-	timers  expiry.Timers
-	// earlier gets entries only with event time. They expire also after the input has lost it.
+	// table is passedTable.
+	table verb.Table
+	ctx   *verb.Context
+	// within is the option within in milliseconds, or forever.
+	within int64
+	timers expiry.Timers
+	// earlier has the trees of earlierTable. It gets entries only with event time. They still
+	// expire after an edit has removed the event time of the input.
 	earlier *btree.Tree
 	buf     []byte
 }
 
+// passed returns the last passage of the call's key.
 func (h *handler) passed(c *keyed.Call) (last passage, found bool, err error) {
 	value, found, err := h.table.Get(c.Group, c.Key)
 	if err != nil || !found {
@@ -171,7 +184,8 @@ func (h *handler) Ahead(records []record.Record) int {
 	return n
 }
 
-// Record implements keyed.Handler.
+// Record implements keyed.Handler. A tombstone passes and is not remembered. The first record of a
+// key passes too, and its passage is stored.
 func (h *handler) Record(c *keyed.Call, r *record.Record) error {
 	if r.Value == nil {
 		c.Pass(nil)
@@ -223,6 +237,8 @@ func (h *handler) furtherRecord(c *keyed.Call, r *record.Record, last, next pass
 	if precedes {
 		last, next = next, last
 	}
+	// The older passage is still needed if records of this key are or may be out of order, or if
+	// its Kafka timestamp can match a record that its event time cannot.
 	if precedes || h.ctx.Timed && !c.InOrder() || last.arrival.Differs() {
 		if err := h.remember(c, last); err != nil {
 			return err
@@ -236,7 +252,8 @@ func (h *handler) pass(c *keyed.Call, r *record.Record) {
 	c.Pass(r.Value)
 }
 
-// store notes the last record that has passed. found tells whether the key had one before.
+// store notes the last record that has passed. found tells whether the key had one before. A new
+// key gets the timer that removes it, and a known key keeps its timer.
 func (h *handler) store(c *keyed.Call, last passage, found bool) error {
 	h.buf = last.append(h.buf[:0])
 	if err := h.table.Put(c.Group, c.Key, h.buf); err != nil || h.within == forever {
@@ -248,7 +265,10 @@ func (h *handler) store(c *keyed.Call, last passage, found bool) error {
 	return h.timers.StartAt(c, c.FirstCheck(last.arrival, last.at, h.within)-h.within)
 }
 
-// Timer implements keyed.Handler. The key may have passed again since, or within may have changed.
+// Timer implements keyed.Handler. A timer with a tag belongs to an entry of earlierTable. One
+// without a tag removes the key from passedTable, once no duplicate can come. It is set again if
+// the key has passed again since, if an edit has raised within, or if a duplicate may still wait in
+// the operator's queue or in Kafka.
 func (h *handler) Timer(c *keyed.Call, tag []byte) error {
 	if len(tag) > 0 {
 		return h.forget(c, tag)

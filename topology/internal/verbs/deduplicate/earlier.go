@@ -17,11 +17,15 @@ const earlierTable = "earlier"
 
 // repeatsEarlier reports whether next is a duplicate of a record that has passed before the last one.
 func (h *handler) repeatsEarlier(c *keyed.Call, last, next passage) (repeats bool, err error) {
+	// The usual case needs no search: next is the key's latest record, and its Kafka timestamp is a
+	// whole period after those of all stored passages.
 	if next.at > last.at && next.kafkaTime()-cmp.Or(last.newest, last.kafkaTime()) >= h.within {
 		return false, nil
 	}
 
-	// The entries are in no order of Kafka timestamps. Without those, one entry decides.
+	// The tree is sorted by the field at, so a search by Kafka timestamp must read all entries. If
+	// neither last nor next notes a Kafka timestamp, one entry decides: the first that is less than
+	// a period before next, or later.
 	var from []byte
 	if last.arrival.Timestamp == 0 && last.newest == 0 && next.arrival.Timestamp == 0 {
 		from = record.AppendTime(nil, next.at-h.within+1)

@@ -7,6 +7,9 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// An edit can give the input an event time, take it away, or compute it differently. The methods in
+// this file let a restore continue from the stored keys then.
+
 // HasEventTime reports whether the state is that of an input with event time.
 func (s *State) HasEventTime() bool { return s.Timed }
 
@@ -17,5 +20,6 @@ func (s *State) WithEventTime(timed bool) verb.State {
 	return &other
 }
 
-// RestartTTL returns the migration after which each key has passed at the given time or later.
+// RestartTTL returns the migration that raises the stored time of each key to the given time, if it
+// is earlier. The stored times came from the previous clock, and could make keys expire at once.
 func (*State) RestartTTL(at time.Time) verb.Migration { return expiry.RaiseTimes(passedTable, at) }

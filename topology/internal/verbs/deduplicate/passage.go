@@ -20,7 +20,8 @@ type passage struct {
 	// timestamp in a stream without event time. arrival tells when it reached Kafka.
 	at      int64
 	arrival keyed.Arrival
-	// newest is the greatest Kafka timestamp of the key's other passages if that is later, and otherwise 0.
+	// newest is the greatest Kafka timestamp of the key's other passages, if that is later than the
+	// one of this passage. Otherwise it is 0.
 	newest int64
 }
 
@@ -35,6 +36,7 @@ func (p passage) append(dst []byte) []byte {
 	return dst
 }
 
+// readPassage decodes what passage.append has written.
 func readPassage(stored []byte) (passage, error) {
 	if len(stored) < timeSize {
 		return passage{}, errCorrupt
@@ -69,7 +71,9 @@ func (p passage) outlasting(earlier passage) passage {
 	return p
 }
 
-// passageOf returns the times of the call's record.
+// passageOf returns the times of the call's record. It leaves out when the record reached Kafka if
+// keys never expire, or if the plan neither shows Kafka timestamps in the results nor asks to
+// expire by both times.
 func (h *handler) passageOf(c *keyed.Call) passage {
 	if h.within == forever || !c.ShowsKafkaTime() && !h.ctx.Pace.BothTimes {
 		return passage{at: c.Time}

@@ -20,6 +20,8 @@ func Verb() verb.Verb {
 	}
 }
 
+// compile compiles the condition of a filter. An expression of the type any is accepted, because
+// its type is known only for each record. The option order is allowed only for a stream.
 func compile(c *verb.Compiler) verb.Compiled {
 	arg := c.Args.Get("filter")
 	condition := c.Expression(arg)

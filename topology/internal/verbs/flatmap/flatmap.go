@@ -36,6 +36,9 @@ func Verb() verb.Verb {
 	}
 }
 
+// compile compiles the expression of a flat_map. A list has no static type of its own, so the
+// expression must be of the type any. The results are JSON values, or rows with unnest_output:
+// rows.
 func compile(c *verb.Compiler) verb.Compiled {
 	arg := c.Args.Get("flat_map")
 	list := c.Expression(arg)
@@ -59,6 +62,8 @@ func compile(c *verb.Compiler) verb.Compiled {
 			if asRows {
 				m.EmitRows(packed.NewObjects(ctx.Output).AppendRow)
 			}
+			// Package fuse runs an UNNEST together with the steps after it, which it calls a run.
+			// Over a table, the UNNEST is a run of its own.
 			if ofTable { // over a stream, the subtask starts the run
 				return fuse.Unnest(m), nil
 			}
@@ -72,7 +77,8 @@ func compile(c *verb.Compiler) verb.Compiled {
 	return compiled
 }
 
-// elements describes results that are JSON.
+// elements describes results that are the elements of the list, as JSON. Their Origin says how they
+// are computed, so that a later edit of the pipeline can be compared with it.
 func elements(c *verb.Compiler, list verb.Expression) *verb.Output {
 	origin := &verb.Origin{From: []verb.Expression{list}, Means: "each of " + c.Meaning(list)}
 	program, _ := list.(*expression.Program)
@@ -80,7 +86,8 @@ func elements(c *verb.Compiler, list verb.Expression) *verb.Output {
 	return &verb.Output{Format: format.JSON, Origin: origin}
 }
 
-// unnestedRows describes the results of unnest_output: rows.
+// unnestedRows describes the results of unnest_output: rows, which have a typed column for each
+// name in the call of UNNEST_ROWS. It reports an error and returns nil for any other expression.
 func unnestedRows(c *verb.Compiler, list verb.Expression) *verb.Output {
 	program, _ := list.(*expression.Program)
 	sources := expression.NewScope(c.In).UnnestSources(program)

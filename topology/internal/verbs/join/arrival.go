@@ -21,7 +21,8 @@ func (s *storedRow) kafkaTime() int64 { return cmp.Or(s.arrival.Timestamp, s.sin
 
 // noteArrival notes when the record of the call reached Kafka, if the join has a TTL. h.written
 // gets its Kafka timestamp. A row that can expire also stores its arrival, for later records to
-// compare.
+// compare. A change of a table never counts as written before its due time. For a stream, a notice
+// reports a record that is so far behind that its partners may have expired.
 func (h *regularJoin) noteArrival(c *keyed.Call, side uint8) {
 	switch {
 	case !h.HasTTL():
@@ -52,6 +53,7 @@ func (h *regularJoin) meetsInKafka(other *storedRow) bool {
 	}
 
 	apart, ttl := h.written-other.kafkaTime(), h.ttlOf(other)
+	// Of two records of streams, the TTL of the one that was written first counts.
 	if apart < 0 && h.OfTable == [2]bool{} {
 		apart, ttl = -apart, h.ttlOf(&h.row)
 	}
@@ -69,6 +71,8 @@ func (h *regularJoin) hasRightRow(c *keyed.Call) (has bool, err error) {
 		if err := other.read(e, c.Key); err != nil {
 			return false, err
 		}
+		// A row whose two times agree counts for as long as it is stored. Any other row counts only
+		// while it is within the TTL by one of its times.
 		has = !other.arrival.Differs() || other.since+h.ttlOf(other) >= c.Time || h.meetsInKafka(other)
 		return !has, nil
 	})
@@ -89,9 +93,13 @@ func (h *regularJoin) changesLeftRows(c *keyed.Call) (bool, error) {
 	return h.reachesUnmatchedRow(c)
 }
 
-// reachesUnmatchedRow reports whether a left row without a match is within the TTL of h.row by Kafka
-// timestamp, and beyond that of the previous right row. In a backlog, a left row with an old event
-// time is stored before right rows that are too early to meet it.
+// reachesUnmatchedRow reports whether a left row without a match is within the TTL of h.row by
+// Kafka timestamp, and beyond that of the previous right row. In a backlog, a left row with an old
+// event time is stored before right rows that are too early to meet it.
+//
+// Only a join of two streams with a TTL has this case. Their identities begin with a time, so the
+// search covers only the left rows between the end of the previous right row's TTL and that of
+// h.row.
 func (h *regularJoin) reachesUnmatchedRow(c *keyed.Call) (reaches bool, err error) {
 	ttl, other := h.ttlOf(&h.row), &h.other
 	if ttl == 0 || h.OfTable != [2]bool{} {
@@ -128,8 +136,13 @@ func (h *regularJoin) loadBefore(c *keyed.Call, name treeName, id []byte) (found
 	return true, h.other.read(e, c.Key)
 }
 
-// datePair sets the times of a pair of two streams, and returns a time before which it is not due.
-// If no sink sees the timestamp, a pair of records behind the watermark keeps their own time in it.
+// datePair sets the times of result, the pair of the new row and the stored row other, both of
+// streams. It returns a time before which the pair is not due. That is the later of the times of
+// the rows, unless the join never sorts its records, in which case it is the time of the call.
+//
+// If sinks see Kafka timestamps in place of event times, the event time of the pair is at most the
+// later Kafka timestamp of the rows. A pair of records that were behind the watermark thus keeps
+// their own time.
 func (o *results) datePair(c *keyed.Call, result *record.Record, row, other *storedRow) (due int64) {
 	due = row.pairTime(other)
 	switch {

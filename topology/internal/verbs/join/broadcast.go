@@ -41,7 +41,8 @@ func tooLargeToBroadcast(limit uint64) error {
 		"or raise join.max_per_key in a pipeline file", limit))
 }
 
-// broadcast compiles what all joins with join.broadcast share.
+// broadcast compiles what all joins with join.broadcast share. Without join.ttl, a broadcast is a
+// lookup, and so needs a stream on the left and a table on the right.
 func (c *compiler) broadcast() {
 	j, at := c.join, c.args.Get("broadcast")
 	if c.HasKey || c.args.Get("key").Given() {
@@ -63,6 +64,9 @@ func replicaKeys() (keys [][]byte) {
 	return keys
 }
 
+// useLookupKey prepares the step for a lookup key that the optimizer has found. Normally both sides
+// compute that key, and are routed by it. With lanes, a left record is routed by its own key, so
+// only the right side computes the lookup key here.
 func (s *sideStep) useLookupKey(p *pairing.Plan) {
 	if p.KeepsOrder {
 		s.replicas = laneKeys()
@@ -82,7 +86,12 @@ func (s *sideStep) lookupKey(b *record.Batch, r *record.Record) (key joinKey, er
 }
 
 // spread sends the last result of the step to its replicas. The left records of one key, or of one
-// partition if they have no key, go to the same replica and so keep their order.
+// partition if they have no key, go to the same replica and so keep their order. A right row goes
+// to all replicas.
+//
+// There are two exceptions, in which a record goes only to the key that send has given it. One is a
+// right row whose lookup key is null, which is stored aside (rekey.go). The other is a record with
+// a lookup key in a join without lanes.
 func (s *sideStep) spread(b *record.Batch, e *envelope) {
 	out, keys := s.out[len(s.out)-1], s.replicas
 	aside := s.pairing != nil && e.nullKey && s.side == verb.Right
@@ -92,6 +101,8 @@ func (s *sideStep) spread(b *record.Batch, e *envelope) {
 	case s.side == verb.Left:
 		keys = keys[record.Hash(out.Key)%uint32(len(keys)):][:1]
 	}
+	// All copies share one envelope, so it spells out the record's own key and never uses
+	// sameKeyFlag.
 	s.buf = append(s.buf[:0], flag(e.row != nil, rowFlag)|flag(e.key != nil, ownKeyFlag)|flag(e.final, finalFlag))
 	s.buf[0] |= flag(aside, nullKeyFlag)
 	if e.key != nil {
@@ -115,11 +126,13 @@ type broadcastLookup struct {
 	file []half
 	// lane has the key and the key group of this subtask's storing lane. It is nil without lanes.
 	lane *keyed.Call
-	// The others are scratch memory.
+	// selected is the memory for the result of selectRows, and change for the argument of a scan.
 	selected keyed.Call
 	change   pairing.Change
 }
 
+// newBroadcastLookup returns the handler of one subtask. With lanes, the size of the table is not
+// limited, so its rows are not counted. The rows of a file are listed once, here.
 func newBroadcastLookup(out *output, tables map[string]verb.Table) (*broadcastLookup, error) {
 	h := &broadcastLookup{output: out, store: newRowStore(out.join, tables), recent: newRecentChanges(out)}
 	h.indexes = newIndexes(out, tables[storedTable])
@@ -149,6 +162,7 @@ func (h *broadcastLookup) Record(c *keyed.Call, r *record.Record) error {
 	if e.nullKey {
 		return h.setAside(c, e, r.Value)
 	}
+	// Each lane gets each change of the table, but a subtask stores it in only one of its lanes.
 	if h.lane != nil && !isLeft(r) && !bytes.Equal(c.Key, h.lane.Key) {
 		return nil
 	}
@@ -162,6 +176,7 @@ func (h *broadcastLookup) Record(c *keyed.Call, r *record.Record) error {
 		if err != nil {
 			return err
 		}
+		// A lookup drops a final row. With lanes, a removal is marked as final too; see lanes.go.
 		if e.final {
 			e.row = nil
 		}
@@ -172,6 +187,7 @@ func (h *broadcastLookup) Record(c *keyed.Call, r *record.Record) error {
 		h.indexes.remove(selected, &old)
 		h.indexes.add(selected, &row)
 		return h.store.save(c, &row, old.Value != nil)
+	// The record is behind the watermark, so the rows of its time may have been replaced.
 	case h.Kind == asOf && c.Time > r.Timestamp:
 		return h.late(r)
 	}
@@ -180,7 +196,7 @@ func (h *broadcastLookup) Record(c *keyed.Call, r *record.Record) error {
 
 // lookUp joins the left record r with each matching row of the broadcast table. A join that only
 // filters stops at the first match. Afterwards the record is emitted on its own if the type of the
-// join asks for that, as a left join does without a match.
+// join asks for that, as a left join does without a match. selected is the result of selectRows.
 func (h *broadcastLookup) lookUp(c, selected *keyed.Call, r *record.Record, left half) error {
 	var matches uint64
 	visit := func(right half) (more bool, err error) {
@@ -200,6 +216,8 @@ func (h *broadcastLookup) lookUp(c, selected *keyed.Call, r *record.Record, left
 	matched := func() bool { return matches > 0 }
 	current := func(f visitor) error { return h.scan(c, selected, left, f) }
 	err := h.recent.pastOf(selected.Key, r).scan(visit, matched, current)
+	// A lookup in lanes has a key, so a record without a match is reported as in a lookup by
+	// primary key. In a semi or an anti join, such a record is expected.
 	if err == nil && matches == 0 && h.pairing.KeepsOrder && !h.filters() {
 		own := *r
 		own.Key = pairing.ShownKey(selected.Key)

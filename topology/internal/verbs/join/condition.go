@@ -24,13 +24,17 @@ func (c *compiler) condition() {
 	}
 }
 
-// matches reports whether a pair has both sides, and meets join.on and the filters of pairing.Plan.
+// matches reports whether a pair has both sides, meets join.on, and passes the later filters that
+// the optimizer has moved into the join (pairing.Plan.Filters). result has the key and the
+// timestamp that expressions see.
 func (o *output) matches(result *record.Record, pair [2]half) (bool, error) {
 	meets, err := o.meetsOn(result, pair)
 	if !meets || o.pairing.Pairs == nil {
 		return meets, err
 	}
 
+	// The keys have matched even if a filter drops the pair, so the warning of watch.go does not
+	// apply.
 	o.noteMatch()
 	return o.pairing.Passes(pair[0], pair[1]), nil
 }
@@ -54,8 +58,8 @@ func (o *output) meetsOn(result *record.Record, pair [2]half) (bool, error) {
 	}
 }
 
-// matchesOrReject is matches that applies on_error to a pair for which join.on fails. That pair is
-// no match.
+// matchesOrReject reports whether a pair matches. If join.on fails, it applies on_error to the
+// pair, which is then no match.
 func (o *output) matchesOrReject(result *record.Record, pair [2]half) (bool, error) {
 	matches, cause := o.matches(result, pair)
 	if cause != nil {
@@ -64,7 +68,8 @@ func (o *output) matchesOrReject(result *record.Record, pair [2]half) (bool, err
 	return matches, nil
 }
 
-// matched is matches for a pair that has met before. An error was reported then.
+// matched reports whether a pair that has been tested before matches. If join.on fails, the pair is
+// no match. on_error does not apply again, because the first test has reported the error.
 func (o *output) matched(result *record.Record, pair [2]half) bool {
 	matches, err := o.matches(result, pair)
 	return matches && err == nil

@@ -19,8 +19,10 @@ import (
 type counts struct {
 	// waiting includes the records in logs.
 	waiting [2]uint64
-	next    uint64
-	logs    [2]logHead
+	// next is the sequence number for the key's next waiting record, which makes its entry key
+	// unique.
+	next uint64
+	logs [2]logHead
 }
 
 // inTree reports whether the tree of a side has records.

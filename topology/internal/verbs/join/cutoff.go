@@ -1,6 +1,8 @@
 package join
 
-// LastResult implements cutoff.Delayer. Only an interval join has bounds other than 0.
+// LastResult implements cutoff.Delayer. It returns the latest time of a result that a record of the
+// time t can take part in. With between: [0s, 15m], that is 15 minutes after t. For any join other
+// than an interval join, Lower and Upper are 0, and the result is t.
 func (s *State) LastResult(t int64) int64 { return t + max(s.Upper, -s.Lower) }
 
 // Span returns the greatest distance in time between a record of an interval join and a result that

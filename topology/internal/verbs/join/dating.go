@@ -35,6 +35,7 @@ func (s *State) Dating(tables [2]latestrow.Dating) latestrow.Dating {
 		})
 
 		for side, id := range ids {
+			// The identity of an absent row is null, and one that is no text is an object.
 			if sides[side] == nil || len(id) == 0 || id[0] != '"' {
 				continue
 			}

@@ -13,7 +13,8 @@ import (
 // after its deadline is late. A row of a regular join gets that timer once it cannot change: a row
 // of a stream when it arrives, and a row of a table when it becomes final.
 
-// deadline compiles the option final_at.
+// deadline compiles the option final_at. An interval join can have it, and so can a regular join by
+// key whose rows have no TTL.
 func (c *compiler) deadline() {
 	j, arg := c.join, c.Args.Get(expiry.DeadlineOption)
 	if arg.Given() && j.Kind != interval && (j.Kind != regular || j.Broadcast || j.expires()) {
@@ -27,19 +28,23 @@ func (c *compiler) deadline() {
 	}
 }
 
-// Undescribed reports whether the stored description of the join leaves an option out. In an interval
-// join, final_at only tells which new records are late, as the disorder of a source does. The releases
-// describe the same join without left_rest.
+// Undescribed reports whether the stored description of the join leaves an option out. In an
+// interval join, final_at only tells which new records are late, as the disorder of a source does.
+// left_rest is left out so that the description equals the one that earlier releases have stored
+// for the same join.
 func (s *State) Undescribed(option string) bool {
 	return option == restOption || s.Kind == interval && option == expiry.DeadlineOption
 }
 
-// reportsLate returns verb.Compiled.ReportsLate.
+// reportsLate reports whether a record can be late for the join, so that on_late applies. Under
+// final_at, only a record of a stream can be.
 func (s *State) reportsLate() bool {
 	return s.Kind == interval || s.Kind == asOf || s.bounded() || s.HasDeadline() && s.OfTable != [2]bool{true, true}
 }
 
-// setDeadline sets the timer of h.row, if it needs one. It reports false if r is late or has an error.
+// setDeadline sets the timer that removes h.row at its deadline, if the row can no longer change.
+// final is true if r is a final change. admitted is false if r is late, in which case on_late has
+// been applied, or if final_at fails for it.
 func (h *regularJoin) setDeadline(c *keyed.Call, r *record.Record, final bool) (admitted bool, err error) {
 	if h.deadline == nil || h.OfTable[r.Side] && !final {
 		return true, nil

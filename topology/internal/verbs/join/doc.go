@@ -58,6 +58,10 @@
 //	           table. Merge unites the results for the old and the new foreign key of a row.
 //	Ahead      The method that shows a handler the next records, so that it can prefetch their state.
 //
+// A row stands alone if it has a result without the other side, as an unmatched row of an outer
+// join does (results.go). A join works on arrival if it handles records as they come, without
+// waiting for the watermark. Such a join may still sort the records of a backlog (ctx.Pace.Sorts).
+//
 // A pairing.Plan has what the optimizer has derived for the join, such as an index for join.on.
 // topology/internal/compile/doc.go defines the terms of the compiler and of edits.
 package join

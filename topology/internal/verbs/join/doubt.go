@@ -47,8 +47,9 @@ func (h *regularJoin) ExpiresAt(c *keyed.Call, side uint8) (at int64, err error)
 	return at, err
 }
 
-// lastMatchAt returns a time before that of the call if the key has right rows, and all have expired. A
-// semi or an anti join without a condition asks only whether one is stored.
+// lastMatchAt returns a time before that of the call if the key has right rows, and all have
+// expired. A semi or an anti join without a condition asks only whether a right row is stored, so
+// an expired one would still count as a match.
 func (h *regularJoin) lastMatchAt(c *keyed.Call) (at int64, err error) {
 	at = record.EndOfTime
 	err = h.store.tree(c, verb.Right).Scan(nil, func(e btree.Entry) (bool, error) {
@@ -74,7 +75,9 @@ func (h *regularJoin) noteChange(c *keyed.Call, side uint8) {
 // to the side in the key of such an entry, to tell it from a final change that waits.
 const endTag = 2
 
-// endKey returns the key of that entry. A join key has only one right row.
+// endKey returns the key in deferredTable of the end of a row's calm period. The parameter row is
+// the row's own key. It is needed only for a left row of a foreign-key join, because a join key has
+// at most one row in all other cases.
 func (h *finalTables) endKey(c *keyed.Call, side uint8, row []byte) []byte {
 	h.end = append(h.end[:0], endTag+side)
 	if side == verb.Left && h.referrers != nil {
@@ -107,8 +110,10 @@ func (h *finalTables) ExpiresAt(c *keyed.Call, side uint8) (int64, error) {
 	return record.EndOfTime, err
 }
 
-// isInDoubt reports whether a right row would revise a left row that may have ended, or whether a left
-// row would find a right row that may have.
+// isInDoubt reports whether a change on the given side must wait. A right change waits if it would
+// revise a left row that may have become final. A left change waits if the right row may have
+// become final. It need not wait if another left row is sure to keep that right row in the state,
+// because a final right row stays while a left row refers to it.
 func (h *finalTables) isInDoubt(c *keyed.Call, side uint8) (bool, error) {
 	if side == verb.Right {
 		return h.hasLeftRow(c, true)

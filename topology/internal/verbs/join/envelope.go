@@ -10,6 +10,9 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// The step of each side replaces the key of a record by its join key. This file has the envelope,
+// the value in which the record's own key and its row travel on to the join.
+
 var sideNames = [2]string{"left", "right"}
 
 func isLeft(r *record.Record) bool { return r.Side == verb.Left }
@@ -26,8 +29,9 @@ type envelope struct {
 	nullKey bool
 	// nullPart is true if the join key is a list or an object with a null in it. It matches nothing.
 	nullPart bool
-	// move marks a half of a change of the foreign key; see stage.Update.Move. Only an envelope
-	// with a key can have a hash in it.
+	// move is set if an update has changed the join key of a row. It then marks both the removal
+	// from the old key and the insertion under the new one; see stage.Move. A move may carry a hash
+	// of both join keys, which is encoded only if key is not nil.
 	move stage.Move
 	// final is true if row is the current one of its table, and will never change.
 	final bool
@@ -37,12 +41,14 @@ const (
 	// ownKeyFlag marks a stored key, and sameKeyFlag one that equals the key of the record.
 	ownKeyFlag = 1 << iota
 	sameKeyFlag
+	// rowFlag is set if row is not nil. The next four flags stand for the fields of envelope.
 	rowFlag
 	nullKeyFlag
 	movedFlag
 	nullPartFlag
 	finalFlag
-	// redatedFlag marks a row or a waiting record that has its time from State.RestartTTL or Call.UsedAt.
+	// redatedFlag marks a row or a waiting record whose time was replaced because an edit has
+	// changed the clock of the input; see event_time.go.
 	redatedFlag
 )
 
@@ -122,6 +128,7 @@ func (e *envelope) read(joinKey, value []byte) error {
 	return nil
 }
 
+// wrappedRow returns the row in an encoded envelope.
 func wrappedRow(value []byte) ([]byte, error) {
 	e, err := open(&record.Record{Value: value})
 	return e.row, err

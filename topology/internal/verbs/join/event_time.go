@@ -28,7 +28,8 @@ func (s *State) WithEventTime(timed bool) verb.State {
 	return &other
 }
 
-// IgnoresClock reports whether only a TTL compares a stored time with that of a new record.
+// IgnoresClock reports whether the matches are independent of the times of the rows, apart from
+// their TTL. That holds for a regular join, so its stored rows stay usable with another clock.
 func (s *State) IgnoresClock() bool { return s.Kind == regular }
 
 // RestartTTL returns the migration after which the TTL of each row begins at the given time or later.

@@ -16,7 +16,9 @@ import (
 // HasTTL reports whether a side has a join.ttl with a duration.
 func (s *State) HasTTL() bool { return s.expires() && !s.HasDeadline() }
 
-// pace returns verb.Traits.Pace.
+// pace returns what the join needs of the order and the times of its records; see package pace. A
+// join with final_at, or one that reads the versions of a table, cannot take records of any time. A
+// regular join that only appends pairs gives the same results in any order.
 func (s *State) pace() pace.Needs {
 	if s.HasDeadline() || s.Kind == rowsAsOf {
 		return pace.Needs{}
@@ -29,7 +31,8 @@ func (s *State) pace() pace.Needs {
 	return needs
 }
 
-// ttlOf returns the TTL of a row, or 0 if it has none.
+// ttlOf returns the TTL of a row in milliseconds, or 0 if it has none. A final row of a table has
+// its FinalTTL, if the side has one. left_rest extends that for a left row.
 func (h *regularJoin) ttlOf(row *storedRow) int64 {
 	switch side := row.tree.side(); {
 	case h.FinalTTL[side] == 0, !row.isFinal():
@@ -58,7 +61,9 @@ func (h *regularJoin) markFinal(c *keyed.Call) error {
 	return h.store.save(c, &h.old, true)
 }
 
-// replaceFinal handles a new row with the key of the final row h.old, which expires first.
+// replaceFinal handles a new row with the key of the final row h.old. It first expires the old row,
+// which makes its results final and may take several calls. It then handles r again, as an
+// insertion.
 func (h *regularJoin) replaceFinal(c *keyed.Call, r *record.Record) error {
 	h.row = h.old
 	now := c.Time
@@ -75,7 +80,8 @@ func (h *regularJoin) replaceFinal(c *keyed.Call, r *record.Record) error {
 	return h.Record(c, r)
 }
 
-// setExpiry sets the timer of a row.
+// setExpiry sets the timer of a row. For a row that has not expired yet, the timer may be later
+// than the end of the TTL during a backlog; see keyed.Call.FirstCheck.
 func (h *regularJoin) setExpiry(c *keyed.Call, row *storedRow) error {
 	if row.expired {
 		return h.setTimer(c, row, row.since+h.ttlOf(row))
@@ -100,9 +106,13 @@ func (h *regularJoin) skipExpired(c *keyed.Call) (bool, error) {
 			return false, nil
 		}
 		ttl, now := h.ttlOf(other), c.Aged(c.Time)
+		// Records come in any order here. One that is ahead of the others must not expire a row
+		// that those can still meet, so the time is limited to the estimated watermark.
 		if (!h.Ordered || h.arrival) && !h.ctx.Pace.Sorts {
 			now = min(now, c.Estimate())
 		}
+		// The stored row is alive, but the new row may be too old for it. That cannot be told for a
+		// record whose time is from a clock that an edit has replaced (Carried).
 		if ttl == 0 || other.since+ttl >= now {
 			return !c.Carried() && h.expiredBefore(other, c.FormerSkew()), nil
 		}
@@ -115,7 +125,9 @@ func (h *regularJoin) skipExpired(c *keyed.Call) (bool, error) {
 			return false, err
 		}
 	}
-	if !h.filters() && h.matched(&h.cause, h.old.with(h.other.half)) { // the timer will not find h.old
+	// The old version of the call's row is about to be replaced, so the timer of h.other will not
+	// find it. Their pair must become final here.
+	if !h.filters() && h.matched(&h.cause, h.old.with(h.other.half)) {
 		h.forget(c, &h.old, &h.other)
 	}
 	return true, nil
@@ -130,6 +142,12 @@ func (h *regularJoin) expiredBefore(other *storedRow, skew int64) bool {
 }
 
 // Timer implements keyed.Handler. It removes an expired row, whose tree and identity are the tag.
+// It postpones the timer if the TTL has not ended yet, or if Kafka may still hold a partner of the
+// row.
+//
+// Three other kinds of timers come here too. An empty tag revises the results after an edit
+// (revise.go), unmatchedTag emits unmatched rows after a restore (rejoin.go), and sweepTag removes
+// the rows that left_until or right_until has ended (until.go).
 func (h *regularJoin) Timer(c *keyed.Call, tag []byte) (err error) {
 	if len(tag) == 0 {
 		return h.revise(c)
@@ -146,9 +164,12 @@ func (h *regularJoin) Timer(c *keyed.Call, tag []byte) (err error) {
 	switch ttl := h.ttlOf(&h.row); {
 	case err != nil || h.row.Value == nil:
 		return err
+	// skipExpired or an earlier call of this timer has already decided that the row leaves.
 	case h.row.expired:
+	// Under final_at, a row that can no longer change has its timer at its deadline.
 	case h.deadline != nil && (h.row.isFinal() || !h.OfTable[name.side()]):
 		c.Cursor = nil
+	// The row does not expire, as after an edit has removed the TTL.
 	case ttl == 0:
 		return nil
 	case h.row.since+ttl > c.Time:
@@ -182,6 +203,8 @@ func (h *regularJoin) expire(c *keyed.Call) (done bool, err error) {
 	return true, h.store.save(c, &h.row, true)
 }
 
+// forgetPairs declares all pairs of h.row final, beginning with the stale ones of rest.go. done is
+// false if a later call continues.
 func (h *regularJoin) forgetPairs(c *keyed.Call) (done bool, err error) {
 	if done, err := h.endStale(c, h.forget); err != nil || !done {
 		return false, err
@@ -189,6 +212,8 @@ func (h *regularJoin) forgetPairs(c *keyed.Call) (done bool, err error) {
 	return h.scan(c, h.changeFrom(half{}), h.forgetPair)
 }
 
+// forgetPair declares the pair of h.row and h.other final, if they match. It skips the pair if
+// h.other is resting and h.row has changed during that rest; see rest.go.
 func (h *regularJoin) forgetPair(c *keyed.Call) error {
 	if h.rests(&h.other) && h.OfTable[h.row.tree.side()] { // a stale result must not become final
 		if _, stale, err := h.stalePairs(c, &h.other).Get(h.row.id); err != nil || stale {

@@ -19,7 +19,8 @@ const (
 	minIndexed = 16
 	// The indexes of one join in one subtask may take between these numbers of bytes.
 	leastIndexBytes, mostIndexBytes = 1 << 20, 256 << 20
-	emptyIndexBytes                 = 160
+	// emptyIndexBytes estimates the memory of an index without rows.
+	emptyIndexBytes = 160
 	// maxCandidates is the most rows that a call reads one by one.
 	maxCandidates = 1 << 14
 )
@@ -33,13 +34,16 @@ type indexes struct {
 	// decides is true if only the first match of a left row counts. The row then leaves its index.
 	decides bool
 	// bySide has the indexes by their join keys.
-	bySide       [2]map[string]*treeIndex
+	bySide [2]map[string]*treeIndex
+	// bytes is the memory of all indexes, and limit the most that they may take.
 	bytes, limit int
 	// pause is the number of rows to scan before the next index is built. It is set when the memory runs
 	// out. All indexes are dropped at its end, which makes room for the keys that are now in use.
 	pause int
-	ids   []string
-	id    []byte
+	// ids has the identities of the candidates, which are the rows that an index offers for a
+	// change. id is scratch memory.
+	ids []string
+	id  []byte
 }
 
 type treeIndex struct {
@@ -66,7 +70,9 @@ func (x *indexes) of(c *keyed.Call, name treeName) *treeIndex {
 	return x.bySide[name][string(c.Key)]
 }
 
-// add notes a row that enters its tree. The row may be absent.
+// add notes a row that enters its tree. The row may be absent. A row that its first match has
+// decided is counted, but is no candidate. If the indexes exceed their memory, add drops the index
+// of this tree and begins a pause.
 func (x *indexes) add(c *keyed.Call, row *storedRow) {
 	index := x.of(c, row.tree)
 	if index == nil || row.Value == nil {
@@ -108,12 +114,15 @@ func (x *indexes) hide(c *keyed.Call, row *storedRow) {
 type treeScan struct {
 	tree *btree.Tree
 	name treeName
+	// from is the identity at which the pass begins, or nil for the first row.
 	from []byte
 	// change is nil if all rows are needed.
 	change *pairing.Change
 }
 
-// scan is btree.Tree.Scan, but may leave out the rows that the change does not concern.
+// scan is btree.Tree.Scan, but may leave out the rows that the change does not concern. It reads
+// the whole tree if the condition has no terms that an index can use, if all rows are needed, or if
+// the tree is that of the null key.
 func (x *indexes) scan(c *keyed.Call, s treeScan, f func(btree.Entry) (bool, error)) error {
 	if x.eval.Terms == nil || s.change == nil || s.name.isNull() {
 		return s.tree.Scan(s.from, f)

@@ -119,7 +119,9 @@ func (h *intervalJoin) Record(c *keyed.Call, r *record.Record) error {
 	return h.meet(c, r, e.own())
 }
 
-// meet emits the pairs of r, and stores r if it can have further ones.
+// meet emits the pairs of r, and stores r if it can have further ones. own is the key and the row
+// of r, from its envelope. A record that would exceed join.max_per_key is rejected before it has
+// any result. A record that has no match and need not wait is handled as unmatched at once.
 func (h *intervalJoin) meet(c *keyed.Call, r *record.Record, own half) error {
 	n, err := h.loadCounts(c.Group, c.Key)
 	if err != nil {
@@ -170,6 +172,8 @@ func (h *intervalJoin) match(
 		if err != nil || times.Event > last {
 			return false, err
 		}
+		// The first byte of an entry is waiting.matched. Skip a left record of a semi or an anti
+		// join that has had its match, and a pair of which one record came too late for the other.
 		if h.decidedByOneMatch(other) && e.Value[0] == 1 || !h.inTime(c, r, times) {
 			return true, nil
 		}
@@ -182,9 +186,12 @@ func (h *intervalJoin) match(
 			return true, err
 		}
 		matched = true
+		// Note the first match of the stored record. A record in the log needs no such mark,
+		// because it has no result when it leaves.
 		if inTree && e.Value[0] != 1 && h.tracksMatches(other) {
 			h.marked = append(h.marked, btree.Entry{Key: bytes.Clone(e.Key), Value: append([]byte{1}, e.Value[1:]...)})
 		}
+		// The stored record was behind the watermark, and is due after the pair would be.
 		if times.Due > max(c.Time, result.Timestamp) {
 			return true, h.emitDelayed(c, e.Value, result.Timestamp, pair)
 		}
@@ -260,6 +267,7 @@ func (h *intervalJoin) wait(c *keyed.Call, r *record.Record, n *counts, matched 
 		err = h.waitInLog(c, l, r, e)
 	} else if err = h.tree(c, r.Side).Put(e); err == nil {
 		setTimer := c.SetTimer
+		// The timer may emit r as unmatched, and that result must keep the origin of r.
 		if !matched && h.standsAlone(r.Side, 0) {
 			setTimer = c.SetRecordTimer
 		}
@@ -282,6 +290,7 @@ func timerTag(keyAndSide []byte, due int64) []byte {
 	return slices.Concat(record.AppendTime(nil, due), keyAndSide[timeSize:], keyAndSide[:timeSize])
 }
 
+// readTimerTag returns the entry key and the side from either form of timerTag.
 func readTimerTag(tag []byte) (key []byte, side uint8, err error) {
 	const short = entryKeySize + 1
 	switch {
@@ -293,7 +302,9 @@ func readTimerTag(tag []byte) (key []byte, side uint8, err error) {
 	return slices.Concat(tag[short:], tag[timeSize:entryKeySize]), tag[entryKeySize], nil
 }
 
-// Timer implements keyed.Handler. It removes waiting records.
+// Timer implements keyed.Handler. It removes waiting records. A tag of one byte is the side of a
+// log (log.go). Any other tag names one record in a tree, which is first handled as unmatched if it
+// has had no match.
 func (h *intervalJoin) Timer(c *keyed.Call, tag []byte) error {
 	if len(tag) == 1 && tag[0] <= verb.Right {
 		return h.trimLog(c, tag[0])
@@ -324,6 +335,8 @@ func (h *intervalJoin) Timer(c *keyed.Call, tag []byte) error {
 // expire emits the result of a waiting record that has had no match, or applies on_late to it.
 func (h *intervalJoin) expire(c *keyed.Call, side uint8, key []byte) error {
 	stored, found, err := h.tree(c, side).Get(key)
+	// A record that has had a match is either marked in its first byte, or storeMarked has removed
+	// it.
 	if err != nil || !found && h.decidedByOneMatch(side) || len(stored) > 0 && stored[0] == 1 {
 		return err
 	}

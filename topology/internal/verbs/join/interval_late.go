@@ -26,13 +26,16 @@ func (h *intervalJoin) hasClosed(c *keyed.Call, r *record.Record) bool {
 	return c.Time > r.Timestamp && c.Time > r.Timestamp+h.waitOf(r.Side)
 }
 
-// mayMissMatches reports whether a match of r may have left before r was due. An open window has
-// all its rows.
+// mayMissMatches reports whether a match of r may have left the state before r was due. That can
+// happen if r is behind the watermark. With final_at, it is ruled out: admit has checked that the
+// window of r is open, and an open window has all its rows.
 func (h *intervalJoin) mayMissMatches(r *record.Record, due int64) bool {
 	return due > r.Timestamp && h.window == nil
 }
 
-// lateOnArrival reports whether r, which has a key, is late before it looks for matches.
+// lateOnArrival reports whether r, whose join key is not null, is late before it looks for matches.
+// Either its interval has closed, or a record that it should have matched may already have been
+// emitted as unmatched.
 func (h *intervalJoin) lateOnArrival(c *keyed.Call, r *record.Record) bool {
 	return h.hasClosed(c, r) || h.mayMissMatches(r, c.Time) && h.standsAlone(1-r.Side, 0)
 }
@@ -82,6 +85,8 @@ func (h *intervalJoin) admit(c *keyed.Call, r *record.Record, e *envelope) (bool
 
 	matchable := !e.nullKey && !e.nullPart
 	switch {
+	// Upper-Lower after the time of r, the interval of the last record that could match r has
+	// closed too.
 	case h.hasClosed(c, r) && (!matchable || c.Time > r.Timestamp+h.Upper-h.Lower):
 		return false, h.late(r)
 	case !matchable:

@@ -16,6 +16,9 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// This file declares the verb, chooses the kind of a join from its inputs and options, and builds
+// the handler of that kind.
+
 // The kinds of joins. State stores these names.
 const (
 	interval   = "interval"
@@ -128,16 +131,21 @@ func Verb() verb.Verb {
 // join is a compiled join.
 type join struct {
 	State
-	sides     [2]verb.Side
-	columns   []verb.Expression
-	on        verb.Expression
-	until     [2]verb.Expression
-	rowTime   verb.Expression
+	sides [2]verb.Side
+	// columns are the expressions of join.select. The fields on, until and rowTime have those of
+	// join.on, of join.left_until and join.right_until, and of join.time, or nil for an absent key.
+	columns []verb.Expression
+	on      verb.Expression
+	until   [2]verb.Expression
+	rowTime verb.Expression
+	// maxPerKey is join.max_per_key or its default.
 	maxPerKey uint64
 	// spareBytes is the size up to which a broadcast may have more rows than maxPerKey.
 	spareBytes uint64
-	finalAt    expiry.TTL
-	// arrival is true for order: arrival, which continues from the same State.
+	// finalAt is the option final_at; see deadline.go.
+	finalAt expiry.TTL
+	// arrival is true for order: arrival. It is not a part of State, so an edit can switch the
+	// order and keep the stored rows.
 	arrival bool
 }
 
@@ -148,6 +156,8 @@ type compiler struct {
 	join *join
 }
 
+// compile checks a join, and describes it to the planner. It chooses the kind first, because the
+// other options are valid only for some kinds.
 func compile(vc *verb.Compiler) verb.Compiled {
 	args := vc.Args.Get("join")
 	j := &join{sides: vc.Sides, State: State{
@@ -175,6 +185,8 @@ func compile(vc *verb.Compiler) verb.Compiled {
 		traits.Nondeterminism.Text = "Each record is joined with the content that the job has loaded from " +
 			"the file at that moment."
 	}
+	// Rows that expire without event time, and final changes that wait, need timers even if the
+	// input has no watermark.
 	timing := verb.OnArrival
 	if j.expires() && !j.Ordered || j.FinalRows {
 		timing = verb.OnArrivalWithExpiry
@@ -219,7 +231,8 @@ func (c *compiler) kind() *verb.TwoInputs {
 	return two
 }
 
-// order compiles the option order.
+// order compiles the option order. An inner interval join may choose it, and compiler.regular has
+// read it for a regular join. All other joins refuse it.
 func (c *compiler) order() {
 	switch j := c.join; {
 	case j.Kind == regular:
@@ -234,7 +247,8 @@ func (c *compiler) order() {
 	}
 }
 
-// refuse reports each of the named keys that the join has.
+// refuse reports an error for each of the named keys that is given. what completes the message "has
+// no effect in a join of".
 func (c *compiler) refuse(what string, names ...string) {
 	for _, name := range names {
 		if a := c.args.Get(name); a.Given() {
@@ -345,7 +359,9 @@ func (c *compiler) twoTables(two *verb.TwoInputs) {
 	}
 }
 
-// output compiles select.
+// output compiles join.select, which is {left, right} by default, and {left} for a semi or an anti
+// join. If the results form a table, State gets the expressions too, because the stored results
+// depend on them.
 func (c *compiler) output() *verb.Output {
 	selected := c.args.Get("select")
 	fields := selected.Items
@@ -379,7 +395,9 @@ func (c *compiler) output() *verb.Output {
 	return out
 }
 
-// newOperator builds the keyed operator.
+// newOperator builds the keyed operator. Its handler depends on the kind of the join. In a lookup
+// in a topic, left records wait while the table is loading. A rejected record is taken out of its
+// envelope before on_error gets it.
 func (j *join) newOperator(ctx *verb.Context) (verb.Operator, error) {
 	tables := map[string]verb.Table{}
 	for _, spec := range j.ownTables() {

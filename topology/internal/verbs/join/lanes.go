@@ -55,7 +55,9 @@ func storingLane(ctx *verb.Context) *keyed.Call {
 	return nil
 }
 
-// CopyEntry emits what a stored entry of the lookup becomes if only the given lanes store the table.
+// CopyEntry emits what a stored entry of the lookup becomes if only the given lanes store the
+// table. An entry of the table in firstLane is copied to each of those lanes, and one in another
+// lane is dropped. All other entries stay as they are. groups is the number of key groups.
 func CopyEntry(e verb.Entry, lanes []string, groups int, emit func(verb.Entry) error) error {
 	if name, found, _ := treeNode(e); !found || name != verb.Right {
 		return emit(e)
@@ -80,6 +82,8 @@ func CopyEntry(e verb.Entry, lanes []string, groups int, emit func(verb.Entry) e
 // each row ends with its last change. Left records wait for a watermark, which follows the replay.
 func CopyChanges(records []record.Record, lanes []string) (all []record.Record) {
 	for _, r := range records {
+		// Only the changes of the table in firstLane are copied. A row with a null lookup key is in
+		// no lane, even if its own key happens to equal firstLane.
 		if e, err := open(&r); err != nil || isLeft(&r) || e.nullKey || string(r.Key) != firstLane {
 			all = append(all, r)
 			continue
@@ -92,14 +96,16 @@ func CopyChanges(records []record.Record, lanes []string) (all []record.Record) 
 	return all
 }
 
-// selectRows makes h.store access the rows that a row of a side can concern. The Key of the result
-// identifies those rows in h.indexes.
+// selectRows makes h.store access the stored rows that have the same lookup key as row, which is of
+// the given side. The Key of the result identifies those rows in h.indexes and h.recent. Without
+// lanes, the join key already selects the rows, and the result is c.
 func (h *broadcastLookup) selectRows(c *keyed.Call, side uint8, row half) (_ *keyed.Call, err error) {
 	if !h.pairing.KeepsOrder {
 		return c, nil
 	}
 
 	h.selected.Key, err = h.pairing.AppendKey(h.selected.Key[:0], side, row)
+	// The first byte of the name is the treeName, which rowStore.tree sets.
 	h.store.name = sized.Append(h.store.name[:1], h.selected.Key)
 	return &h.selected, err
 }

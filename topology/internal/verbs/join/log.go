@@ -61,8 +61,9 @@ func (h *intervalJoin) waitInLog(c *keyed.Call, l *logHead, r *record.Record, e 
 // consecutive records of a log; see btree.Log.
 const maxDropped = 256
 
-// trimLog handles the timer of a log. It removes a short log that has expired as a whole, and otherwise
-// at most one segment, so the next timer may be due at once.
+// trimLog handles the timer of a log. It removes a short log that has expired as a whole, and
+// otherwise at most one segment, so the next timer may be due at once. A log is short if it has at
+// most maxDropped segments.
 func (h *intervalJoin) trimLog(c *keyed.Call, side uint8) error {
 	n, err := h.loadCounts(c.Group, c.Key)
 	if err != nil {
@@ -70,6 +71,7 @@ func (h *intervalJoin) trimLog(c *keyed.Call, side uint8) error {
 	}
 	l := &n.logs[side]
 	l.wait = max(l.wait, h.waitOf(side)) // join.between may have grown
+	// The records with event times up to expired can match no further record of the key.
 	expired := c.QuietUntil() - l.wait
 	if l.records > 0 && l.newest <= expired && l.End-l.First <= maxDropped {
 		if err := h.log(c.Group, c.Key, side).Drop(&l.Extent); err != nil {
@@ -83,10 +85,12 @@ func (h *intervalJoin) trimLog(c *keyed.Call, side uint8) error {
 	switch {
 	case err != nil:
 		return err
+	// Records remain, and the first of them gets the timer.
 	case removed < l.records && len(first) == entryKeySize:
 		if err := c.SetTimer(record.ReadTime(first)+l.wait, []byte{side}); err != nil {
 			return err
 		}
+	// The log and its count disagree about whether it is empty.
 	case removed != l.records || first != nil:
 		return errCorrupt
 	}
@@ -95,7 +99,8 @@ func (h *intervalJoin) trimLog(c *keyed.Call, side uint8) error {
 	return h.storeCounts(c, n)
 }
 
-// scan is btree.Tree.Scan over the tree and the log of a side together.
+// scan passes the entries of the tree and of the log of a side to f, merged in the order of their
+// keys. It begins at the key from, and stops when f returns false.
 func (h *intervalJoin) scan(c *keyed.Call, n *counts, side uint8, from []byte,
 	f func(e btree.Entry, inTree bool) (more bool, err error)) error {
 	logged, err := h.log(c.Group, c.Key, side).From(n.logs[side].Extent, from)

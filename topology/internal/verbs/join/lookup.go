@@ -10,10 +10,13 @@ import (
 // and tables come first, so the current row is the one that is valid at the record's event time.
 type lookupJoin struct {
 	*output
-	rows   verb.Table
+	rows verb.Table
+	// recent has the last changes of the table; see recent.go. It may be nil.
 	recent *recentChanges
 }
 
+// newLookup returns the handler of a lookup that reads the current rows of its table: a broadcast,
+// a lookup for the rows of a left table, or a lookup by key for a stream.
 func newLookup(out *output, tables map[string]verb.Table) (keyed.Handler, error) {
 	out.watchFile()
 	if out.Broadcast {
@@ -39,6 +42,7 @@ func (h *lookupJoin) Record(c *keyed.Call, r *record.Record) error {
 	switch {
 	case err != nil:
 		return err
+	// The right row has expired upstream, so later records must not find it.
 	case e.final:
 		return store(c, h.rows, nil)
 	case !isLeft(r):
@@ -49,6 +53,8 @@ func (h *lookupJoin) Record(c *keyed.Call, r *record.Record) error {
 	var pair [2]half
 	pair[verb.Left].Key, pair[verb.Left].Value = e.key, e.row
 	result := r
+	// A null join key finds no row. The key of r then served only for routing, and the result has
+	// none.
 	if e.nullKey {
 		keyless := *r
 		keyless.Key, result = nil, &keyless

@@ -23,7 +23,9 @@ type output struct {
 	project step.Project
 	// condition is nil without join.on.
 	condition *expression.Program
-	pairing   *pairing.Evaluator
+	// pairing evaluates what the optimizer has derived for the join, such as filters and a lookup
+	// key.
+	pairing *pairing.Evaluator
 	// result and halves are the records that select sees.
 	result record.Record
 	halves [2]record.Record
@@ -66,8 +68,9 @@ func (o *output) row(c *keyed.Call, result *record.Record, pair [2]half) ([]byte
 	return o.result.Value, nil
 }
 
-// rowOrReject is row for a record that has many results, or whose state change must stay. If select
-// fails, it applies on_error to this pair alone and returns nil.
+// rowOrReject evaluates select for a pair. If select fails, it applies on_error to this pair alone
+// and returns nil. It serves a record that has many results, or whose change of the state must
+// stay, and which therefore cannot be rejected as a whole.
 func (o *output) rowOrReject(c *keyed.Call, result *record.Record, pair [2]half) ([]byte, error) {
 	value, cause := o.row(c, result, pair)
 	if cause == nil {
@@ -93,7 +96,11 @@ func (o *output) rejectPair(result *record.Record, pair [2]half, cause error) er
 	return step.Fatal(step.Refuse(o.ctx.Reject, &dead, cause))
 }
 
-// tableRow is rowOrReject for two tables. It returns nil if the join has no row for the pair.
+// tableRow returns the result of a left row of a table with its right row, which may be absent. It
+// returns nil if the left row is absent, if an inner join has no match, or if select has failed.
+//
+// An error is held until the checkpoint, and a further change of the same result cancels it; see
+// package failing. In a join with final rows, errors count at once.
 func (o *output) tableRow(c *keyed.Call, result *record.Record, pair [2]half) ([]byte, error) {
 	if !o.FinalRows { // a new row can have the key of a final one, whose error must stay
 		id := failing.ID{Key: c.Key, Row: pair[verb.Left].Key}
@@ -112,7 +119,8 @@ func (o *output) tableRow(c *keyed.Call, result *record.Record, pair [2]half) ([
 	return o.rowOrReject(c, result, pair)
 }
 
-// endTableRow marks a result that lacks its row because of an error which waits for the checkpoint.
+// endTableRow ends the work on a result for package failing. If an error is being held, it marks
+// the result as a deletion that this error has caused.
 func (o *output) endTableRow(result *record.Record) {
 	if o.ctx.Failing.HasHeld() {
 		deletion.MarkFailed(result)

@@ -46,10 +46,12 @@ type past struct {
 
 // moment is the time at which a record was written.
 type moment struct {
+	// written is the record's Kafka timestamp.
 	written int64
 	// horizon is the greatest timestamp of a change that can be undone.
 	horizon int64
-	dated   bool
+	// dated is true if that timestamp is credible enough to undo an update.
+	dated bool
 }
 
 // precedesUpdate reports whether ch was certainly written after the record.
@@ -57,7 +59,8 @@ func (at moment) precedesUpdate(ch *recentChange) bool {
 	return at.dated && ch.dated && ch.written-at.written > updateMargin
 }
 
-// pastOf returns the past of a lookup key for r.
+// pastOf returns the rows of a lookup key that have changed since r was written, with the versions
+// that r should find. It is empty if there is nothing to undo.
 func (m *recentChanges) pastOf(lookupKey []byte, r *record.Record) past {
 	changes, written := m.of(lookupKey), r.KafkaTime()
 	first := sort.Search(len(changes), func(i int) bool { return changes[i].greatest >= written })
@@ -76,6 +79,7 @@ func (m *recentChanges) pastOf(lookupKey []byte, r *record.Record) past {
 // are that certainly follow the record.
 func undo(changes []*recentChange, at moment) past {
 	place := placeInTie(changes, at.written)
+	// follows reports whether the change i counts as written after the record, and can be undone.
 	follows := func(i int) bool {
 		written := changes[i].written
 		return written <= at.horizon && (written > at.written || written == at.written && i >= place)
@@ -111,20 +115,26 @@ func (p *past) goBefore(ch *recentChange, at moment) {
 	}
 	row.then = ch.row.Value
 
+	// The record finds the deleted version if the deletion is the row's last change. It also does
+	// if the deletion has a later timestamp than the record, and the row is gone or has certainly
+	// returned only after the record. The version before an update needs credible timestamps.
 	undoesDeletion := ch.deletes && (isLast || ch.written > at.written && row.deleted)
 	if ch.row.Value != nil && (undoesDeletion || at.precedesUpdate(ch)) {
 		row.Value = ch.row.Value
 	}
+	// A change without an old row is an insertion.
 	row.deleted = row.deleted || ch.row.Value == nil && at.precedesUpdate(ch)
 }
 
 // visitor takes a row, and reports whether it wants more.
 type visitor = func(half) (more bool, err error)
 
-// scan passes the rows that the record finds to f. current passes the rows that the table has now.
+// scan passes the rows that the record finds to f: first the former versions, and then the current
+// rows that have none. current passes the rows that the table has now.
 //
-// matched reports whether f has found a match. A record that matches a former row must not match its
-// replacement too, so it then sees no later change at all.
+// matched reports whether f has found a match. A record that matches a former row must not match
+// its replacement too. The scan is then strict: it shows each row as it was by the timestamps, and
+// omits the rows that were inserted later.
 func (p past) scan(f visitor, matched func() bool, current func(visitor) error) error {
 	if err := p.visitFormer(true, f); err != nil {
 		return err
@@ -139,6 +149,7 @@ func (p past) scan(f visitor, matched func() bool, current func(visitor) error) 
 	return current(func(now half) (more bool, err error) {
 		switch row := p.byKey[string(now.Key)]; {
 		case row == nil:
+		// A former version stands for this row, or the row did not exist yet.
 		case row.Value != nil, strict && row.then == nil:
 			return true, nil
 		case strict:

@@ -27,16 +27,19 @@ const (
 
 // recentChange is a change of a row. It has the old row, which has no Value before an insertion.
 type recentChange struct {
+	// lookupKey is the key by which records find the row. It is the join key, except in a lookup
+	// with lanes.
 	lookupKey string
 	row       half
 	deletes   bool
-	// dated is true if its timestamp may show that it follows a record.
+	// dated is true if the Kafka timestamp is credible enough to show that the change was written
+	// after a record; see past.go.
 	dated bool
 	// forgotten is true once the change has left its keyChanges.
 	forgotten bool
 	// written is the Kafka timestamp. greatest is the greatest one of the lookup key up to this change.
 	written, greatest int64
-	// seen is the time of recentChanges.clock.
+	// seen is when the change reached the lookup, by recentChanges.clock.
 	seen time.Duration
 }
 
@@ -59,6 +62,8 @@ type keyChanges struct {
 
 // recentChanges has the last changes of a table in one subtask. A nil value remembers nothing.
 type recentChanges struct {
+	// clock measures for how long a change has been remembered. now is the wall clock, with which
+	// Kafka timestamps are compared.
 	clock   func() time.Duration
 	now     func() time.Time
 	notices *notice.Counters
@@ -71,6 +76,9 @@ type recentChanges struct {
 	byKey             map[string]keyChanges
 }
 
+// newRecentChanges returns nil for a lookup that needs no such memory. An ordered join takes
+// changes and records in the order of their event times, and a file sends no changes. A context
+// without LookupClock turns the memory off, and so does a bug that a test has planted.
 func newRecentChanges(out *output) *recentChanges {
 	if out.ctx.LookupClock == nil || out.Ordered || out.File || planted.Is(planted.ForgetDeletions) {
 		return nil
@@ -81,18 +89,22 @@ func newRecentChanges(out *output) *recentChanges {
 	}
 }
 
-// wants reports whether the change of the call should be added.
+// wants reports whether the change of the call should be added. The changes that load the table are
+// not remembered.
 func (m *recentChanges) wants(c *keyed.Call) bool { return m != nil && !c.Loading() }
 
 // isDated reports whether the timestamp of a record or a change can decide about an update.
 func (m *recentChanges) isDated(r *record.Record) bool { return m.eachChange && r.Dated }
 
-// needsUpdate reports whether an update must be remembered. The changes of a lookup key must not have gaps.
+// needsUpdate reports whether the update r must be remembered. It must if its timestamp allows
+// undoing it. It also must if its lookup key has remembered changes, because undoing those relies
+// on a list without gaps.
 func (m *recentChanges) needsUpdate(lookupKey []byte, r *record.Record) bool {
 	return m.isDated(r) || len(m.of(lookupKey)) > 0
 }
 
-// add remembers that r has replaced the row old by row.
+// add remembers that r has replaced the row old by row, which is nil for a deletion. It ignores the
+// deletion of a row that did not exist, and an update that needsUpdate does not ask for.
 func (m *recentChanges) add(lookupKey []byte, old half, row []byte, r *record.Record) {
 	if row == nil && old.Value == nil || row != nil && old.Value != nil && !m.needsUpdate(lookupKey, r) {
 		return
@@ -136,8 +148,9 @@ func (m *recentChanges) expire(since time.Duration) {
 	}
 }
 
-// forgetThrough removes last and all earlier changes from their lookup key, which must not have gaps. It
-// reports the deletions that were not seen before since.
+// forgetThrough removes the change last and all earlier ones from their lookup key, whose list must
+// not have gaps. A deletion that arrived at the time since or later is forgotten too early, and is
+// counted in a notice.
 func (m *recentChanges) forgetThrough(last *recentChange, since time.Duration) {
 	changes := m.byKey[last.lookupKey]
 	for !last.forgotten {

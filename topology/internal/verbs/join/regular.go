@@ -20,6 +20,8 @@ const scanBytes = 1 << 20
 // stored last, so a call that resumes finds the same old one.
 type regularJoin struct {
 	results
+	// store has the rows, indexes speeds up the search for matches (index.go), and sweeper removes
+	// rows by left_until and right_until (until.go).
 	store   rowStore
 	indexes *indexes
 	sweeper *sweeper
@@ -36,7 +38,8 @@ type regularJoin struct {
 	written int64
 	// change describes how the current row differs from its old version. changeFrom sets it.
 	change pairing.Change
-	// rewound is true during a scan whose cursor has rewoundFlag.
+	// rewound is true during the scan of a record that starts again because an edit has changed the
+	// join's filter; see rewoundFlag.
 	rewound bool
 }
 
@@ -60,7 +63,9 @@ func (h *regularJoin) Ahead(records []record.Record) int {
 	return len(records)
 }
 
-// Record implements keyed.Handler.
+// Record implements keyed.Handler. It loads the old version of the record's row, and replaces it by
+// the new one, or marks it as final. A row with null in its join key matches nothing, so it is
+// stored only if it has a result without a match.
 func (h *regularJoin) Record(c *keyed.Call, r *record.Record) error {
 	e, err := h.open(r)
 	if err != nil {
@@ -94,7 +99,9 @@ func (h *regularJoin) Record(c *keyed.Call, r *record.Record) error {
 	return h.replace(c, r)
 }
 
-// replace puts h.row in the place of h.old.
+// replace puts h.row in the place of h.old. If h.old is resting, the row continues, and its stale
+// pairs are deleted first (rest.go). Any other final row ends before the new one begins. A change
+// of an expired row is ignored, as is the deletion of a row that is not stored.
 func (h *regularJoin) replace(c *keyed.Call, r *record.Record) error {
 	switch {
 	case h.rests(&h.old):
@@ -151,6 +158,8 @@ func (h *regularJoin) loadVersions(c *keyed.Call, r *record.Record, name treeNam
 	h.row = h.old
 	h.row.half, h.row.wrapped, h.row.since = e.own(), r.Value, max(c.Time, r.Timestamp)
 	switch {
+	// The record has its time from a clock that an edit has replaced, so its TTL begins by the wall
+	// clock.
 	case c.Carried():
 		h.row.wrapped, h.row.since = markRedated(r.Value), c.UsedAt(c.Time)
 	case h.row.isRedated() && !h.Ordered: // its due time is that of the former clock
@@ -158,6 +167,7 @@ func (h *regularJoin) loadVersions(c *keyed.Call, r *record.Record, name treeNam
 	case h.ctx.Pace.Sorts && c.Time > record.Initial: // a record from the future counts at c.Time
 		h.row.since = c.Time
 	}
+	// Timers follow an estimated watermark here, and an old record must still stay for a whole TTL.
 	if !h.Ordered {
 		h.row.since = max(h.row.since, c.Estimate())
 	}
@@ -169,7 +179,13 @@ func (h *regularJoin) loadVersions(c *keyed.Call, r *record.Record, name treeNam
 	return err
 }
 
-// meetAll revises the results and the counts of the other side. done is false if a later call continues.
+// meetAll revises the results and the counts of the other side. done is false if a later call
+// continues.
+//
+// Normally the row meets each row of the other side. A semi or an anti join has shortcuts. Of two
+// streams, a left row may stop at its first match in the index. Without a condition, a left row only
+// asks whether the key has a right row, and a right row visits the left rows only if it changes
+// that answer.
 func (h *regularJoin) meetAll(c *keyed.Call) (done bool, err error) {
 	switch {
 	case h.row.tree.isNull():
@@ -229,6 +245,9 @@ func (h *regularJoin) meetFirst(c *keyed.Call) error {
 
 // scan calls visit with each row of the other side in h.other, or at least with those that a change
 // concerns. Its cursor is the count of h.row so far (uvarint) and the next identity.
+//
+// A call stops after scanBytes, or once its results are large. done is false then, and a later call
+// continues at the cursor. The rows that visit has changed are stored at the end of each call.
 func (h *regularJoin) scan(
 	c *keyed.Call, change *pairing.Change, visit func(*keyed.Call) error,
 ) (done bool, err error) {
@@ -271,7 +290,8 @@ func (h *regularJoin) scan(
 // is deleted or added, and both rows get a new count of matches. In an outer join, that can add or
 // delete the unmatched result of h.other.
 func (h *regularJoin) meet(c *keyed.Call) error {
-	// The right side may be behind.
+	// The results of a resting left row must not change, so the pair is only noted as stale. The
+	// right side may be behind, however, and a change from before the rest began still applies.
 	if h.rests(&h.other) && !c.Carried() && c.Time > h.other.since+h.FinalTTL[verb.Left] {
 		return h.noteStale(c)
 	}
@@ -286,6 +306,7 @@ func (h *regularJoin) meet(c *keyed.Call) error {
 	is, err := h.matchesOrReject(&h.cause, h.row.with(h.other.half))
 	h.ctx.Failing.End()
 	switch {
+	// The pair may have been emitted under the previous filter.
 	case h.rewound && !was && !is:
 		h.deletePair(c, &h.row, &h.other)
 		return err
@@ -317,7 +338,8 @@ func (h *regularJoin) saveOther() {
 	h.recounted = append(h.recounted, btree.Entry{Key: bytes.Clone(h.other.id), Value: h.other.append(nil)})
 }
 
-// recount sets the count of h.other, and revises the result that it has alone.
+// recount sets the number of matches of h.other, if a result depends on it. It then emits or
+// deletes the result that the row has alone, if the new number changes that.
 func (h *regularJoin) recount(c *keyed.Call, matches uint64) error {
 	other, side := &h.other, h.other.tree.side()
 	if !h.counts(side) || other.matches == matches {

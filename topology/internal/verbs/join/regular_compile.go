@@ -43,8 +43,12 @@ func (c *compiler) regular(two *verb.TwoInputs) {
 	two.FinalAfter = j.finalAfter()
 }
 
-// outlastChanges extends the TTL of a table to the time in which its rows can change. The join could
-// not take back the results of a row that has expired, so a changed row would count twice.
+// outlastChanges extends the TTL of a table to the time in which its rows can change. The join
+// could not take back the results of a row that has expired, so a changed row would count twice.
+//
+// A TTL that already covers that time stays. If the rows can change at any time until a final
+// change ends them, the TTL applies only to final rows (State.FinalTTL). In the other cases the TTL
+// is raised or removed, with a warning.
 func (j *join) outlastChanges() (warnings []string) {
 	for side, name := range sideNames {
 		ttl, final := j.TTL[side], j.sides[side].FinalAfter
@@ -102,7 +106,9 @@ func (c *compiler) ttl(a verb.Arg) int64 {
 	return d.Milliseconds()
 }
 
-// checkType reports a join.type that the kind of the join lacks.
+// checkType reports a join.type that the kind of the join lacks. A broadcast cannot emit unmatched
+// right rows. The types right, semi and anti need a regular join or an interval join, or for the
+// last two a broadcast.
 func (c *compiler) checkType() {
 	switch j, a := c.join, c.args.Get("type"); {
 	case j.Broadcast && j.keepsUnmatched(verb.Right):
@@ -115,7 +121,7 @@ func (c *compiler) checkType() {
 }
 
 // compareTTL describes a change of join.ttl. A stored row keeps its timer, or stays without one.
-// option is the word for join.ttl.
+// option is the name that the messages use for join.ttl.
 func (s *State) compareTTL(was *State, option string) (c verb.Comparison) {
 	if was.Forgets() && !s.Forgets() { // only the TTL tells a later change that the table is incomplete
 		c.Refusal = "it has no TTL any more, but its table lacks the rows that have expired; " +

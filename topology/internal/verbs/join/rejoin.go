@@ -18,8 +18,9 @@ import (
 // unmatchedTag is the first byte in the tag of such a timer. The second is a treeName.
 const unmatchedTag = 7
 
-// RejoinedSide returns the side of the stream. ok is true if its rows in stored and the current rows
-// of the table determine the state.
+// RejoinedSide returns the side of the stream. ok is true if both the stored join and this one keep
+// all rows of that stream, in the same form. Those rows and the current rows of the table then
+// determine the state.
 func (s *State) RejoinedSide(stored verb.State) (side int, ok bool) {
 	was, ok := stored.(*State)
 	if !ok || !s.keepsWholeStream() || !was.keepsWholeStream() {
@@ -41,6 +42,7 @@ func (s *State) keepsWholeStream() bool {
 func (s *State) streamSide() int { return slices.Index(s.OfTable[:], false) }
 
 // treeNode reports whether a stored entry is a node in a tree of rows, and whether it is the root.
+// The key of a node has the treeName and then the node's number, which is 0 for the root.
 func treeNode(e verb.Entry) (name treeName, found, root bool) {
 	_, node, _ := verb.SplitKey(e.Key)
 	if e.Table != storedTable || len(node) < 2 {
@@ -67,7 +69,9 @@ func (s *State) KeepStream(e verb.Entry) (value []byte, keep bool, err error) {
 	return value, true, err
 }
 
-// WakeUnmatched sets the timer of a stored entry, if it is the root of a tree that needs one.
+// WakeUnmatched sets the timer that emits the unmatched results of a tree. The restore calls it for
+// each stored entry. It acts only on the root, so that a tree gets one timer, and only for rows of
+// the stream that have a result without a match.
 func (s *State) WakeUnmatched(e verb.Entry, timers keyed.TimerWriter) error {
 	name, _, root := treeNode(e)
 	if !root || s.OfTable[name.side()] || !s.standsAlone(name.side(), 0) {
@@ -85,6 +89,8 @@ func (h *regularJoin) emitUnmatched(c *keyed.Call, name treeName) error {
 	return err
 }
 
+// emitIfUnmatched emits the result that h.other has alone, with the time of that row. It skips a
+// row that the scan of the table has already given a match.
 func (h *regularJoin) emitIfUnmatched(c *keyed.Call) error {
 	row := &h.other
 	if row.matches > 0 {

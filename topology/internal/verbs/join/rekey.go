@@ -19,6 +19,7 @@ func (h *broadcastLookup) setAside(c *keyed.Call, e envelope, wrapped []byte) er
 	if e.final {
 		e.row = nil
 	}
+	// Drop the lookup key that selectRows may have left in the name of the tree.
 	h.store.name = h.store.name[:1]
 	return h.store.save(c, &storedRow{half: e.own(), tree: nullTree + verb.Right, id: e.key, wrapped: wrapped}, false)
 }

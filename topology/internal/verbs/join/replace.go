@@ -29,8 +29,10 @@ func (h *regularJoin) partOfPair(c *keyed.Call, deleted bool) change.Part {
 	return change.NoPart
 }
 
-// mayPrecedeUnmatched reports whether the new pair may have no later date than h.other had alone.
-// If the event time is hidden, those dates are Kafka timestamps.
+// mayPrecedeUnmatched reports whether the new pair may have no later date than the unmatched result
+// of h.other. A later step that keeps the latest row of a key (dating.go) could then prefer that
+// result, while its deletion is still on its way. If results show Kafka timestamps in place of
+// event times, the dates are Kafka timestamps. The identity of a stream's row begins with its date.
 func (h *regularJoin) mayPrecedeUnmatched(c *keyed.Call) bool {
 	switch {
 	case c.Time <= h.other.since:

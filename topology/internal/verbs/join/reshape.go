@@ -43,6 +43,7 @@ func (s *State) Reshape(inputs []*keyed.Reshaping) verb.Migration {
 		if len(e.Value) == 0 {
 			return nil, errCorrupt
 		}
+		// The record follows one byte for waiting.matched.
 		return envelopes.Stored(e.Value, 1)
 	}
 	stored := func(e btree.Entry) ([]byte, error) {
@@ -68,6 +69,7 @@ func (s *State) Reshape(inputs []*keyed.Reshaping) verb.Migration {
 				return reshapePair(inputs, e.Value, 0)
 			})
 		case lookupsTable:
+			// The rows of a rowLookup follow its time and one byte for final.
 			return reshapePair(inputs, e.Value, timeSize+1)
 		case waitingTable:
 			return btree.RewriteEntries(e.Value, waiter)

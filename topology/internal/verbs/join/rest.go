@@ -46,8 +46,11 @@ func (c *compiler) rest() {
 	}
 }
 
+// mayRest reports whether row is one that rests when it becomes final. Rows with a null join key
+// never do.
 func (h *regularJoin) mayRest(row *storedRow) bool { return h.Rest > 0 && row.tree == verb.Left }
 
+// rests reports whether row is resting now.
 func (h *regularJoin) rests(row *storedRow) bool {
 	return h.mayRest(row) && row.isFinal() && !row.expired
 }
@@ -100,7 +103,9 @@ func (h *regularJoin) endStale(
 	return next == nil, tree.DeleteRange(nil, next)
 }
 
-// restEnd returns the end of the rest of a left row that becomes final at the given time.
+// restEnd returns the end of the rest of a left row that becomes final at the given time. The rest
+// begins no earlier than the time stored under endKey, which is the end of the row's calm period
+// (doubt.go) or its last revision (admitRevision). restEnd deletes that entry.
 func (h *finalTables) restEnd(c *keyed.Call, row []byte, at int64) (int64, error) {
 	key := h.endKey(c, verb.Left, row)
 	earliest, _, err := h.deferred.Get(c.Group, key)

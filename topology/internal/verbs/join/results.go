@@ -37,7 +37,8 @@ type results struct {
 	*output
 	// cause is the record of the call, with the key that expressions see.
 	cause record.Record
-	// part is the mark of the next results.
+	// part tells whether the next results belong to the replacement of one result by another; see
+	// replace.go.
 	part change.Part
 	buf  []byte
 }
@@ -52,14 +53,18 @@ func resultID(c *keyed.Call, row, other *storedRow) failing.ID {
 	return failing.ID{Key: c.Key, Row: ids[verb.Left], Other: ids[verb.Right]}
 }
 
-// beginResult calls failing.Rows.Begin if a later change can take the result back.
+// beginResult declares that the next error concerns the result of row and other, if the results
+// form a table. Package failing then holds the error until the checkpoint, because a later change
+// may take the result back. The caller must call Failing.End.
 func (o *results) beginResult(c *keyed.Call, row, other *storedRow) {
 	if o.makesTable() {
 		o.ctx.Failing.Begin(c.Group, resultID(c, row, other))
 	}
 }
 
-// emitPair emits the result of two rows that match.
+// emitPair emits the result of two rows that match. In a table, the result has a key of its own,
+// and becomes a tombstone if select fails. In a stream, it has the join key, or in a broadcast the
+// key of the left record.
 func (o *results) emitPair(c *keyed.Call, row, other *storedRow) error {
 	o.noteMatch()
 	if o.filters() {
@@ -96,6 +101,7 @@ func (o *results) deletePair(c *keyed.Call, row, other *storedRow) {
 }
 
 // emitAlone emits the result that a row has without the other side, or deletes the one that it had.
+// had is true if the row had such a result before this change.
 func (o *results) emitAlone(c *keyed.Call, row *storedRow, had bool) (err error) {
 	if had {
 		o.ctx.Failing.Retract(&o.cause, resultID(c, row, nil))

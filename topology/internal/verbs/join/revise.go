@@ -36,6 +36,8 @@ func (s *State) RewindRecords() verb.Migration {
 }
 
 // WakeToRevise sets the timer of a revision, if a stored entry shows that its key may have pairs.
+// That entry is the right row in a foreign-key join, and the root of the left tree in a regular
+// join.
 func (*State) WakeToRevise(e verb.Entry, timers keyed.TimerWriter) error {
 	if e.Table == rightTable {
 		return timers.SetFirst(e.Key)
@@ -47,7 +49,9 @@ func (*State) WakeToRevise(e verb.Entry, timers keyed.TimerWriter) error {
 	return timers.SetFirst(key)
 }
 
-// beginRevision returns the cause of the revised results. They have the times of the rows of a backfill.
+// beginRevision returns the record that counts as the cause of the revised results. Like the rows
+// of a recomputation, they are due at the beginning of time, and have the wall clock as their
+// timestamp.
 func (o *output) beginRevision(c *keyed.Call) record.Record {
 	c.SetDue(record.Initial)
 	if o.ctx.Timed {
@@ -87,6 +91,7 @@ func (h *regularJoin) revise(c *keyed.Call) error {
 
 		left = h.row.id
 		if right == nil {
+			// This left row is finished. A zero byte gives the least identity after it.
 			left = append(left, 0)
 		}
 		if c.Full() {
@@ -129,6 +134,7 @@ func (h *regularJoin) reviseRow(c *keyed.Call, from []byte) (next []byte, err er
 		}
 		return true, h.emitRevised(c, &h.other, matches)
 	})
+	// After the last right row, the count is complete, and tells whether the row is unmatched.
 	if err == nil && next == nil && h.counts(verb.Left) {
 		err = h.emitRevised(c, nil, h.row.matches == 0)
 	}
@@ -138,8 +144,9 @@ func (h *regularJoin) reviseRow(c *keyed.Call, from []byte) (next []byte, err er
 	return next, h.store.save(c, &h.row, true)
 }
 
-// emitRevised emits the result of h.row with a right row or with nil, or its tombstone. An expired row
-// gets no result, because that may be final already.
+// emitRevised emits the result of h.row with the row right, or its unmatched result if right is
+// nil. It emits a tombstone instead if exists is false. An expired row gets no result, because that
+// may be final already.
 func (h *regularJoin) emitRevised(c *keyed.Call, right *storedRow, exists bool) (err error) {
 	pair, expired := h.row.with(half{}), h.row.expired
 	if right != nil {

@@ -29,6 +29,8 @@ func (o *output) sendUpdate(c *keyed.Call, r *record.Record, e *envelope, right 
 		}
 	}
 	if !e.nullKey {
+		// The owner identifies the join key, in the form of stage.AppendOwner. That of a null key
+		// is empty.
 		u.Owner = append([]byte{1}, c.Key...)
 	}
 
@@ -79,6 +81,7 @@ const rowIsDue, versionExpires = 0, 1
 // rowLookup is the entry of a left row in lookupsTable. It is stored as the time, a byte for final,
 // and a change from waiting to found.
 type rowLookup struct {
+	// time is the row's value of join.time.
 	time int64
 	// found is the version that the row has found, or nil. The row keeps it beyond join.history.
 	found []byte
@@ -227,7 +230,9 @@ func (h *versionLookup) lookUp(c *keyed.Call, r *record.Record, e *envelope, tim
 	return h.sendUpdate(c, r, e, half{Key: c.Key, Value: found}, updateFor(e))
 }
 
-// Timer implements keyed.Handler.
+// Timer implements keyed.Handler. It removes old versions, or repeats the lookup of a left row
+// whose join.time has come. If that row has become final meanwhile, its result then becomes final
+// too.
 func (h *versionLookup) Timer(c *keyed.Call, tag []byte) error {
 	if len(tag) == 0 {
 		return errCorrupt
@@ -238,6 +243,7 @@ func (h *versionLookup) Timer(c *keyed.Call, tag []byte) error {
 
 	key, cause := tag[1:], c.Blank()
 	l, err := h.load(c, key)
+	// The timer is outdated if the row has since been deleted or has got another time.
 	if err != nil || l.waiting == nil || l.time != c.Time {
 		return step.Fatal(err)
 	}

@@ -11,7 +11,9 @@ import (
 // looksUpRows reports whether the join is a lookup whose left side is a table.
 func (s *State) looksUpRows() bool { return s.Kind == rowsLatest || s.Kind == rowsAsOf }
 
-// rowLookup turns a compiled lookup into one for the rows of a table, if its left side is one.
+// rowLookup changes the kind of a lookup whose left side is a table, and not a stream. Its results
+// then go back to the keys of the left rows; see row_lookup.go. Only such a lookup with at: as_of
+// may have join.time and join.history.
 func (c *compiler) rowLookup(two *verb.TwoInputs) {
 	j := c.join
 	ofTable := j.sides[verb.Left].Shape.Table

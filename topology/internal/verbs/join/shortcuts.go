@@ -23,13 +23,15 @@ func (s *State) TakesIndex() bool {
 	return (s.Kind == regular || s.Broadcast) && !s.File && s.Until == [2]string{}
 }
 
-// TakesKey reports whether the join can use pairing.Plan.Key.
+// TakesKey reports whether the join can replace its broadcast by a lookup key that the optimizer
+// has found in the condition (pairing.Plan.Key).
 func (s *State) TakesKey() bool { return s.Kind == latest && s.Broadcast && !s.File }
 
 // LooksUpOneRow reports whether a record meets only the current row of its join key.
 func (s *State) LooksUpOneRow() bool { return s.Kind == latest && !s.Broadcast }
 
-// TakesFilter reports whether a left join can use pairing.Plan.Filters, together with its terms.
+// TakesFilter reports whether the join is a left join into which the optimizer can move a later
+// filter (pairing.Plan.Filters), together with an index for it.
 func (s *State) TakesFilter() bool {
 	return s.Type == leftJoin && (s.Kind == foreignKey || s.Kind == regular && s.OfTable[verb.Right])
 }

@@ -23,23 +23,28 @@ type sideStep struct {
 	*step.Each
 	ctx  *verb.Context
 	side uint8
-	// merged is true if the results of the join pass the stage Merge.
+	// merged is true if the results of the join pass the stage Merge, which unites the results for
+	// the old and the new join key of a left row.
 	merged bool
 	// key is nil if records keep their key.
 	key *expression.Program
-	// prefix begins the origins of the results. It is nil if the records keep their origins.
+	// prefix begins the origins of the results, which order the records with the same due time. It
+	// has a byte that puts tables before streams, and the name of the input. It is nil if the
+	// records keep their origins.
 	prefix []byte
 	// replicas has the join keys of a broadcast, and is nil otherwise.
 	replicas [][]byte
 	// pairing is set if the step computes the key of a lookup.
 	pairing *pairing.Evaluator
-	out     []record.Record
+	// out collects the results of the current batch.
+	out []record.Record
 	// row is a change with one of its rows as the value.
 	row record.Record
 	buf []byte
 }
 
-// newSide implements verb.TwoInputs.NewSide.
+// newSide implements verb.TwoInputs.NewSide. input is the name of the source or operator that the
+// step reads. A side that merges several inputs has a step for each.
 func (j *join) newSide(ctx *verb.Context, side int, input string) (verb.Operator, error) {
 	s := &sideStep{ctx: ctx, side: uint8(side), key: ctx.Program(j.sides[side].Key)}
 	s.merged = j.Kind == foreignKey || j.looksUpRows()
@@ -83,6 +88,7 @@ func (*sideStep) Advance(w record.Watermark, _ *record.Batch) (verb.Progress, er
 	return verb.Progress{Watermark: w}, nil
 }
 
+// streamRecord sends a record of a stream to its join key. It drops a tombstone.
 func (s *sideStep) streamRecord(b *record.Batch, r *record.Record) error {
 	if r.Value == nil {
 		return nil
@@ -94,8 +100,11 @@ func (s *sideStep) streamRecord(b *record.Batch, r *record.Record) error {
 	return err
 }
 
-// tableChange sends the new row to its join key, and removes the old row if that had another one. A
-// row whose key fails counts as absent. The error counts only if the row stays.
+// tableChange sends the new row of a change to its join key, and removes the old row if that had
+// another one. A final change goes to the join key of its row.
+//
+// A row whose key fails counts as absent. Its error is held until the checkpoint, and is cancelled
+// if the row changes before then; see package failing.
 func (s *sideStep) tableChange(b *record.Batch, r *record.Record) error {
 	before, after, err := change.Rows(r.Value)
 	if err != nil {
@@ -113,7 +122,9 @@ func (s *sideStep) tableChange(b *record.Batch, r *record.Record) error {
 		return nil
 	}
 
-	// If the old key fails, a guard that has since been removed may have given the row a null key.
+	// The old row is removed even if its key fails, and then under the null key. It may be stored
+	// there: a guard, which turns an error into null, may have applied when the row came, and been
+	// removed by an edit since.
 	oldKey, _, _ := s.rowKey(b, r, before)
 	was := before != nil
 	s.ctx.Failing.Retract(r, failing.ID{Key: r.Key, Row: before})
@@ -135,7 +146,8 @@ func (s *sideStep) tableChange(b *record.Batch, r *record.Record) error {
 	return err
 }
 
-// moveBetween returns envelope.move for an update of a row.
+// moveBetween returns envelope.move for an update of a row. It is 0 if the join key stays the same.
+// Only the stage Merge needs a hash of the two keys.
 func (s *sideStep) moveBetween(from, to joinKey) stage.Move {
 	switch {
 	case change.Same(from.text, to.text) && from.nullPart == to.nullPart:
@@ -146,7 +158,9 @@ func (s *sideStep) moveBetween(from, to joinKey) stage.Move {
 	return stage.AnyMove
 }
 
-// removal returns the envelope by which a row leaves its join key.
+// removal returns the envelope by which a row leaves its join key. It normally has no row. A lane
+// needs the old row to compute its lookup key, so there the envelope keeps the row and is marked as
+// final; see lanes.go.
 func (s *sideStep) removal(row []byte, move stage.Move) *envelope {
 	e := &envelope{move: move}
 	if s.pairing != nil && s.pairing.KeepsOrder {
@@ -175,6 +189,9 @@ func (s *sideStep) rowKey(b *record.Batch, r *record.Record, value []byte) (key 
 	return key, err == nil, err
 }
 
+// keyOf returns the join key of r: the optimizer's lookup key if there is one, or else the value of
+// the side's key expression, or else the record's own key. A string is used as it is, and any other
+// value as JSON.
 func (s *sideStep) keyOf(b *record.Batch, r *record.Record) (joinKey, error) {
 	if s.pairing != nil {
 		return s.lookupKey(b, r)

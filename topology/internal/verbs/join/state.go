@@ -45,7 +45,8 @@ const (
 	lookupsTable = "lookups"
 )
 
-// The values of State.Form.
+// The values of State.Form. An interval join has intervalForm, which adds the logs of log.go. All
+// other joins have firstForm.
 const firstForm, intervalForm = 1, 2
 
 var errCorrupt = step.Fatal(errors.New("a record in the state of a join is corrupt"))
@@ -53,7 +54,8 @@ var errCorrupt = step.Fatal(errors.New("a record in the state of a join is corru
 // State describes the state of a join. The queue of package keyed holds records with envelopes.
 type State struct {
 	// Form is the version of the stored bytes.
-	Form int    `json:"form"`
+	Form int `json:"form"`
+	// Kind is one of the kinds in join.go, and Type is join.type.
 	Kind string `json:"kind"`
 	Type string `json:"type"`
 	// Ordered is true if records are processed in the order of their due times.
@@ -85,6 +87,7 @@ type State struct {
 	FinalRows bool `json:"final_rows,omitempty"`
 	// Rest is left_rest in milliseconds.
 	Rest int64 `json:"left_rest,omitempty"`
+	// DeadlineState describes the option final_at of a regular join.
 	expiry.DeadlineState
 	// Until has join.left_until and join.right_until. Release 23b9540 refuses this member.
 	Until [2]string `json:"until,omitzero"`
@@ -102,6 +105,7 @@ func (s *State) makesTable() bool {
 	return s.Kind == primaryKey || s.Kind == foreignKey || s.looksUpRows()
 }
 
+// expires reports whether a TTL or final_at removes stored rows.
 func (s *State) expires() bool {
 	return s.TTL != [2]int64{} || s.FinalTTL != [2]int64{} || s.HasDeadline()
 }
@@ -131,8 +135,10 @@ func (s *State) keepsUnmatched(side uint8) bool {
 // Waiting tells whether records wait for the watermark or for a match.
 func (s *State) Waiting() ordering.Waiting { return ordering.Always.If(s.Ordered) }
 
-// Sorting implements ordering.Sorter. An interval join is not in step: after a change from
-// order: arrival, a record can match a stored one with a later time.
+// Sorting implements ordering.Sorter. sorts is true if the join sorts its input. inStep is true if
+// each result has the key and the due time of its input record, so that the results are sorted too.
+// An interval join is not in step: after a change from order: arrival, a record can match a stored
+// one with a later time.
 func (s *State) Sorting() (sorts, inStep bool) {
 	return s.Ordered, s.Kind == asOf && !s.Broadcast || s.Kind == primaryKey
 }
@@ -144,6 +150,8 @@ func (s *State) Tables() []verb.TableSpec {
 		keyed.Input{Values: s.Values[verb.Right], Row: wrappedRow}))
 }
 
+// ownTables returns the tables that this kind of join needs, apart from the queue of package keyed.
+// A lookup by key stores only the right rows.
 func (s *State) ownTables() []verb.TableSpec {
 	right := []verb.TableSpec{{Name: rightTable, Render: s.renderRow(verb.Right)}}
 	if s.FinalRows {
@@ -219,6 +227,7 @@ func (s *State) compareArguments(was *State, terms scriptnames.Terms) (c verb.Co
 		c.Refusal = refusal
 	case s.Preload && !was.Preload:
 		c.Refusal = "join.preload is new, and applies only to the first start of the table's source"
+	// A lookup for a stream stores no results, so its type may change.
 	case was.Type != s.Type && s.Kind != latest && s.Kind != asOf:
 		c.Refusal = fmt.Sprintf("%s was %s and is now %s", terms.Option("join.type"), was.Type, s.Type)
 	case was.Select != s.Select && !s.keepsResults(was):
@@ -237,7 +246,8 @@ func (s *State) compareArguments(was *State, terms scriptnames.Terms) (c verb.Co
 	return c
 }
 
-// selection returns Select for a message. A script only copies fields, so their columns tell all.
+// selection returns Select for a message. The joins of a SQL script only copy fields, so each entry
+// is replaced by the name of its column in the script, if it has one.
 func (s *State) selection(terms scriptnames.Terms) string {
 	entries := strings.Split(s.Select, ", ")
 	for i, entry := range entries {
@@ -253,8 +263,10 @@ func outdatedRows(option, was, is string) string {
 	return fmt.Sprintf("%s was {%s} and is now {%s}, and the stored rows of its table would not change", option, was, is)
 }
 
-// keepsResults reports whether the stored results continue with another join.select, which may add,
-// remove and reorder fields. A join that can be computed again gets exact rows that way instead.
+// keepsResults reports whether a regular join can keep its stored results after an edit of
+// join.select. The edit may add, remove and reorder fields, but not change the expression of one.
+// The result is false for a join that can be computed again from its tables, because that gives
+// exact rows.
 func (s *State) keepsResults(was *State) bool {
 	for name, before := range was.Fields {
 		if now, ok := s.Fields[name]; ok && now != before {
@@ -317,6 +329,7 @@ func renderTree(appendEntry func([]byte, btree.Entry) ([]byte, error)) renderFun
 	}
 }
 
+// appendWaiting appends a waiting record of an interval join as JSON, for display.
 func (s *State) appendWaiting(dst []byte, e btree.Entry) ([]byte, error) {
 	w, err := readWaiting(e.Value, nil, nil)
 	if err != nil {
@@ -330,6 +343,8 @@ func (s *State) appendWaiting(dst []byte, e btree.Entry) ([]byte, error) {
 	return append(dst, '}'), err
 }
 
+// appendReferrer appends a left row of a foreign-key join as JSON, for display. A join that is a
+// part of a star (tables_star.go) has only the key of the row.
 func (s *State) appendReferrer(dst []byte, e btree.Entry) ([]byte, error) {
 	dst, err := keyed.Values{Format: format.String.String()}.AppendJSON(append(dst, `{"key":`...), present(e.Key))
 	if err != nil {
@@ -361,5 +376,6 @@ func (s *State) Requote(replace func(string) string) {
 	}
 }
 
-// ListColumnsAs takes the list of formulas from a state with the same columns.
+// ListColumnsAs copies the text of join.select from other, a State whose results have the same
+// columns. A mere difference in that text then does not count as an edit.
 func (s *State) ListColumnsAs(other verb.State) { s.Select = other.(*State).Select }

@@ -69,6 +69,7 @@ func (s *storedRow) append(dst []byte) []byte {
 
 // read sets s to views of an entry of the given join key.
 func (s *storedRow) read(e btree.Entry, joinKey []byte) error {
+	// v gets the tree with its flags, since and matches.
 	var v [3]uint64
 	rest, ok := cutUvarints(e.Value, v[:])
 	s.arrival = keyed.Arrival{}
@@ -96,9 +97,11 @@ type rowStore struct {
 	trees *btree.Tree
 	// sizes has the number of right rows of each key and their bytes, as uvarints. Plan version 0
 	// lacks the bytes. sizes is nil without broadcast, and with lanes.
-	sizes             verb.Table
+	sizes verb.Table
+	// A broadcast is full once a key has limit right rows, and they have at least spareBytes.
 	limit, spareBytes uint64
-	loaded, buf       []byte
+	// loaded is the memory of the last result of load.
+	loaded, buf []byte
 	// name is that of the last tree: a treeName, and in a lane the lookup key with its length.
 	name []byte
 	// gap is the place in the tree that newID has found for a new row. It saves add a second
@@ -129,7 +132,8 @@ func (s *rowStore) load(c *keyed.Call, name treeName, id []byte) (storedRow, err
 	return row, err
 }
 
-// save stores a row, or deletes it if its Value is nil.
+// save stores a row, or deletes it if its Value is nil. existed tells whether the row was stored
+// before, which a broadcast needs to count its rows.
 func (s *rowStore) save(c *keyed.Call, row *storedRow, existed bool) error {
 	if exists := row.Value != nil; s.sizes != nil && row.tree == verb.Right && exists != existed {
 		if err := s.resize(c, row); err != nil {
@@ -143,8 +147,9 @@ func (s *rowStore) save(c *keyed.Call, row *storedRow, existed bool) error {
 	return s.tree(c, row.tree).Put(btree.Entry{Key: row.id, Value: s.buf})
 }
 
-// resize counts a right row that is added, or removed if its Value is nil. The bytes are an estimate:
-// a row enters with its first size, and leaves with the mean size.
+// resize counts a right row that is added, or removed if its Value is nil. The bytes are an
+// estimate: a row enters with its first size, and leaves with the mean size. It fails if a row is
+// added to a broadcast that is full.
 func (s *rowStore) resize(c *keyed.Call, row *storedRow) error {
 	stored, _, err := s.sizes.Get(c.Group, c.Key)
 	n, read := binary.Uvarint(stored)

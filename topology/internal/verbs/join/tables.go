@@ -12,6 +12,9 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// This file has the joins of two tables by primary key and by foreign key. In both, a left row has
+// at most one result, which is revised whenever that row or its right row changes.
+
 // primaryKeyJoin joins the rows of two tables that have the same key.
 type primaryKeyJoin struct {
 	*output
@@ -29,6 +32,8 @@ func (h *primaryKeyJoin) Record(c *keyed.Call, r *record.Record) error {
 	if err := store(c, h.rows[r.Side], e.row); err != nil {
 		return err
 	}
+	// With final rows, each change needs its result. The last change of the step may be a final
+	// one, which finalTables does not pass to this method.
 	if last, err := c.LastOfStep(); err != nil || !last && !h.FinalRows { // a final change may end the step
 		return err
 	}
@@ -55,9 +60,11 @@ type foreignKeyJoin struct {
 	referrers  *btree.Tree
 	indexes    *indexes
 	owner, buf []byte
-	// inTimer is true during Timer. A join that has gained event time may still have such a timer.
+	// inTimer is true during Timer. An ordered join continues a fan-out by a cursor, but may still
+	// have a timer for one from before an edit gave it event time.
 	inTimer bool
-	// admits, if set, tells whether a right change of the time at may revise the result of a left row.
+	// admits, if set, reports whether a right change with the given time may revise the result of
+	// the left row with the given key. It serves left_rest; see rest.go.
 	admits func(c *keyed.Call, row []byte, at int64) (bool, error)
 }
 
@@ -75,7 +82,8 @@ func referrer(key, row []byte) *storedRow {
 	return &storedRow{half: half{Key: key, Value: row}, tree: verb.Left, id: key}
 }
 
-// setReferrer stores a left row, or deletes it for nil.
+// setReferrer stores a left row, or deletes it for nil, and keeps the index of its tree up to date.
+// A join in a star, which has ctx.Answer, stores only the key; see tables_star.go.
 func (h *foreignKeyJoin) setReferrer(c *keyed.Call, key, row []byte) error {
 	tree := h.referrers.SelectKey(c.Group, c.Key, nil)
 	if h.indexes.of(c, verb.Left) != nil {
@@ -109,6 +117,7 @@ func (h *foreignKeyJoin) Record(c *keyed.Call, r *record.Record) error {
 		return h.fanOut(c, r, nil, c.Cursor)
 	}
 
+	// With an index, the old and the new right row select the left rows whose results can change.
 	var change *pairing.Change
 	if h.pairing.Terms != nil {
 		old, err := load(c, h.right)
@@ -151,6 +160,7 @@ func fanOutTag(r *record.Record, next []byte) []byte {
 	return append(record.AppendTime(tag, int64(r.Written)), next...)
 }
 
+// readFanOutTag decodes a result of fanOutTag. cause has the times of the change, and no source.
 func readFanOutTag(tag []byte) (cause record.Record, next []byte) {
 	cause = record.Record{Timestamp: record.ReadTime(tag), Source: -1, Partition: -1, Offset: -1}
 	next = tag[timeSize:]
@@ -190,9 +200,12 @@ func (h *foreignKeyJoin) ownerOf(c *keyed.Call) []byte {
 	return h.owner
 }
 
-// fanOut joins the current right row with the left rows from the primary key from on. It leaves the
-// rest to a later call once the results of this one are large. That call has no change, and so visits
-// all rows. A call with a change therefore finishes a short list of candidates itself.
+// fanOut joins the current right row with the left rows whose primary keys are at least from. If
+// change is not nil, an index may limit that to the rows which the change concerns.
+//
+// Once the results are large, the rest is left to a later call: by a cursor in an ordered join, and
+// otherwise by a timer. That call has no change, and so visits all remaining rows. A call with a
+// change therefore finishes a short list of candidates itself.
 func (h *foreignKeyJoin) fanOut(c *keyed.Call, r *record.Record, change *pairing.Change, from []byte) error {
 	next, err := h.sendPart(c, r, change, from)
 	switch {

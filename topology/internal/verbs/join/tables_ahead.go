@@ -16,7 +16,8 @@ func (h *primaryKeyJoin) Ahead(records []record.Record) int {
 	return n
 }
 
-// Ahead implements step.Ahead.
+// Ahead implements step.Ahead. It prefetches the right rows. The trees of the left rows are
+// prefetched only while the state often misses the cache.
 func (h *foreignKeyJoin) Ahead(records []record.Record) int {
 	n := h.right.Warm(records, h.ctx.Group)
 	if tables.Fetching(h.right) {

@@ -32,10 +32,13 @@ type finalTables struct {
 	// right has the right rows, marks has the keys of those that are final, and deferred has the
 	// final changes that wait for the watermark.
 	right, marks, deferred verb.Table
-	// tag has the side and the key of a row.
+	// tag has the side and the key of the current row, and is the tag of its timer. key and end are
+	// scratch memory for the keys of deferred.
 	tag, key, end []byte
-	// ends tells which sides have final rows. calm has, for each side, the milliseconds after a
-	// change in which a row cannot become final; see doubt.go.
+	// ends tells for which sides the join stores the end of each row's calm period. Those are the
+	// sides with final rows, if the join sorts a backlog but takes live records on arrival. calm
+	// has, for each side, the milliseconds after a change in which a row cannot become final; see
+	// doubt.go.
 	ends [2]bool
 	calm [2]int64
 	// rest is the number of milliseconds for which a final left row stays; see rest.go.
@@ -44,6 +47,8 @@ type finalTables struct {
 	referrers *btree.Tree
 }
 
+// newFinalTables wraps the handler of a join by primary key or by foreign key. With left_rest, it
+// makes a foreign-key join ask before it revises the result of a left row.
 func newFinalTables(inner tableJoin, out *output, tables map[string]verb.Table) *finalTables {
 	h := &finalTables{
 		tableJoin: inner, right: tables[rightTable], marks: tables[finalTable], deferred: tables[deferredTable],
@@ -115,6 +120,7 @@ func (h *finalTables) postpone(c *keyed.Call, r *record.Record, e *envelope) (er
 		return nil
 	}
 
+	// The time record.Beginning is reserved for the timers of the inner join; see Timer.
 	at := max(c.Time, record.Beginning+1)
 	if h.rest > 0 && isLeft(r) {
 		if at, err = h.restEnd(c, e.key, at); err != nil {
@@ -201,6 +207,8 @@ func (h *primaryKeyJoin) isReferred(c *keyed.Call) (bool, error) {
 	return found, err
 }
 
+// announceLeft tells the stage Merge that a left row is final. A row with null in its foreign key
+// is not stored and gets no call of endLeft, so its update also ends it.
 func (h *foreignKeyJoin) announceLeft(c *keyed.Call, e *envelope) {
 	update := stage.Update{Final: true, Ends: e.nullKey || e.nullPart}
 	if !e.nullKey {

@@ -28,6 +28,7 @@ func (h *foreignKeyJoin) answer(c *keyed.Call, r *record.Record, pair [2]half, u
 	}
 	h.watchPair(&pair)
 
+	// question is the left row that asks for its right row, or nil if no left row has changed.
 	question := pair[verb.Left].Value
 	if len(question) == 0 { // the row is a stored one, so the right row has changed
 		question = nil

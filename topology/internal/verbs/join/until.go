@@ -33,7 +33,8 @@ const (
 type sweeper struct {
 	*output
 	store *rowStore
-	// programs is nil for a side whose rows stay.
+	// programs has the bound of each side, which is its left_until or right_until. It is nil for a
+	// side whose rows stay.
 	programs [2]*expression.Program
 	// recent has some of the pending sweeps by their hashes, which saves setting them again.
 	recent [][]byte
@@ -61,7 +62,8 @@ func (s *sweeper) isLate(c *keyed.Call, r *record.Record) bool {
 	return s.programs[1-r.Side] != nil && c.Time > r.Timestamp && c.Cursor == nil
 }
 
-// lastMatch returns the last event time that a row can match.
+// lastMatch returns the last event time that a row can match. A row whose bound is null can match
+// nothing. A row whose bound fails, or is no integer, is never swept.
 func (s *sweeper) lastMatch(stored *storedRow) int64 {
 	switch v, err := s.evaluate(stored); {
 	case err == nil && v.IsNull():
@@ -88,6 +90,8 @@ func (s *sweeper) add(c *keyed.Call, stored *storedRow) error {
 	return s.schedule(c, stored, max(s.lastMatch(stored), c.Time))
 }
 
+// schedule sets the sweep that covers a row, at the end of the second that contains the time last.
+// It sets none for a row that never ends, or if s.recent shows that the sweep is already set.
 func (s *sweeper) schedule(c *keyed.Call, stored *storedRow, last int64) error {
 	if last > record.MaxTime {
 		return nil
@@ -106,7 +110,8 @@ func (s *sweeper) schedule(c *keyed.Call, stored *storedRow, last int64) error {
 
 func startOfSecond(t int64) int64 { return t - (t%sweepMillis+sweepMillis)%sweepMillis }
 
-// slot sets s.sweep, and returns its place in s.recent.
+// slot sets s.sweep to the bytes that identify a sweep, and returns their place in s.recent. due is
+// the start of the second in which the rows were due, and at is the time of the timer.
 func (s *sweeper) slot(key []byte, side uint8, due, at int64) *[]byte {
 	s.sweep = append(s.sweep[:0], sweepTag+side)
 	s.sweep = record.AppendTime(s.sweep, due)
@@ -115,7 +120,8 @@ func (s *sweeper) slot(key []byte, side uint8, due, at int64) *[]byte {
 	return &s.recent[maphash.Bytes(s.seed, s.sweep)%recentSweeps]
 }
 
-// fire handles the timer of a sweep.
+// fire handles the timer of a sweep. The identity of a row begins with its time, so the rows of the
+// sweep are in one range of the tree. fire deletes those that have ended.
 func (s *sweeper) fire(c *keyed.Call, tag []byte) error {
 	side := tag[0] - sweepTag
 	if side > verb.Right || len(tag) != 1+timeSize {
@@ -176,6 +182,7 @@ func (s *sweeper) findEnded(c *keyed.Call, tree *btree.Tree, within idRange) (en
 			inRun = true
 		}
 		run := &ended[len(ended)-1]
+		// A zero byte gives the least identity after this row.
 		run.to = append(append(run.to[:0], e.Key...), 0)
 		return true, nil
 	})

@@ -29,6 +29,8 @@ func (c *compiler) until() {
 	}
 }
 
+// untilOf compiles the bound of one side. It must give an integer and read only that side, because
+// it is evaluated for a stored row without a partner.
 func (c *compiler) untilOf(side int, a verb.Arg) {
 	e, _ := c.Expression(a).(*expression.Program)
 	if e == nil {
@@ -46,7 +48,8 @@ func (c *compiler) untilOf(side int, a verb.Arg) {
 	c.join.until[side], c.join.Until[side] = e, e.Source()
 }
 
-// resultTime compiles join.event_time.
+// resultTime compiles join.event_time. With false, a regular join with order: arrival works as if
+// its inputs had no event time, and its results have none.
 func (c *compiler) resultTime(two *verb.TwoInputs) {
 	switch j, a := c.join, c.args.Get("event_time"); {
 	case a.Text != "false":

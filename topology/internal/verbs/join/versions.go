@@ -20,12 +20,14 @@ type versions struct {
 	history int64
 }
 
-// versionKey returns the key of the version that is valid from the given time.
+// versionKey returns the key of the version that is valid from the given time. The bits of the time
+// are inverted, so that later versions sort first.
 func versionKey(from int64) []byte { return record.AppendTime(nil, ^from) }
 
 func (v versions) of(c *keyed.Call) *btree.Tree { return v.tree.SelectKey(c.Group, c.Key, nil) }
 
-// add stores the row that the key has from the time of the call on. It is nil for a delete.
+// add stores the row that the key has from the time of the call on. It is nil for a delete. A timer
+// removes the replaced version once join.history has passed.
 func (v versions) add(c *keyed.Call, row []byte) error {
 	key := versionKey(c.Time)
 	if err := v.of(c).Put(btree.Entry{Key: key, Value: change.Append(nil, nil, row)}); err != nil || v.history == 0 {
@@ -63,6 +65,7 @@ func (v versions) expire(c *keyed.Call, key []byte) error {
 	if err != nil {
 		return err
 	}
+	// The version itself stays, so the removal begins one millisecond earlier.
 	if row != nil {
 		from--
 	}

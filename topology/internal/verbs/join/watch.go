@@ -25,6 +25,7 @@ func (o *output) openInto(e *envelope, r *record.Record) error {
 	if r.Side > verb.Right {
 		return errCorrupt
 	}
+	// A deletion and a final change bring no new row, and so are not counted.
 	if err := e.read(r.Key, r.Value); o.hasMatched || err != nil || e.row == nil || e.final {
 		return err
 	}
@@ -62,7 +63,8 @@ func (o *output) noteMatch() {
 }
 
 // tracksMatches reports whether an interval join knows which waiting records of a side have had a
-// match. That costs a write for each matched record, which a running job spends only for results.
+// match. That costs a write for each matched record. The join therefore does it only if a result
+// depends on it, or if complete counts are asked for, as in weir dev.
 func (o *output) tracksMatches(side uint8) bool {
 	return o.counts(side) || o.ctx.Notices.Exhaustive()
 }
@@ -77,6 +79,7 @@ func (o *output) countUnmatched(r *record.Record) {
 	if o.keepsUnmatched(r.Side) {
 		cause = notice.UnmatchedKept
 	}
+	// An interval join that does not track matches cannot count its unmatched records completely.
 	if (o.Kind != interval || o.tracksMatches(r.Side)) && o.ctx.Notices.Count(cause) {
 		text := "the " + sideNames[r.Side] + " key " + quoteKey(r.Key, r.Key == nil)
 		o.ctx.Notices.Keep(cause, notice.Example{Source: r.Source, Partition: r.Partition, Offset: r.Offset, Text: text})

@@ -30,6 +30,9 @@ func Verb() verb.Verb {
 	}
 }
 
+// compile compiles last_row. Several rows of the input may get the same new key. The operator,
+// which is in package latest, stores them all as candidates and emits the latest. When that row
+// leaves, the next one takes its place.
 func compile(c *verb.Compiler) verb.Compiled {
 	if !c.In.Table {
 		c.Errorf(c.Args.Get(Name), `needs a table; for the last record of each key of a stream, `+
@@ -37,6 +40,8 @@ func compile(c *verb.Compiler) verb.Compiled {
 	}
 
 	return verb.Compiled{
+		// The description says "true" also for unique, so that an edit between the two does not
+		// change it.
 		Does:         args.Describe(Name, verb.Arg{Items: []verb.Arg{{Name: Name, Text: "true"}}}),
 		State:        &State{Form: 1, Timed: c.In.Timed, Input: keyed.ValuesOf(&c.In)},
 		PassesValues: true, Tables: verb.Changes, MakesTable: true, MakesFinal: c.In.Final,
@@ -57,8 +62,11 @@ func compile(c *verb.Compiler) verb.Compiled {
 
 // State describes the state. Package latest has the layout of the table "rows".
 type State struct {
-	Form  int          `json:"form"`
-	Timed bool         `json:"timed,omitempty"`
+	// Form is the version of the stored bytes.
+	Form int `json:"form"`
+	// Timed is true if the input has event time.
+	Timed bool `json:"timed,omitempty"`
+	// Input describes the encoding of the stored rows.
 	Input keyed.Values `json:"input"`
 }
 
@@ -76,7 +84,8 @@ func (s *State) Waiting() ordering.Waiting { return ordering.Always.If(s.Timed) 
 // Recomputable reports whether the current rows of the table determine the state.
 func (*State) Recomputable() bool { return true }
 
-// CompareArgument accepts that the key is declared to be unique, or no longer is.
+// CompareArgument allows an edit between last_row: true and last_row: unique. It reports false for
+// the path of any other argument, which it does not judge.
 func (*State) CompareArgument(path, _, _ string, _ scriptnames.Terms) (verb.Comparison, bool) {
 	return verb.Comparison{}, path == Name
 }
@@ -87,6 +96,8 @@ func (*State) CarryFinal(in *keyed.Reshaping, stored []byte) (converted, result 
 	return converted, converted, err
 }
 
+// render shows the rows in an entry of the state as {"candidates":[...]}. It shows nothing for an
+// entry without rows.
 func (s *State) render(e verb.Entry, _ verb.GroupValues) (verb.Rendered, error) {
 	rows, err := latest.Stored(e)
 	if err != nil || rows == nil {

@@ -14,7 +14,8 @@ const entryOverhead = 160
 type cacheLimits struct {
 	rows, bytes int64
 	ttl, idle   time.Duration
-	missing     bool
+	// missing is true if keys without rows are cached too.
+	missing bool
 }
 
 // cache holds answers by key, and evicts the least recently used. Its times count from any fixed
@@ -23,10 +24,13 @@ type cache struct {
 	limits      cacheLimits
 	entries     map[string]*cacheEntry
 	rows, bytes int64
-	// ring links the entries. ring.older is the one that was used last.
+	// ring is the sentinel of a circular list of the entries. ring.older is the entry that was used
+	// last, and ring.newer the one to evict next.
 	ring cacheEntry
 }
 
+// cacheEntry is the answer for one key; see store.go for its encoding. The field asked is the time
+// of its query, and used that of its last use.
 type cacheEntry struct {
 	answer       []byte
 	asked, used  time.Duration
@@ -87,6 +91,7 @@ func (c *cache) put(key, answer []byte, asked time.Duration) {
 	}
 }
 
+// link inserts e as the most recently used entry.
 func (c *cache) link(e *cacheEntry) {
 	e.older, e.newer = c.ring.older, &c.ring
 	e.older.newer, e.newer.older = e, e
@@ -99,6 +104,7 @@ func (c *cache) remove(e *cacheEntry) {
 	c.bytes -= e.size()
 }
 
+// countRows returns the number of rows in an answer that starts with hasRows.
 func countRows(answer []byte) (n int64) {
 	for rest := answer[1:]; len(rest) > 0; n++ {
 		_, rest = cutPart(rest)

@@ -37,7 +37,7 @@ const (
 // lookup is one compiled operator.
 type lookup struct {
 	table dblookup.Options
-	// by has an expression for each of table.Key.
+	// by has an expression for each of table.Key, and keep one for each field of lookup.keep.
 	by, keep []verb.Expression
 	// found describes a row of the table. result has the kept fields, and then the same columns.
 	found  row.Schema
@@ -59,6 +59,7 @@ type compiler struct {
 	section verb.Arg
 }
 
+// compile compiles a lookup in a database, or in the rows of lookup.stand_in if those are given.
 func compile(vc *verb.Compiler) verb.Compiled {
 	c := newCompiler(vc)
 	out := c.output()
@@ -77,6 +78,8 @@ func compile(vc *verb.Compiler) verb.Compiled {
 	return compiled
 }
 
+// newCompiler reads the keys that describe the table, its key and the cache. output reads the keys
+// that describe the results.
 func newCompiler(vc *verb.Compiler) *compiler {
 	section := vc.Args.Get(Name)
 	c := &compiler{Compiler: vc, section: section, lookup: &lookup{
@@ -96,6 +99,8 @@ func newCompiler(vc *verb.Compiler) *compiler {
 	return c
 }
 
+// compiled returns the compiled operator, which gets its answers from rows. Over a table, it also
+// stores its results.
 func (c *compiler) compiled(out *verb.Output, rows *store) verb.Compiled {
 	limits := call.FetchLimits{Batch: defaultBatch, Fetches: dblookup.Connections, Timeout: c.table.Timeout}
 	if batch := c.section.Get("batch"); batch.Given() {
@@ -128,7 +133,8 @@ func (c *compiler) compiled(out *verb.Output, rows *store) verb.Compiled {
 	return compiled
 }
 
-// describe omits the keys in which the instances of one job may differ.
+// describe returns the description of the operator. It omits the keys in which the instances of one
+// job may differ. Of the section mysql, it keeps local_times, which changes the results.
 func (c *compiler) describe() string {
 	shared := slices.DeleteFunc(slices.Clone(c.section.Items), func(a verb.Arg) bool {
 		return slices.Contains(localKeys, a.Name)
@@ -147,6 +153,8 @@ func (c *compiler) readDatabase() {
 	}
 }
 
+// readColumns compiles lookup.columns and lookup.unpadded. A column with an invalid type is still
+// added, so that its uses cause no further errors about an unknown name.
 func (c *compiler) readColumns() {
 	for _, a := range c.section.Get("columns").Items {
 		t, err := parseColumnType(a.Text)
@@ -167,6 +175,8 @@ func (c *compiler) readColumns() {
 	}
 }
 
+// parseColumnType accepts the types that a pipeline file can declare for a field, and also time and
+// bytes.
 func parseColumnType(text string) (*schema.Type, error) {
 	if text == "time" || text == "bytes" {
 		return schemas.ParseType(text)
@@ -192,6 +202,8 @@ func (c *compiler) readKey() {
 	}
 }
 
+// readCache compiles lookup.cache. Without that section, the limits stay zero and nothing is
+// cached.
 func (c *compiler) readCache(section verb.Arg) {
 	if !section.Given() {
 		return
@@ -219,7 +231,12 @@ func (c *compiler) readCache(section verb.Arg) {
 	}
 }
 
-// output compiles the results and their condition. Checkpoints store the wording of the origins.
+// output compiles the results and their conditions. A result has the fields of lookup.keep, and
+// then the columns of the table. With lookup.into, the output has only one field, the list of the
+// results.
+//
+// The origin of each field says how it is computed, so that a later edit can be compared with it.
+// Checkpoints store the wording of the origins, so it must not change.
 func (c *compiler) output() *verb.Output {
 	var columns []verb.Column
 	add := func(column verb.Column) {

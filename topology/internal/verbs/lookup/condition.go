@@ -58,6 +58,8 @@ func (c *compiler) readConditions() {
 	}
 
 	prefilter := c.section.Get("prefilter")
+	// A prefilter lets the database leave out rows that a later filter would drop. In a left join,
+	// that could turn a match into a result with nulls, which the filter may pass.
 	if prefilter.Given() && (c.outer || c.overTable) {
 		c.Errorf(prefilter, "needs an inner lookup for a stream; use lookup.on")
 	}
@@ -68,7 +70,8 @@ func (c *compiler) readConditions() {
 
 // offerRepeated offers a condition that a later filter checks again.
 func (c *compiler) offerRepeated(e *expr.Expr) {
-	// The database would compare without such a cast.
+	// A cast to DOUBLE may round, and translate drops a cast that widens. The database would then
+	// compare other values than the later filter.
 	rounds := func(part *expr.Expr) bool { return part.Op == expr.Cast && part.Type.Kind == types.Double }
 	if e.Contains(rounds) {
 		return
@@ -92,6 +95,8 @@ func (c *compiler) conjuncts(given verb.Arg) (parts []*expression.Program) {
 	case whole.Type() != row.Bool && whole.Type() != row.Any:
 		c.Errorf(given, "the expression is of type %s, expected a condition", whole.Type())
 		return nil
+	// Only SQL can be split. A condition with guards, which excuse its errors for some records,
+	// stays whole too, because its parts would lose them.
 	case whole.SQL() == nil, whole.Unguarded() != whole:
 		return []*expression.Program{whole}
 	}
@@ -114,6 +119,7 @@ func (c *compiler) compileSQL(e *expr.Expr) (*expression.Program, error) {
 // database's conditions, or notOffered if Weir must check e itself.
 func (c *compiler) offer(e *expr.Expr) int {
 	hasDatabase := !c.section.Get("stand_in").Given()
+	// A condition that reads no column of the table cannot tell its rows apart.
 	if !hasDatabase || !e.Contains(c.isColumn) || len(c.table.Conditions) == dblookup.MaxConditions {
 		return notOffered
 	}
@@ -139,7 +145,8 @@ func (c *compiler) isColumn(e *expr.Expr) bool {
 	return e.Op == expr.Field && c.result.Fields.Index(e.Name) >= len(c.keep)
 }
 
-// translate returns nil if the database cannot compute e.
+// translate returns e in the form for the database, or nil if the database cannot compute it. It
+// adds to c.arguments each part of e that depends only on the record.
 func (c *compiler) translate(e *expr.Expr) *dblookup.Expr {
 	switch {
 	case e.Type.IsNested(), e.Type.IsInterval(), e.ComparesTextWithNumber():
@@ -156,6 +163,7 @@ func (c *compiler) translate(e *expr.Expr) *dblookup.Expr {
 	return nil
 }
 
+// translateColumn returns nil if e reads the column as another type than lookup.columns declares.
 func (c *compiler) translateColumn(e *expr.Expr) *dblookup.Expr {
 	declared := c.table.Columns[c.result.Fields.Index(e.Name)-len(c.keep)]
 	if declared.Type.Kind != kinds[e.Type.Kind] {
@@ -164,6 +172,8 @@ func (c *compiler) translateColumn(e *expr.Expr) *dblookup.Expr {
 	return &dblookup.Expr{Op: dblookup.Column, Name: declared.Name, Kind: declared.Type.Kind}
 }
 
+// translateCall translates a call of a function or an operator. It returns nil if one of the
+// operands cannot be translated.
 func (c *compiler) translateCall(e *expr.Expr) *dblookup.Expr {
 	operands := e.Args
 	if e.Calls("LIKE", "ILIKE") && len(operands) == 2 {
@@ -207,6 +217,7 @@ func (c *compiler) translateValue(e *expr.Expr) *dblookup.Expr {
 
 // An encoded argument starts with one of these bytes. A part follows hasValue.
 const (
+	// isNull is the whole argument.
 	isNull byte = iota
 	hasValue
 )

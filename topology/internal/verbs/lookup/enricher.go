@@ -38,11 +38,14 @@ var (
 // enricher implements call.Enricher.
 type enricher struct {
 	*lookup
-	ctx            *verb.Context
+	ctx *verb.Context
+	// keyParts and kept are the programs of lookup.by and lookup.keep.
 	keyParts, kept []*expression.Program
-	onFrame        *expression.Frame
-	toJSON         *format.Encoder
-	answers        *cache
+	// onFrame is the frame of the conditions, which read a result and not the input record.
+	onFrame *expression.Frame
+	// toJSON encodes the results for the list of lookup.into.
+	toJSON  *format.Encoder
+	answers *cache
 	// start is the origin of the cache's times.
 	start time.Time
 
@@ -69,6 +72,7 @@ func newEnricher(ctx *verb.Context, l *lookup) (e *enricher, err error) {
 	return e, err
 }
 
+// topic returns the topic of a record's source, or "" for a record that has no source.
 func (e *enricher) topic(source int32) string {
 	if source < 0 {
 		return ""
@@ -87,7 +91,8 @@ func (e *enricher) load(r *record.Record) (present bool, err error) {
 	return e.input.Value != nil, err
 }
 
-// Key implements call.Enricher. A row of a table whose key fails counts as deleted.
+// Key implements call.Enricher. If the key fails for a row of a table, Key applies on_error itself
+// and turns the change into a deletion, so that the result of the old row does not stay.
 func (e *enricher) Key(r *record.Record) ([]byte, error) {
 	key, cause := e.keyOf(r)
 	if cause == nil || !e.overTable {
@@ -122,8 +127,9 @@ func (e *enricher) keyOf(r *record.Record) ([]byte, error) {
 	return e.key, nil
 }
 
-// appendArguments appends all arguments, or none if one fails. Weir then checks their conditions
-// itself, and reports the error if a row reaches it.
+// appendArguments appends the values of r that the database needs to check the conditions
+// (condition.go). They are computed from a result whose columns are all null. If one fails, none is
+// appended. Weir then checks their conditions itself, and reports the error if a row reaches it.
 func (e *enricher) appendArguments(key []byte, r *record.Record) []byte {
 	if len(e.arguments) == 0 || e.evaluateKept() != nil || e.combine(nil) != nil {
 		return key
@@ -153,7 +159,8 @@ func (e *enricher) Learn(key, answer []byte, asked time.Time) {
 	e.answers.put(key, answer, asked.Sub(e.start))
 }
 
-// Emit implements call.Enricher. A tombstone passes, and a row of a table without a result becomes one.
+// Emit implements call.Enricher. A tombstone passes. A row of a table without a result, also
+// because of an error, becomes a tombstone, so that its old result is deleted.
 func (e *enricher) Emit(
 	dst []record.Record, b *record.Batch, r *record.Record, answer []byte,
 ) (_ []record.Record, err error) {
@@ -185,6 +192,8 @@ func (e *enricher) compute(b *record.Batch, r *record.Record, answer []byte) (er
 		return errors.New(string(answer[1:]))
 	}
 
+	// An answer of one byte has no rows. An inner join then has no result, and must not fail on an
+	// error in lookup.keep.
 	if len(answer) > 1 || e.outer {
 		err = e.evaluateKept()
 	}
@@ -267,7 +276,9 @@ func (e *enricher) loadCandidate(r *record.Record) {
 	e.onFrame.Load(&e.candidate)
 }
 
-// matches reports whether the result in e.buf, which is made from found, meets the conditions.
+// matches reports whether the result in e.buf, which is made from found, meets the conditions. It
+// skips those that the database has checked. A column with an unreadable value is an error if a
+// condition reads it, or if the row matches.
 func (e *enricher) matches(r *record.Record, found foundRow) (bool, error) {
 	if e.on != nil {
 		e.loadCandidate(r)

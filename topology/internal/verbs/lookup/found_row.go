@@ -20,6 +20,8 @@ type foundRow struct {
 	values []byte
 }
 
+// encodeRow converts the JSON cells of a row to their declared types, and returns the encoded
+// foundRow: decided in four bytes, unreadable with its length, and the values.
 func (l *lookup) encodeRow(cells dblookup.Row, decided dblookup.Decided) ([]byte, error) {
 	var unreadable []byte
 	values := make([]row.Value, len(cells))
@@ -36,6 +38,7 @@ func (l *lookup) encodeRow(cells dblookup.Row, decided dblookup.Decided) ([]byte
 	return l.found.Append(appendPart(encoded, unreadable), values)
 }
 
+// decodeRow returns views into a result of encodeRow.
 func decodeRow(encoded []byte) (r foundRow) {
 	r.decided = dblookup.Decided(binary.BigEndian.Uint32(encoded))
 	r.unreadable, r.values = cutPart(encoded[4:])

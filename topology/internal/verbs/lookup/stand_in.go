@@ -22,7 +22,8 @@ type standIn map[string][]dblookup.Row
 // object is one row as it is written.
 type object map[string]json.RawMessage
 
-// cell finds a column as the database does. An absent member is null.
+// cell returns the JSON value of a column. If no member has the exact name, it tries the name as
+// PostgreSQL folds an unquoted one. An absent member gives nil, which counts as null.
 func (o object) cell(name string) []byte {
 	if text, ok := o[name]; ok {
 		return text

@@ -48,9 +48,13 @@ func (s *store) Probe(ctx context.Context) error {
 	return err
 }
 
-// Fetch implements call.Store. If some keys make the query fail, it asks for fewer at a time, and
-// may leave out the last ones. It continues after a key that fails on its own, because otherwise
-// each record with that key would repeat the search.
+// Fetch implements call.Store. If some keys make the query fail, it asks for an eighth as many, and
+// doubles that number after each success. A key that fails on its own gets an error as its answer.
+// Fetch continues after such a key, because otherwise each record with that key would repeat the
+// search.
+//
+// Fetch leaves out the remaining keys once the answers have reached enoughBytes, or the timeout has
+// passed. The caller asks for those again.
 func (s *store) Fetch(ctx context.Context, encoded [][]byte) (answers [][]byte, _ error) {
 	keys, deadline := s.decode(encoded), time.Now().Add(s.table.Timeout)
 
@@ -82,6 +86,8 @@ func (s *store) Fetch(ctx context.Context, encoded [][]byte) (answers [][]byte, 
 	}
 }
 
+// decode splits each key of enricher.keyOf into the values of lookup.by and the arguments of the
+// conditions, if it has any.
 func (s *store) decode(encoded [][]byte) []dblookup.Key {
 	keys := make([]dblookup.Key, len(encoded))
 	for i, rest := range encoded {
@@ -98,7 +104,8 @@ func (s *store) decode(encoded [][]byte) []dblookup.Key {
 	return keys
 }
 
-// answer sorts the rows, so that their order does not depend on the plan of the query.
+// answer encodes the rows of one key. It sorts them, so that their order does not depend on the
+// plan of the query.
 func (s *store) answer(result dblookup.Result) []byte {
 	slices.SortFunc(result.Rows, func(a, b dblookup.Row) int { return slices.CompareFunc(a, b, bytes.Compare) })
 

@@ -31,8 +31,9 @@ func cutPart(list []byte) (part, rest []byte) {
 	return list[lengthSize:end], list[end:]
 }
 
-// appendKeyPart appends the text that all equal values share. It reports false if no value of the
-// kind equals v. A key is never rounded.
+// appendKeyPart appends v as a part of the key for a column of the given kind. Equal values, such
+// as 1.0 and 1, get the same text. It reports false if no value of the kind equals v, as for null.
+// A key is never rounded.
 func appendKeyPart(dst []byte, v row.Value, kind schema.Kind) (_ []byte, ok bool) {
 	if kind == schema.Date { // no date equals a time of day
 		t, _ := timeOf(v, kind)
@@ -40,6 +41,8 @@ func appendKeyPart(dst []byte, v row.Value, kind schema.Kind) (_ []byte, ok bool
 			return dst, false
 		}
 	}
+	// The scale of 9 keeps the nanoseconds of a timestamp. Without a precision, a decimal keeps all
+	// its digits.
 	v, ok = convert(v, &schema.Type{Kind: kind, Scale: 9})
 	if !ok || v.IsNull() {
 		return dst, false

@@ -3,6 +3,9 @@
 // Package call batches the records, keeps their order, holds the watermark back and waits for the end
 // of an outage. This package supplies the keys, the cache and the results.
 //
+// An answer is the encoded list of the rows that the database has for one key (store.go). Keys and
+// answers consist of parts, which are byte strings after their lengths (value.go).
+//
 // Over a table, the verb looks up only the new row of a change. The stage Rows after the verb
 // stores the result, and takes exactly that back later, whatever the database has by then.
 package lookup

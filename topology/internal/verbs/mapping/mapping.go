@@ -52,6 +52,8 @@ func project(c *verb.Compiler, fields []verb.Arg) verb.Compiled {
 	}
 }
 
+// columns compiles named expressions. It returns the description of the resulting row, and the
+// expression of each column. A field with an error is reported and left out.
 func columns(c *verb.Compiler, fields []verb.Arg) (out *verb.Output, values []verb.Expression) {
 	out = &verb.Output{Format: format.Row}
 	for _, field := range fields {
@@ -71,6 +73,7 @@ func projection(ctx *verb.Context, values []verb.Expression) *step.Project {
 	return p
 }
 
+// origin describes how a value is computed, so that a later edit can be compared with it.
 func origin(c *verb.Compiler, e verb.Expression) *verb.Origin {
 	return &verb.Origin{From: []verb.Expression{e}, Means: c.Meaning(e)}
 }

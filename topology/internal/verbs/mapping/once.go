@@ -22,6 +22,8 @@ func OnceVerb() verb.Verb {
 	}
 }
 
+// compileOnce compiles map_once. The operator itself only computes the new row of each change. The
+// stage after it stores that result, and takes it back when the row changes again.
 func compileOnce(c *verb.Compiler) verb.Compiled {
 	arg := c.Args.Get("map_once")
 	switch {
@@ -58,7 +60,9 @@ type once struct {
 	reject  step.Reject
 }
 
-// Apply implements step.Func. A row that is rejected still replaces the old one.
+// Apply implements step.Func. It replaces a change by the result for its new row, or by a tombstone
+// if it has none. If an expression fails, on_error gets the whole change. A tombstone then takes
+// the place of the result, so that the result of the old row does not stay.
 func (o *once) Apply(b *record.Batch, r *record.Record) (keep bool, err error) {
 	whole := r.Value
 	err = stage.OpenChange(r)
