@@ -12,6 +12,9 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
+// This file converts the JSON records of one transaction to rows of cells, which a session then
+// sends to its database.
+
 const (
 	// maxBatchBytes is the memory after which a batch takes no further record.
 	maxBatchBytes = 2 << 20
@@ -41,6 +44,7 @@ type member struct {
 type cellState uint8
 
 const (
+	// absent means that the record has no field for the column.
 	absent cellState = iota
 	hasNull
 	hasText
@@ -50,7 +54,8 @@ const (
 type batch struct {
 	// taken counts the records, including the rejected and the skipped ones.
 	taken int
-	text  []byte
+	// text holds the texts of all cells, one after another.
+	text []byte
 	// cells has a cell for each column of the table, row after row.
 	cells    []cell
 	runs     []run
@@ -62,10 +67,11 @@ type batch struct {
 	spared map[int64]bool
 	// cleared has the columns that are set to NULL; see clear.
 	cleared []int
-	// replaces is true if the batch has only upserts, whose rows are all deleted first. The references to
-	// those rows must hold only afterwards.
+	// replaces is true if the batch has only upserts, whose rows are all deleted first and then
+	// inserted again. Foreign keys to those rows need to hold only afterwards. See tangle.replace.
 	replaces bool
-	// returns is true if the batch has only tombstones, whose rows return before the commit.
+	// returns is true if the batch has only tombstones, and their rows will be inserted again
+	// before the commit. MySQL can then keep the children of those rows; see deleteReplaced.
 	returns bool
 	// leftOut is the name of an undeclared field that has no column, or "".
 	leftOut string
@@ -91,16 +97,18 @@ type run struct {
 	changes []change
 }
 
+// change is one record in a batch.
 type change struct {
-	// row is the index of the row's first cell.
+	// row is the index in batch.cells of the row's first cell.
 	row       int
 	tombstone bool
 }
 
 func (b *batch) reset() { *b = batch{text: b.text[:0], cells: b.cells[:0], written: b.written} }
 
-// fill replaces the batch with the first of records. Without a table of rejects, it stops before a
-// record that does not fit the table. If that is the first record, fill returns the reason.
+// fill replaces the batch with a prefix of records, until the batch is full. A record that does not
+// fit the table is added to b.rejected. Without a table of rejects, fill stops before such a record
+// instead, and returns the reason if that is the first record.
 func (b *batch) fill(t *table, records []record.Record) error {
 	if !t.hasRejects() {
 		return b.fillFitting(t, records)
@@ -116,7 +124,7 @@ func (b *batch) fill(t *table, records []record.Record) error {
 	return nil
 }
 
-// fillFitting replaces the batch with the first of records, and stops before one that does not fit
+// fillFitting replaces the batch with a prefix of records, and stops before one that does not fit
 // the table. If that is the first record, it returns the reason.
 func (b *batch) fillFitting(t *table, records []record.Record) (misfit error) {
 	b.reset()
@@ -136,7 +144,8 @@ func (b *batch) isFull() bool {
 	return len(b.text)+cellBytes*len(b.cells)+b.otherBytes >= maxBatchBytes
 }
 
-// clear makes all changes set some columns to NULL. A tombstone then does only that, and deletes nothing.
+// clear makes all changes set the given columns to NULL. A tombstone then does only that, and
+// deletes nothing. It serves to break cycles of parked changes; see cycles.go.
 func (b *batch) clear(columns []int) {
 	b.cleared = columns
 	for _, i := range columns {
@@ -166,6 +175,10 @@ func (b *batch) reject(r *record.Record, cause error) {
 	b.taken++
 }
 
+// add converts a record to a row and appends it to the batch, or returns why the record does not
+// fit the table. It skips a tombstone if the table has no key, and so is only appended to. It also
+// skips the tombstones that table.skips or batch.admit rule out. The caller counts the record in
+// b.taken.
 func (b *batch) add(t *table, r *record.Record) error {
 	c := change{row: len(b.cells), tombstone: r.Value == nil}
 	if c.tombstone && (len(t.key) == 0 || t.skips(r)) {
@@ -189,6 +202,8 @@ func (b *batch) add(t *table, r *record.Record) error {
 	return b.addToRun(t, c)
 }
 
+// setFields fills the cells of row from the fields of a JSON object. Fields that match a column
+// only if case is ignored come last, and get only the columns that are still free.
 func (b *batch) setFields(t *table, row []cell, value []byte) error {
 	value = lazyjson.Trim(value)
 	if len(value) == 0 || value[0] != '{' {
@@ -225,6 +240,8 @@ func (b *batch) setFields(t *table, row []cell, value []byte) error {
 	return nil
 }
 
+// setCell converts the JSON value of a field for its column. A generated column cannot be written,
+// so its field is only noted for a warning.
 func (b *batch) setCell(c *column, to *cell, value []byte) error {
 	switch {
 	case c.generated:
@@ -241,7 +258,9 @@ func (b *batch) setCell(c *column, to *cell, value []byte) error {
 	return nil
 }
 
-// leaveOut handles a field without a column. It returns an error if the field needs one.
+// leaveOut handles a field without a column. A null is dropped, because nothing is lost. If the
+// sources declare their fields, this field is an undeclared one, and is dropped with a warning.
+// Otherwise leaveOut returns an error.
 func (b *batch) leaveOut(t *table, name, value []byte) error {
 	switch {
 	case isNull(value):

@@ -23,7 +23,10 @@ func clustersName(of sqltable.Name) sqltable.Name {
 // SetOrigin implements destination.OriginAware.
 func (s *Sink) SetOrigin(o destination.Origin) { s.origin = o }
 
-// recordCluster stores the cluster of a topic. It reports whether the user may use weir_clusters.
+// recordCluster stores the cluster of a topic, and reports whether weir_clusters can be used. It
+// cannot if the ID of the cluster or of the topic is unknown, or if the user lacks the privileges.
+// Missing privileges cause only a warning, unless the sink has several_clusters, which needs the
+// table.
 func (s *Sink) recordCluster(ctx context.Context, c *conn, t *table, topic record.TopicID) (bool, error) {
 	if s.origin.Cluster == "" || topic.IsZero() {
 		return false, nil
@@ -69,10 +72,12 @@ func (o offsets) knownTopic(ctx context.Context, p record.Position) (string, err
 	return rows[0][0], nil
 }
 
-// chooseTopic returns the name for the offsets of a topic whose ID the table has not seen. If the
-// name has offsets already, the caller of Resume reports a recreated topic. A known topic of this
-// name is the job's own if it has the same cluster and the same ledger, which is the job's
-// commit-log topic. Any other needs several_clusters or --accept-loss.
+// chooseTopic returns the name under which to store the offsets of a topic whose ID the table has
+// not seen. If it returns a name that has offsets already, the caller of Resume sees their old
+// topic ID, and reports a recreated topic.
+//
+// An earlier topic of the same name is the job's own if it has the same cluster and the same
+// ledger, which is the job's commit-log topic. Any other needs several_clusters or --accept-loss.
 func (s *Sink) chooseTopic(ctx context.Context, o offsets, p record.Position) (string, error) {
 	rows, err := o.query(ctx, `SELECT topic, cluster_id, (cluster_id, ledger_id) = ($4, $5) AS own
 		FROM `+o.name()+" JOIN "+clustersName(o.of).String()+
@@ -84,7 +89,7 @@ func (s *Sink) chooseTopic(ctx context.Context, o offsets, p record.Position) (s
 
 	name, cluster := rows[0][0], rows[0][1]
 	switch {
-	case isTrue(rows[0][2]):
+	case isTrue(rows[0][2]): // the column own
 		return name, nil
 	case s.target.SeveralClusters:
 		return p.Topic + "@" + p.TopicID.String(), nil

@@ -42,9 +42,10 @@ func (s *Sink) noteDelivery(ctx context.Context, first record.Position, resume f
 	return s.deliveries.Add(writing, first)
 }
 
-// checkUnknownRows precedes the first append to a table. A table with rows but no offsets may be a
-// copy, if the job has delivered the topic before, or another table of the database has its records.
-// Only an administrator knows whether it is one, and when it was made.
+// checkUnknownRows runs before the first append to a table, and returns an error if the table may
+// be a copy. That is so if the table has rows but no offsets, and either the job has delivered the
+// topic before, or another table of the database has records of the topic. Only an administrator
+// knows whether the table is a copy, and when it was made.
 func (w *writer) checkUnknownRows(ctx context.Context, c *conn, t *table, first record.Position, delivered bool) error {
 	stored := w.offsets(c, t)
 	if len(t.key) > 0 {
@@ -85,7 +86,7 @@ func (o offsets) hasUnknownRows(ctx context.Context) (bool, error) {
 // original is a table that has records of a topic. It may have been dropped since.
 type original struct {
 	name sqltable.Name
-	// offset is the sum over the partitions.
+	// offset is the sum of the table's stored offsets over all partitions.
 	offset int64
 }
 
@@ -119,6 +120,7 @@ func (o offsets) findOriginal(ctx context.Context, p record.Position) (best orig
 func (o offsets) refuseCopy(from original, first record.Position, partitions int) error {
 	d := o.conn.dialect()
 	name, relation := d.literal(o.of.Table), o.withRelation(d.literal(o.of.String())+", ")
+	// proceed copies the offsets of the original. begin stores the start of the partition.
 	proceed := fmt.Sprintf("INSERT INTO %s SELECT %s, topic, %s, next_offset, leader_epoch, topic_id, %s"+
 		"partitions FROM %s WHERE table_name = %s",
 		o.shownName(), name, d.quote("partition"), relation,

@@ -18,7 +18,8 @@ import (
 // has got its change. So no query sees a loosened row, and a conflict that is not a cycle changes
 // nothing.
 
-// tangle writes parked changes that wait for each other.
+// tangle writes parked changes that wait for each other. It is the part of a search (search.go)
+// that runs once all offsets are locked.
 type tangle struct {
 	*trial
 	// clearable has the columns of each table that may be set to NULL for a moment.
@@ -33,8 +34,9 @@ type untangled struct {
 	written int
 }
 
-// clearableColumns returns the columns of constraints that may be NULL for a moment. Each upsert
-// writes them, and no foreign key refers to them.
+// clearableColumns returns the columns of constraints that may be set to NULL for a moment. Such a
+// column allows NULL and is not part of the key. Each upsert writes it, so the parked change will
+// restore its value. No foreign key refers to it.
 func clearableColumns(ctx context.Context, c *conn, t *table) (columns []int, _ error) {
 	rows, err := c.query(ctx, t.dialect.constrainedQuery, t.name.Schema, t.name.Table)
 	for i, column := range t.columns {
@@ -115,6 +117,8 @@ func (x *tangle) loosen(ctx context.Context, keys []parkedKey, sparing bool) (re
 	if sparing { // deferred constraints may accept all changes together
 		left, err = x.settle(ctx, left)
 	}
+	// The first pass only sets the columns to NULL in the stored rows. The second writes the newest
+	// changes with NULL in those columns, which also inserts rows that do not exist yet.
 	for _, recordOf := range []func(parkedKey) record.Record{tombstoneOf, newestOf} {
 		clearable := slices.DeleteFunc(slices.Clone(left), func(k parkedKey) bool { return x.clearable[k.table] == nil })
 		if err == nil && len(clearable) > 0 {
@@ -141,7 +145,9 @@ func (x *tangle) loosen(ctx context.Context, keys []parkedKey, sparing bool) (re
 	return result, err
 }
 
-// deleteOneByOne deletes single rows until none helps. It begins with those that want a taken value.
+// deleteOneByOne deletes one row at a time, the victim, and retries keys, until no further delete
+// helps. It prefers a victim whose change wants a unique value that another row holds. It returns
+// the keys that still have changes, and those whose rows it has deleted and written again.
 func (x *trial) deleteOneByOne(ctx context.Context, keys []parkedKey) (left, deleted []parkedKey, _ error) {
 	var inVain []parkedKey
 	for left = keys; !x.isLate(); {
@@ -184,8 +190,9 @@ func (x *trial) tryVictim(
 	return left, helped, x.conn.exec(ctx, "RELEASE SAVEPOINT weir_victim")
 }
 
-// replace handles rows that want each other's values, and cannot be deleted because other rows refer to
-// them. It replaces those of each table in one step, and then settles keys.
+// replace handles rows that want each other's unique values, and cannot be deleted because other
+// rows refer to them. It deletes and inserts those of each table in one step, which takes at least
+// two rows to make a difference. It then settles keys, and returns those that are left.
 func (x *tangle) replace(ctx context.Context, keys []parkedKey) ([]parkedKey, error) {
 	replaced := false
 	wanting := slices.DeleteFunc(deletable(keys, nil), func(k parkedKey) bool { return !wantsTakenValue(k) })
@@ -208,7 +215,8 @@ func (x *tangle) replace(ctx context.Context, keys []parkedKey) ([]parkedKey, er
 	return x.settle(ctx, keys)
 }
 
-// byTable yields a record for each key. The keys of a table are adjacent.
+// byTable yields each table with a record for each of its keys. The keys of a table must be
+// adjacent.
 func byTable(keys []parkedKey, recordOf func(parkedKey) record.Record) iter.Seq2[*table, []record.Record] {
 	return func(yield func(*table, []record.Record) bool) {
 		for rest := keys; len(rest) > 0; {
@@ -224,8 +232,9 @@ func byTable(keys []parkedKey, recordOf func(parkedKey) record.Record) iter.Seq2
 	}
 }
 
-// settleWithout deletes the rows of victims, and then settles keys. A row that wants a taken value keeps
-// its children if the database can do that.
+// settleWithout deletes the rows of victims, settles keys, and returns those that are left. A row
+// whose change wants a unique value that another row holds keeps its children, if the database can
+// do that; see batch.returns.
 func (x *trial) settleWithout(ctx context.Context, keys, victims []parkedKey) ([]parkedKey, error) {
 	for _, wanting := range []bool{true, false} {
 		part := slices.DeleteFunc(slices.Clone(victims), func(k parkedKey) bool { return wantsTakenValue(k) != wanting })
@@ -236,7 +245,8 @@ func (x *trial) settleWithout(ctx context.Context, keys, victims []parkedKey) ([
 	return x.settle(ctx, keys)
 }
 
-// tryEach tries a record for each key, and goes on after a refusal.
+// tryEach tries a record for each key, and goes on after a refusal. recordOf makes the record, and
+// adjust changes each batch before it is written.
 func (x *trial) tryEach(
 	ctx context.Context, keys []parkedKey, recordOf func(parkedKey) record.Record, adjust func(*table, *batch),
 ) error {
@@ -256,6 +266,8 @@ func tombstoneOf(k parkedKey) record.Record { return record.Record{Key: k.newest
 
 func newestOf(k parkedKey) record.Record { return *k.newest() }
 
+// wantsTakenValue reports whether the key was last refused because another row holds one of its
+// unique values.
 func wantsTakenValue(k parkedKey) bool { return k.table.dialect.classify(k.cause) == takenValue }
 
 // deletable returns the keys whose rows may be deleted for a moment, because their newest change is
@@ -264,7 +276,7 @@ func deletable(keys, spared []parkedKey) []parkedKey {
 	return slices.DeleteFunc(without(keys, spared), func(k parkedKey) bool { return k.newest().Value == nil })
 }
 
-// keyID identifies a key of a search.
+// keyID identifies a parked key within a search, by its table and the place of its newest change.
 type keyID struct {
 	table *table
 	place

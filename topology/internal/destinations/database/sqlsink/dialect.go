@@ -28,7 +28,8 @@ type dialect struct {
 	topicName string
 	// keepExisting ends an INSERT into the offsets or the clusters that may find its row there.
 	keepExisting string
-	addColumn    string
+	// addColumn precedes the definition of each new column in an ALTER TABLE.
+	addColumn string
 	// pageQuery is the query of rejectStore.page, with %s for the table.
 	pageQuery string
 	// amongRejects is the condition that a row is one of reject.rows, which is $1.
@@ -62,12 +63,14 @@ func escapedLiteral(text string) string {
 	return "'" + strings.NewReplacer("'", "''", `\`, `\\`).Replace(text) + "'"
 }
 
-// codec turns the values for a column into cells. It refuses a value that the server would alter.
+// codec converts the values for a column to the text that its database takes. It refuses a value
+// that the server would alter.
 type codec interface {
-	// appendText takes a scalar without quotes.
+	// appendText converts a scalar, given without quotes, and appends the result to dst.
 	appendText(t *columnType, dst, text []byte) ([]byte, error)
+	// appendBytes appends a binary value that is not encoded.
 	appendBytes(dst, raw []byte) ([]byte, error)
-	// checkDocument takes valid JSON.
+	// checkDocument refuses valid JSON that the column would not store unchanged.
 	checkDocument(text []byte) error
 }
 
@@ -85,6 +88,7 @@ const (
 	// badRow and the later classes mean that a row of the batch is the cause.
 	badRow
 	// brokenReference and takenValue are conflicts with other rows, which a later change can end.
+	// The former violates a foreign key, and the latter a unique index or an exclusion constraint.
 	brokenReference
 	takenValue
 )

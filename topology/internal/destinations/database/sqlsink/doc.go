@@ -1,6 +1,25 @@
 // Package sqlsink writes the records of a topic to a table of a database, exactly once.
 // docs/connectors/jdbc.md describes the behavior.
 //
+// # Terms
+//
+//   - A change is a record as it affects the table: an upsert or insert, or for a tombstone a delete.
+//   - The target is the sink's configuration, a sqltable.Spec. Its known fields are the parts of the
+//     key and the fields of the value that the compiler knows. If the target is Open, a value may
+//     have further fields. A part of a key is the value for one key column.
+//   - The description of the table is what the sink has read from the database's catalog (type
+//     table). It is cached, and can be stale.
+//   - A record is refused if it does not fit the table, or if the server does not accept its row. It
+//     is rejected if it is stored in the optional table of rejects. A redrive, started by
+//     weir dlq redrive, writes rejected records to the sink's table again.
+//   - A record is taken once the writer has written, skipped, rejected or parked it (see below).
+//   - A cursor is a partition's position in the topic, as the table weir_offsets stores it.
+//   - Spellings are different Kafka keys that stand for one row, as 070 and 70 do in an integer
+//     column.
+//   - To settle parked keys is to retry them until none makes progress (trial.settle). This is
+//     unrelated to settled checkpoints.
+//   - The prefixes my and pg mark the code for MySQL (with MariaDB) and for PostgreSQL.
+//
 // # Dialects
 //
 // The files postgres*.go and mysql*.go each provide a dialect, a session and a codec. The
@@ -31,8 +50,9 @@
 // A table with a key ends as if each change had been a statement of its own. The catalog tells how
 // many changes can share a statement without altering that result (grouping).
 //
-// A writer skips a provisional tombstone, because the row or a repeated tombstone follows. Another
-// Kafka key may write the same row meanwhile (respelled.go).
+// The job marks a tombstone as provisional if the row may return (package deletion). A writer skips
+// such a tombstone, because either the row or a repeated tombstone follows. Another Kafka key may
+// write the same row meanwhile (respelled.go).
 //
 // # Parked changes
 //

@@ -22,9 +22,12 @@ const (
 	millisecondDigits         = 3
 )
 
-// fitColumns decides which columns round, and adds a warning for those that can lose a part of a
-// value. A column that refuses values gets no warning if it has the type that the sink would
-// create, or if no known field has it and a record without the field leaves it out.
+// fitColumns decides which columns round, and warns of the columns that are narrower than their
+// fields. There is one warning for the columns that round, and one for those that refuse values.
+//
+// A column gets no warning if the sink never writes it: it is generated, or no field can have its
+// name. A refusing column also gets none if it has the type that the sink would create, or if no
+// known field has it and a record without the field leaves it out.
 func (t *table) fitColumns() {
 	fields := map[int]schema.Field{}
 	for _, f := range knownFields(t.target) {
@@ -71,7 +74,9 @@ func (t *table) remedyForNarrowColumns() string {
 	return "widen the columns, or " + t.dialect.setRejects() + " so that such a record does not block its partition"
 }
 
-// scalarOf returns the type of the values that the column converts. field is nil if it is unknown.
+// scalarOf returns the type of the values that the column converts, which for an array are the
+// innermost elements of the field. field is nil if it is unknown, and the result is then the type
+// any.
 func (t *columnType) scalarOf(field *schema.Type) *schema.Type {
 	for t.array && field != nil && field.Kind == schema.List {
 		field = field.Element
@@ -79,8 +84,9 @@ func (t *columnType) scalarOf(field *schema.Type) *schema.Type {
 	return cmp.Or(field, &schema.Type{})
 }
 
-// mayRound reports whether a column outside the key rounds the values of a field. A number without a
-// type counts as exact unless its column has a floating-point type.
+// mayRound reports whether a column outside the key rounds the values of a field. A number without
+// a type counts as exact unless its column has a floating-point type. A decimal that comes from a
+// division (Quotient) is not exact either. refusesTimes is true if the sink forbids rounding times.
 func (t *columnType) mayRound(field *schema.Type, refusesTimes bool) bool {
 	switch t.class {
 	case timestampClass, timeClass:
@@ -105,17 +111,19 @@ func (t *columnType) isNarrowerThan(field *schema.Type) bool {
 		return k == schema.Timestamp || k == schema.LocalTimestamp
 	case t.class == intClass:
 		return (k == schema.Float || k == schema.Decimal) && fraction > 0
-	case !t.isNumber():
+	case !t.isNumber(): // a column of limited length, and a field of unlimited length
 		return t.size > 0 && (k == schema.String || k == schema.Bytes || k == schema.Any)
-	case t.scale != anyScale && (fraction > t.scale || whole > t.size-t.scale):
+	case t.scale != anyScale && (fraction > t.scale || whole > t.size-t.scale): // such as numeric(12,2)
 		return true
 	case t.bits == 32:
 		return whole+fraction > floatDigits
 	}
+	// A double holds any float, but not every exact number.
 	return t.bits == 64 && (k == schema.Int || k == schema.Decimal) && whole+fraction > doubleDigits
 }
 
-// digitsOf returns the most digits that a number in a field has before and after the point.
+// digitsOf returns the most digits that a number in a field has before and after the point. Without
+// a known limit, both results are larger than any column.
 func digitsOf(field *schema.Type) (whole, fraction int) {
 	switch {
 	case field.Kind == schema.Int:

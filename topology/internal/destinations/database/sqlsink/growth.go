@@ -17,8 +17,9 @@ import (
 // the key has a newer record here.
 
 // predecessors returns the ends of the partitions that may hold older values of the keys in the
-// partition of p. While the topic had n partitions, those keys were in partition p mod n. Kafka does
-// not tell the earlier counts, so each divisor of the present one is assumed.
+// partition of p. ends has the end offset of each partition of the topic. While the topic had n
+// partitions, those keys were in partition p mod n. Kafka does not tell the earlier counts, so each
+// divisor of the present one is assumed. Empty partitions are left out.
 func predecessors(p record.Position, ends []int64) (list []record.Position) {
 	for n := int32(1); n <= p.Partition; n++ {
 		end := p
@@ -35,7 +36,10 @@ func (o offsets) reached(ctx context.Context, ends []record.Position) error {
 	return o.await(ctx, ends, func(at cursor) int64 { return at.taken })
 }
 
-// await returns destination.ErrWaiting unless an offset of each cursor is at or after its end.
+// await returns destination.ErrWaiting unless each partition in ends has reached its position
+// there. It does not block. offsetOf selects the offset of a cursor to compare. A partition has not
+// reached its end if it has no cursor yet, or if its cursor is that of an earlier topic of the same
+// name.
 func (o offsets) await(ctx context.Context, ends []record.Position, offsetOf func(cursor) int64) error {
 	for _, end := range ends {
 		stored, err := o.load(ctx, end)
@@ -49,7 +53,8 @@ func (o offsets) await(ctx context.Context, ends []record.Position, offsetOf fun
 	return nil
 }
 
-// inherit finds the changes that the predecessors have parked, once they have reached their ends.
+// inherit reads the changes that the predecessors have parked into w.inherited, once after each
+// Resume. The predecessors must have reached their ends.
 func (w *writer) inherit(ctx context.Context, c *conn, t *table) error {
 	if len(w.unread) == 0 {
 		return nil

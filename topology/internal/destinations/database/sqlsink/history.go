@@ -19,10 +19,12 @@ import (
 type history struct {
 	log   sqltable.Log
 	table *table
-	// start is the first record that matters. read has the offset up to which each partition is read.
+	// start is the place of the first rejected record, before which nothing needs to be read. read
+	// has the offset up to which each partition is read.
 	start place
 	read  map[int32]int64
-	// last has an entry for each key of interest. It is nil until a record of the key is found.
+	// last has an entry for the row of each rejected record. The entry is nil until a record of
+	// that row is found.
 	last    map[string]*version
 	scratch batch
 }
@@ -65,7 +67,8 @@ func (h *history) rowOf(key []byte) (string, bool) {
 	return h.scratch.rowOf(h.table, key)
 }
 
-// readUpTo continues reading to the given offset of each partition.
+// readUpTo continues reading to the given offset of each partition. It skips the partitions below
+// that of h.start, which cannot have a newer record of a key; see place.follows.
 func (h *history) readUpTo(ctx context.Context, ends map[int32]int64) error {
 	for partition, end := range ends {
 		if len(h.last) == 0 || partition < h.start.partition || end <= h.read[partition] {
@@ -81,6 +84,8 @@ func (h *history) readUpTo(ctx context.Context, ends map[int32]int64) error {
 	return nil
 }
 
+// note makes r the last version of its row, if that row has a rejected record and no later version
+// is known. Partitions are read in any order, so a later version may have been seen first.
 func (h *history) note(partition int32, r *record.Record) {
 	row, _ := h.rowOf(r.Key)
 	at := place{partition, r.Offset}

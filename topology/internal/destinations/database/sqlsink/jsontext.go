@@ -27,7 +27,8 @@ func jsonTextOf(field *schema.Type) jsonText {
 	return nestedText
 }
 
-// appendDocument appends a JSON value, or the document that it holds as a string.
+// appendDocument appends a JSON value. If the value is a string that holds JSON of a kind that j
+// allows, it appends that JSON instead: "{\"a\":1}" becomes {"a":1}.
 func (j jsonText) appendDocument(dst, value []byte) []byte {
 	if value[0] != '"' || j == noText {
 		return append(dst, value...)

@@ -30,7 +30,10 @@ var (
 // UntypedKey stands for the unknown type of a part of a key. It is a string, which takes any key.
 var UntypedKey = &schema.Type{Kind: schema.String}
 
-// setKey fills the key columns of a row that has the fields of its value.
+// setKey fills the key columns of a row from a Kafka key. The row already has the fields of the
+// record's value. The key is read as JSON if there are several key columns, if its format is json,
+// or if the column is an array. So is a key such as {"id":7} that names its only column. Any other
+// key goes into the column whole.
 func (b *batch) setKey(t *table, row []cell, key []byte) error {
 	format := t.target.KeyFormat
 	if key == nil {
@@ -57,6 +60,7 @@ func (b *batch) setKey(t *table, row []cell, key []byte) error {
 	}
 
 	convert := c.appendText
+	// Only a key of the type bytes arrives in base64. A binary column takes any other key as it is.
 	if c.class == bytesClass && t.target.Key[0].Type.Kind != schema.Bytes {
 		convert = c.codec.appendBytes
 	}
@@ -82,6 +86,7 @@ func (t *table) namesItsColumn(key []byte) bool {
 	return len(parts) == 1 && parts[0] != nil
 }
 
+// setJSONKey fills the key columns from the parts of a key in JSON. No part may be null or missing.
 func (b *batch) setJSONKey(t *table, row []cell, key []byte) error {
 	parts := keyParts(t, key)
 	if len(parts) != len(t.key) {
@@ -106,7 +111,8 @@ func (b *batch) setJSONKey(t *table, row []cell, key []byte) error {
 }
 
 // keyParts splits a key in JSON: a list by position, and an object by the names of the key columns.
-// It returns nil for invalid JSON, and for an object with other members.
+// It returns nil for invalid JSON, and for an object with other members. A member that an object
+// lacks is a nil part. A scalar is a single part, and so is a list if there is only one key column.
 func keyParts(t *table, key []byte) (parts [][]byte) {
 	key, err := lazyjson.Value(key)
 	switch {
@@ -134,6 +140,8 @@ func keyParts(t *table, key []byte) (parts [][]byte) {
 	return parts
 }
 
+// namedParts returns the members of a JSON object in the order of the key columns. It fails for a
+// member that names no key column, or names one a second time.
 func namedParts(t *table, object []byte) ([][]byte, error) {
 	parts := make([][]byte, len(t.key))
 	return parts, lazyjson.Members(object, func(name, value []byte) error {
@@ -159,7 +167,7 @@ func connectParts(t *table, object []byte) ([][]byte, error) {
 
 // setKeyCell stores the part of a key that was appended to b.text. A field of the same name must
 // agree with it, because the row would otherwise lose that field. Keys are canonical, so 1.50 in a
-// field is 1.5 in the key.
+// field is 1.5 in the key. JSON columns are not compared.
 func (b *batch) setKeyCell(c *column, to *cell, appended []byte) error {
 	field := *to
 	*to = b.keep(appended)
@@ -174,7 +182,8 @@ func (b *batch) setKeyCell(c *column, to *cell, appended []byte) error {
 	return nil
 }
 
-// sameNumber reports whether two texts are one number to the column, as 1.0E-4 and 0.0001 are.
+// sameNumber reports whether two texts are one number to the column, as 1.0E-4 and 0.0001 are. For
+// a floating-point column, equal doubles suffice. Any other column needs exactly equal numbers.
 func (c *column) sameNumber(a, b []byte) bool {
 	x, errA := strconv.ParseFloat(string(a), 64)
 	y, errB := strconv.ParseFloat(string(b), 64)

@@ -10,7 +10,8 @@ import (
 	"github.com/weirstream/weir/internal/remote/mysql"
 )
 
-// These are stored formats. A topic has up to 249 characters, to which @TOPIC_ID may be added.
+// These define the sink's own tables: weir_offsets, the table of rejects and weir_clusters. They are
+// stored formats. A topic's name has up to 249 characters, to which @TOPIC_ID may be added.
 const (
 	myTopicColumns   = "table_name varchar(80) NOT NULL, topic varchar(300) NOT NULL, `partition` int NOT NULL, "
 	myOffsetsColumns = myTopicColumns + "next_offset bigint unsigned NOT NULL, leader_epoch int NOT NULL, " +
@@ -22,7 +23,8 @@ const (
 		"ledger_id varchar(64) NOT NULL, PRIMARY KEY (topic_id, cluster_id, ledger_id)"
 )
 
-// myPageQuery groups by the digest of a key, because the server compares only the start of a blob.
+// myPageQuery is the dialect.pageQuery of MySQL; rejectStore.page lists its columns. It groups by
+// the digest of a key, because the server compares only the start of a blob.
 const myPageQuery = `SELECT p, o, digest, "key" IS NOT NULL, hex("key"), ids FROM (
 	SELECT "partition" AS p, record_offset AS o, sha2(value, 256) AS digest, min(id) AS id, group_concat(id) AS ids
 	FROM %s` + rejectsOfPage + ` GROUP BY 1, 2, 3, sha2("key", 256)

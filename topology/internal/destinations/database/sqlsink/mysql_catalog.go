@@ -12,6 +12,8 @@ import (
 	"github.com/weirstream/weir/internal/remote/mysql/mydial"
 )
 
+// This file implements the interface catalog for MySQL and MariaDB.
+
 // In these queries, $1 is the database and $2 is the table.
 const (
 	myOfTable = " WHERE table_schema = $1 AND table_name = $2"
@@ -28,7 +30,9 @@ const (
 	WHERE event_object_schema = $1 AND event_object_table = $2`
 )
 
-// findTable returns a name as the server has it, or errNoTable. It refuses a table without transactions.
+// findTable returns a table's name as the server spells it, or errNoTable. It refuses a table
+// without transactions. A row of myTableQuery has the database, the table and the engine, which is
+// NULL for a view.
 func (c *mySession) findTable(ctx context.Context, name sqltable.Name) (sqltable.Name, error) {
 	database := name.Schema
 	if database == "" {
@@ -70,6 +74,8 @@ func (c *mySession) about(ctx context.Context, t *table, query string) ([][]stri
 	return c.query(ctx, query, t.name.Schema, t.name.Table)
 }
 
+// readCatalog implements catalog. It also matches the columns with the fields, because readKeys
+// needs to know the key columns.
 func (c *mySession) readCatalog(ctx context.Context, t *table) (err error) {
 	if t.name, err = c.findTable(ctx, t.target.Table); err != nil {
 		return err
@@ -123,7 +129,7 @@ func (c *mySession) readColumns(ctx context.Context, t *table) error {
 // checkTable has the server prepare the statements, which checks the privileges.
 func (c *mySession) checkTable(ctx context.Context, t *table) error {
 	if t.hasRejects() {
-		text, _ := positional(t.rejectStatement(), make([]any, 7))
+		text, _ := positional(t.rejectStatement(), make([]any, 7)) // one for each column
 		if _, err := c.prepare(ctx, text); err != nil {
 			return fmt.Errorf("check the table of rejects %s: %w", t.target.Rejects, err)
 		}
@@ -155,7 +161,8 @@ func (c *mySession) warnIfEmptied(ctx context.Context, t *table) error {
 	return err
 }
 
-// mayHaveRows does not use the catalog, whose counts are estimates.
+// mayHaveRows queries the table itself, because the counts in the catalog are estimates. It reports
+// true if the user may not read the table.
 func (c *mySession) mayHaveRows(ctx context.Context, name sqltable.Name) (bool, error) {
 	filled, err := offsets{conn: c, of: name}.hasRows(ctx)
 	if classifyMySQL(err) == denied {
@@ -164,8 +171,8 @@ func (c *mySession) mayHaveRows(ctx context.Context, name sqltable.Name) (bool, 
 	return filled, err
 }
 
-// hasPrivilege tries a statement, because the catalog lacks the privileges of roles. A denial does not
-// end a transaction.
+// hasPrivilege runs a statement that matches no row, because the catalog does not show the
+// privileges that a user has through roles. A denial does not end a transaction.
 func (c *mySession) hasPrivilege(ctx context.Context, on sqltable.Name, privilege string) (bool, error) {
 	text := "DELETE FROM " + on.String()
 	if privilege == "UPDATE" {

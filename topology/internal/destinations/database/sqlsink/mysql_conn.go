@@ -16,6 +16,9 @@ import (
 	"github.com/weirstream/weir/internal/remote/mysql/mydial"
 )
 
+// myMode makes the server refuse invalid values instead of adjusting them, store a 0 in an
+// AUTO_INCREMENT column as it is, and never create a table with another engine than the requested
+// one.
 const myMode = "sql_mode = 'STRICT_ALL_TABLES,NO_AUTO_VALUE_ON_ZERO,NO_ENGINE_SUBSTITUTION'"
 
 // maxPrepared limits the prepared statements of a session.
@@ -27,7 +30,8 @@ const maxPrepared = 32
 // An idle session is therefore replaced before it gets that old.
 type mySession struct {
 	my *mydial.Conn
-	// zone is that of the URL. A DATETIME has the time of a clock there.
+	// zone is the time zone in which a DATETIME, which has no zone of its own, is written. The URL
+	// selects it.
 	zone     *time.Location
 	timeout  time.Duration
 	batch    *batch
@@ -41,6 +45,9 @@ type mySession struct {
 	onlyByKey bool
 }
 
+// connectMySQL opens a session that writes the batch rows. The server ends the session after a
+// silence of timeout, and waits a sixth of that for a lock. A read-only server, such as a replica,
+// is refused.
 func connectMySQL(ctx context.Context, url mysql.URL, timeout time.Duration, rows *batch) (session, error) {
 	limits := fmt.Sprintf("wait_timeout = %d, net_read_timeout = %[1]d, net_write_timeout = %[1]d, "+
 		"innodb_lock_wait_timeout = %d, lock_wait_timeout = %[2]d", wholeSeconds(timeout), wholeSeconds(timeout/6))
@@ -50,7 +57,7 @@ func connectMySQL(ctx context.Context, url mysql.URL, timeout time.Duration, row
 	}
 
 	c := &mySession{my: my, zone: my.ClockZone, timeout: timeout, batch: rows, prepared: map[string]*sql.Stmt{}}
-	readOnly, err := c.query(ctx, "SELECT @@read_only") // which does not stop an administrator's writes
+	readOnly, err := c.query(ctx, "SELECT @@read_only") // a privileged user could write despite it
 	if err == nil && readOnly[0][0] != "0" && readOnly[0][0] != "OFF" {
 		err = errors.New("the server has read_only set; put the address of the primary into the URL")
 	}
@@ -65,6 +72,9 @@ func wholeSeconds(d time.Duration) int { return int(math.Ceil(d.Seconds())) }
 
 func (*mySession) dialect() *dialect { return myDialect }
 
+// isClosed implements session. It also gives up a session that the server will soon end for its
+// silence, and one whose fixed UTC offset is outdated because daylight saving time has begun or
+// ended.
 func (c *mySession) isClosed() bool {
 	return c.broken || time.Since(c.lastUsed) > c.timeout*3/4 || !c.my.ZoneIsCurrent()
 }
@@ -74,7 +84,8 @@ func (c *mySession) close() {
 	c.my.Close()
 }
 
-// ended notes the result of a request, and returns it.
+// ended notes the result of a request, and returns it. An error without a MySQL error number does
+// not come from the server, so the connection counts as broken.
 func (c *mySession) ended(err error) error {
 	c.lastUsed = time.Now()
 	c.broken = c.broken || err != nil && mydial.Number(err) == 0
@@ -146,6 +157,8 @@ func (c *mySession) execPrepared(ctx context.Context, text string, args []any) (
 	return result, c.ended(err)
 }
 
+// prepare returns the session's prepared statement for text, and creates it if needed. A full cache
+// is emptied completely.
 func (c *mySession) prepare(ctx context.Context, text string) (*sql.Stmt, error) {
 	if s := c.prepared[text]; s != nil {
 		return s, nil
@@ -205,4 +218,5 @@ func (c *mySession) release(ctx context.Context, text string) {
 	}
 }
 
+// checkDeferred does nothing, because MySQL has no deferred constraints.
 func (*mySession) checkDeferred(context.Context) error { return nil }

@@ -81,6 +81,8 @@ func (e *myRowError) Error() string { return e.with(mydial.Message(e.cause)) }
 // Redacted implements redact.Redacter.
 func (e *myRowError) Redacted() string { return e.with(redact.Mark) }
 
+// isOfGuard reports whether keyGuard has raised the error. The guard can fail only in a table where
+// the rows of different keys can conflict. In any other table, the overflow has another cause.
 func (e *myRowError) isOfGuard() bool {
 	return e.cause.Number == myGuardFailed && len(e.table.conflicts) > 0
 }
@@ -117,7 +119,9 @@ func narrowColumns(t *table) (list []int) {
 
 func (e *myRowError) Unwrap() error { return e.cause }
 
-// classifyMySQL tells which kind of failure err is.
+// classifyMySQL tells which kind of failure err is. An error of the server counts against a row
+// only if its statement had rows. Exhausted AUTO_INCREMENT values do not count, because they are a
+// fault of the table and would refuse every record.
 func classifyMySQL(err error) failure {
 	number := mydial.Number(err)
 	_, isListed := myRowErrors[number]
@@ -142,6 +146,7 @@ func classifyMySQL(err error) failure {
 	return otherFailure
 }
 
+// blame implements batchWriter. It only adds advice if the table has no partition for a row.
 func (*mySession) blame(_ context.Context, _ *table, err error) error {
 	if mydial.Number(err) == myNoPartition {
 		return fmt.Errorf("%w: %w", errNoPartition, err)

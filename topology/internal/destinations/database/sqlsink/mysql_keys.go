@@ -29,13 +29,14 @@ const (
 		"WHERE column_name NOT IN (" + myReferencedQuery + ")"
 )
 
-// uniqueIndex has an empty column for an expression.
+// uniqueIndex is a primary key or a unique index. An indexed expression has "" as its column.
 type uniqueIndex struct {
 	name    string
 	columns []string
 }
 
-// indexesOf reads the rows of myIndexesQuery.
+// indexesOf groups the rows of myIndexesQuery by index. Each row has the name of the index, a
+// column, and the length of the indexed prefix if there is one.
 func indexesOf(rows [][]string) (all []uniqueIndex) {
 	for _, r := range rows {
 		if len(all) == 0 || all[len(all)-1].name != r[0] {
@@ -47,9 +48,13 @@ func indexesOf(rows [][]string) (all []uniqueIndex) {
 	return all
 }
 
-// keyGuard returns the first assignment of an upsert. It overflows if the found row has another key.
-// Assigning NULL would not do, because an AUTO_INCREMENT column takes that for 0. A subquery that fails
-// would not do either, because TiDB runs it for every row.
+// keyGuard returns the first assignment of an upsert, which fails if the existing row has another
+// key than the new one. ~0 is the largest unsigned integer, so adding 1 for differing keys raises
+// an overflow error. For equal keys, the assignment changes nothing. Texts are compared by their
+// bytes.
+//
+// Assigning NULL would not do, because an AUTO_INCREMENT column takes that for 0. A subquery that
+// fails would not do either, because TiDB runs it for every row.
 func keyGuard(t *table) string {
 	var same []string
 	for _, i := range t.key {
@@ -68,7 +73,8 @@ func (c *mySession) exactCollation() string {
 	return cmp.Or(c.my.ExactCollation, "the type varbinary")
 }
 
-// readKeys finds the ways in which the rows of different keys affect each other.
+// readKeys finds the ways in which the rows of different keys affect each other. It sets
+// t.grouping, t.conflicts and t.refersToItself. It fails if no unique index is on exactly the key.
 func (c *mySession) readKeys(ctx context.Context, t *table) error {
 	if len(t.key) == 0 || len(t.key) < len(t.target.Key) { // table.check reports a missing column
 		return nil
@@ -106,8 +112,10 @@ func (t *table) isOnKey(index uniqueIndex) bool {
 	return len(index.columns) == len(t.key) && !slices.ContainsFunc(t.key, isOutside)
 }
 
-// noteLooseKeys finds the collations and prefixes under which different keys are equal. If Ann
-// becomes ann, the new row is parked until the old one is deleted.
+// noteLooseKeys adds to t.conflicts the collations and prefix indexes under which different keys
+// are equal. In such a table, if the key Ann becomes ann, the new row is parked until the old one
+// is deleted. An enum or a set is exempt from the former, because the sink writes only its exact
+// labels. indexParts has the rows of myIndexesQuery; see indexesOf.
 func (c *mySession) noteLooseKeys(t *table, indexParts [][]string) {
 	note := func(cause, fix string) {
 		t.refusesSpellings = true
@@ -126,7 +134,9 @@ func (c *mySession) noteLooseKeys(t *table, indexParts [][]string) {
 	}
 }
 
-// warnOfSurrogate warns of a generated ID beside the key. An int lasts 25 days at 1,000 updates a second.
+// warnOfSurrogate warns of an AUTO_INCREMENT column that no known field fills, and that is smaller
+// than a bigint. An upsert uses up a value even if it only updates a row, so an int lasts 25 days
+// at 1,000 updates a second.
 func warnOfSurrogate(t *table) {
 	for i := range t.columns {
 		c := &t.columns[i]

@@ -11,6 +11,8 @@ import (
 	"github.com/weirstream/weir/internal/remote/destination/sqltable"
 )
 
+// This file writes a batch to MySQL, in prepared statements that each take many rows.
+
 const (
 	// myInsertRows and myDeleteRows limit the rows of a statement. A DELETE tests each row against each key.
 	myInsertRows, myDeleteRows = 512, 64
@@ -32,7 +34,8 @@ func (s myStatement) text(rows int) string {
 	return s.before + strings.Repeat(s.row+s.separator, rows-1) + s.row + s.after
 }
 
-// myInsert returns an upsert if the sink has a key.
+// myInsert returns the statement that inserts the given columns. It is an upsert if the sink has a
+// key.
 func myInsert(t *table, columns []int) myStatement {
 	s := myStatement{
 		before: fmt.Sprintf("INSERT INTO %s (%s) VALUES ", t.name, t.names(columns)),
@@ -107,8 +110,10 @@ func (c *mySession) writeRows(ctx context.Context, t *table) error {
 	return nil
 }
 
-// deleteReplaced deletes the rows of the batch. It suspends the foreign keys if all refer to the key,
-// because the upserts then bring back each value that they need.
+// deleteReplaced deletes the rows of the batch, which the same transaction will insert again. If
+// all foreign keys to the table refer to its key, the new rows bring back each value that the
+// children need. The checks of foreign keys are then suspended, so that the delete neither fails
+// nor cascades.
 func (c *mySession) deleteReplaced(ctx context.Context, t *table) error {
 	onlyByKey, err := c.isReferencedOnlyByKey(ctx, t)
 	if err == nil && onlyByKey {
@@ -122,7 +127,8 @@ func (c *mySession) deleteReplaced(ctx context.Context, t *table) error {
 	return err
 }
 
-// isReferencedOnlyByKey remembers its last result, because the query is slower than a delete.
+// isReferencedOnlyByKey reports whether all foreign keys to t refer only to its key columns. It
+// remembers its last result, because the query is slower than a delete.
 func (c *mySession) isReferencedOnlyByKey(ctx context.Context, t *table) (bool, error) {
 	if c.inspected != t {
 		referenced, err := c.about(ctx, t, myReferencedQuery)
@@ -198,7 +204,7 @@ func (c *mySession) parameter(t *table, of *column, value cell) (any, error) {
 		return parseInteger(text)
 	case of.class == floatClass:
 		return strconv.ParseFloat(string(text), my.floatBits())
-	case my.name == "timestamp":
+	case my.name == "timestamp": // the cell is in UTC, but the server reads it in the session's zone
 		at, err := time.Parse(myTimeLayout, string(text))
 		return at.In(c.my.Zone).Format(myTimeLayout), err
 	}

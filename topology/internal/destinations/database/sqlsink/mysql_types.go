@@ -13,6 +13,9 @@ import (
 	"github.com/weirstream/weir/internal/formats/schema"
 )
 
+// This file maps the column types of MySQL to the sink's classes, and the types of fields to new
+// columns.
+
 var myClasses = map[string]class{
 	"tinyint": intClass, "smallint": intClass, "mediumint": intClass, "int": intClass, "bigint": intClass,
 	"bit": intClass, "year": intClass, "float": floatClass, "double": floatClass, "decimal": numericClass,
@@ -32,7 +35,8 @@ type myCodec struct {
 	// labels is nil unless the type is enum or set.
 	labels        []string
 	autoIncrement bool
-	// zone is the time zone of the URL. A DATETIME has the time of a clock there.
+	// zone is the time zone in which a DATETIME, which has no zone of its own, is written. The URL
+	// selects it.
 	zone *time.Location
 	// field is the kind of the column's field, if that is known.
 	field schema.Kind
@@ -43,7 +47,8 @@ type myCodec struct {
 
 func myCodecOf(c *column) *myCodec { return c.codec.(*myCodec) }
 
-// myTextBytes is the length of the type text.
+// myTextBytes is the length of the type text. A column at least this long does not count as narrow,
+// and gets no columnType.size.
 const myTextBytes = 65535
 
 var (
@@ -110,12 +115,16 @@ func (m *myCodec) mayRepeatAnHour() bool {
 	return m.name == "datetime" && !m.hasLocalField() && january.IsDST() != january.AddDate(0, 6, 0).IsDST()
 }
 
+// hasLocalField reports whether the column's field is a time without a zone, which needs no
+// conversion between zones for a datetime.
 func (m *myCodec) hasLocalField() bool {
 	return m.field == schema.LocalTimestamp || m.field == schema.Date
 }
 
-// floatBits returns the size of the float that the server gets. The server rounds to a scale before
-// it rounds to 32 bits, but it compares a key as it is.
+// floatBits returns the size, 32 or 64, in which a floating-point value is sent to the server. For
+// a type such as float(7,4), the server rounds to the scale first and to 32 bits afterwards, so it
+// needs all 64 bits. A key is sent in 32 bits even then, because the server compares it with the
+// stored value without rounding.
 func (m *myCodec) floatBits() int {
 	if m.name == "float" && (m.inKey || !m.hasScale) {
 		return 32
@@ -130,9 +139,11 @@ var myTypes = map[schema.Kind]string{
 	schema.LocalTimestamp: "datetime(6)", schema.Date: "date", schema.Time: "time(6)",
 }
 
-// myKeyCharacters is the length of an index in utf8mb4. The parts of a key get equal shares.
+// myKeyCharacters is the most characters that an index can hold in utf8mb4. The parts of a key get
+// equal shares.
 const myKeyCharacters = 768
 
+// myMaxScale is the most digits after the point that a decimal of MySQL can have.
 const myMaxScale = 30
 
 // myType implements dialect.columnType. keyParts is the number of key columns, or 0 for a column
@@ -145,7 +156,7 @@ func myType(t *schema.Type, keyParts int) string {
 		return fmt.Sprintf("decimal(65,%d)", min(max(t.Scale, 0), myMaxScale))
 	case t.Kind == schema.Decimal:
 		return fmt.Sprintf("decimal(65,%d)", myMaxScale)
-	case t.Scale > maxTimeScale:
+	case t.Scale > maxTimeScale: // the types for times would lose the nanoseconds
 		name = "longtext"
 	}
 

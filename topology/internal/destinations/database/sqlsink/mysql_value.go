@@ -37,6 +37,8 @@ var (
 
 var myClock = regexp.MustCompile(`^-?\d{1,3}:\d\d(:\d\d(\.\d+)?)?$`)
 
+// appendText implements codec. It picks the check and the conversion by the class of the column. A
+// column without a collation that is of no other class takes the text as bytes.
 func (m *myCodec) appendText(t *columnType, dst, text []byte) ([]byte, error) {
 	switch {
 	case t.class == intClass:
@@ -62,6 +64,7 @@ func (m *myCodec) appendBytes(dst, raw []byte) ([]byte, error) {
 	return append(dst, raw...), nil
 }
 
+// appendInteger appends an integer. It also takes true and false as 1 and 0, and 7.0 as 7.
 func (m *myCodec) appendInteger(dst, text []byte) ([]byte, error) {
 	digits := trimFraction(text)
 	switch string(text) {
@@ -98,7 +101,13 @@ func (m *myCodec) checkNumber(t *columnType, text []byte) error {
 	return t.checkDigits(text)
 }
 
-// appendTime appends a timestamp in UTC, and a datetime as the time of a clock in m.zone.
+// appendTime appends a value for a date, a timestamp or a datetime. The cell of a timestamp is in
+// UTC, and that of a datetime is the time of a clock in m.zone.
+//
+// A value is local if it is the reading of a clock and not an instant: its field has such a type,
+// or its text has no offset and its field is not a timestamp. Converting between the two can fail
+// when the clocks change. In a repeated hour, two instants have one clock time, and a datetime key
+// takes only one of them. A local time in a skipped hour is refused for a timestamp.
 func (m *myCodec) appendTime(t *columnType, dst, text []byte) ([]byte, error) {
 	at, isInstant, err := t.fittingTime(text)
 	isLocal := m.hasLocalField() || !isInstant && m.field != schema.Timestamp
@@ -131,6 +140,8 @@ func (m *myCodec) instantOf(at time.Time) time.Time {
 	return time.Date(at.Year(), at.Month(), at.Day(), at.Hour(), at.Minute(), at.Second(), at.Nanosecond(), m.zone)
 }
 
+// checkText refuses a text that the column would not return unchanged. A text has no more
+// characters than bytes, so characters are counted only if the bytes exceed the length.
 func (m *myCodec) checkText(text []byte) error {
 	mayBeLong := int64(len(text)) > m.length
 	countsCharacters := m.name == "char" || m.name == "varchar"
@@ -149,7 +160,8 @@ func (m *myCodec) checkText(text []byte) error {
 	return nil
 }
 
-// hasLabels reports whether an enum or a set returns text unchanged.
+// hasLabels reports whether an enum or a set returns text unchanged. A set returns its labels in
+// the order of their definition and each once, so text must list them that way, or be empty.
 func (m *myCodec) hasLabels(text string) bool {
 	if m.name == "enum" {
 		return slices.Contains(m.labels, text)
@@ -165,7 +177,9 @@ func (m *myCodec) hasLabels(text string) bool {
 	return true
 }
 
-// checkDocument refuses a number that MySQL's type json would round. MariaDB keeps the text.
+// checkDocument refuses a number that MySQL's type json would round. MariaDB keeps the text. MySQL
+// stores each number as a 64-bit integer or a double, so the loop checks every number outside the
+// strings.
 func (m *myCodec) checkDocument(text []byte) error {
 	if m.name != "json" {
 		return m.checkText(text)

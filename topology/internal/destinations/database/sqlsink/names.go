@@ -9,7 +9,9 @@ import (
 )
 
 // matchFields gives the known fields and the parts of the key their columns. A field without a
-// column of exactly its name takes a free one whose name differs only in case.
+// column of exactly its name takes one whose name differs only in case, unless another field has
+// taken that column or has exactly its name. matchFields also sets column.known, column.always and
+// column.jsonText.
 func (t *table) matchFields() {
 	t.indexFoldedNames()
 

@@ -14,7 +14,8 @@ import (
 // offsets accesses the rows of weir_offsets that belong to one table.
 type offsets struct {
 	conn session
-	of   sqltable.Name
+	// of is the sink's table.
+	of sqltable.Name
 	// topic is the stored name of the topic. Only the methods for partitions need it.
 	topic string
 }
@@ -40,14 +41,16 @@ func (o offsets) withRelation(part string) string {
 	return ""
 }
 
-// ofTable selects the rows of the table in a statement for query.
+// ofTable returns the WHERE clause that selects the table's rows, for a statement that
+// offsets.query runs.
 func (o offsets) ofTable() string {
 	return " WHERE table_name = $1" + o.withRelation(" AND relation = $2::regclass")
 }
 
 func (o offsets) ofPartition() string { return o.ofTable() + ` AND topic = $3 AND "partition" = $4` }
 
-// query runs a statement in which $1 is table_name and $2 is relation.
+// query runs a statement on weir_offsets. $1 is the table's name, for the column table_name. $2 is
+// its qualified name, for the column relation, which only PostgreSQL has. more starts at $3.
 func (o offsets) query(ctx context.Context, sql string, more ...any) ([][]string, error) {
 	rows, err := o.conn.query(ctx, sql, append([]any{o.of.Table, o.of}, more...)...)
 	if err != nil {
@@ -82,7 +85,8 @@ func (c cursor) sign() int {
 	return 1
 }
 
-// load returns the cursor of the partition of p, or destination.ErrMoved if there is none.
+// load returns the cursor of the partition of p, or destination.ErrMoved if there is none. With
+// parked changes, cursor.taken comes from a second row; see parked_store.go.
 func (o offsets) load(ctx context.Context, p record.Position) (cursor, error) {
 	query := "SELECT next_offset, leader_epoch, topic_id, partitions < 0 FROM " + o.name() + o.ofPartition()
 	rows, err := o.query(ctx, query, o.topic, p.Partition)
@@ -138,8 +142,9 @@ func (o offsets) verify(ctx context.Context, want cursor) error {
 	return err
 }
 
-// move replaces from with to, apart from cursor.taken, and locks the row. It returns
-// destination.ErrMoved unless from is stored.
+// move replaces the stored cursor from with the cursor to, which locks the row. It returns
+// destination.ErrMoved unless the row has the offset, the topic ID and the sign of from. It neither
+// compares nor stores cursor.taken, which has a row of its own. partitions is the topic's count.
 func (o offsets) move(ctx context.Context, from, to cursor, partitions int) error {
 	found, err := o.conn.change(ctx,
 		"UPDATE "+o.name()+" SET next_offset = $7, topic_id = $8, leader_epoch = $9, partitions = $10"+

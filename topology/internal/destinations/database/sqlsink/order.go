@@ -33,8 +33,9 @@ func (b *batch) groups(t *table, g grouping, changes []change) iter.Seq[[]change
 	}
 }
 
-// consecutive leaves each tombstone alone, because a DELETE visits its rows in any order. It ends a
-// group before a repeated key, if a statement can change a row only once.
+// consecutive groups consecutive upserts. Each tombstone is a group of its own, because a DELETE
+// visits its rows in any order. If the database's upsert can change a row only once, a group also
+// ends before a key that it already has.
 func (b *batch) consecutive(t *table, changes []change) iter.Seq[[]change] {
 	return func(yield func([]change) bool) {
 		lastIndex := make(map[string]int, len(changes))

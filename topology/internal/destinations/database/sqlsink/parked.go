@@ -21,7 +21,8 @@ const (
 	maxVersions = 8
 )
 
-// parkedKey has the changes of one row that a constraint has refused. Its slice is never modified.
+// parkedKey has the changes of one row that a constraint has refused. The elements of changes are
+// never modified, so copies of a parkedKey can share them.
 type parkedKey struct {
 	// row identifies the row of the table that the Kafka key stands for.
 	row       string
@@ -55,7 +56,8 @@ func (k parkedKey) size() (n int) {
 	return n
 }
 
-// followedBy returns k with a copy of a later change. It drops a tombstone, whose row has returned.
+// followedBy returns k with a copy of the later change r appended. It drops the oldest changes
+// beyond maxVersions. It also drops a parked tombstone, which r makes obsolete.
 func (k parkedKey) followedBy(r *record.Record) parkedKey {
 	kept := k.changes[max(0, len(k.changes)+1-maxVersions):]
 	if len(kept) > 0 && k.newest().Value == nil {
@@ -66,8 +68,9 @@ func (k parkedKey) followedBy(r *record.Record) parkedKey {
 	return k
 }
 
-// remaining returns k without the changes that are no longer stored, nor any before such a change.
-// stored is sorted.
+// remaining returns k without the changes that weir_offsets no longer lists as parked. It also
+// drops all changes before such a change, because they are older than one that is done. stored has
+// the listed offsets, sorted.
 func (k parkedKey) remaining(stored []int64) parkedKey {
 	for i, r := range slices.Backward(k.changes) {
 		if _, found := slices.BinarySearch(stored, r.Offset); !found {
@@ -151,7 +154,8 @@ func (p *parkedKeys) offsets() []int64 {
 	return all
 }
 
-// oldest returns the refused key that has been parked for the longest time, if there is one.
+// oldest returns the refused key that has been parked for the longest time, if there is one. A key
+// that was read back after a restart has no cause, and counts only after its first retry.
 func (p *parkedKeys) oldest() (oldest parkedKey, found bool) {
 	for _, k := range p.byRow {
 		if k.cause != nil && (!found || k.since.Before(oldest.since)) {

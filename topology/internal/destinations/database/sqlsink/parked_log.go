@@ -39,7 +39,8 @@ func (s *Sink) parkingPartitions(ctx context.Context, c *conn, t *table) ([]reco
 }
 
 // readParked reads the parked changes of each partition from the topic, and passes them to visit
-// until it returns false. partitions come from parkingPartitions.
+// until it returns false. partitions come from parkingPartitions. It skips those whose topic ID is
+// not that of the sink's present topic, because their records cannot be read from it.
 func (s *Sink) readParked(
 	ctx context.Context, c *conn, t *table, partitions []record.Position, visit func(offsets, *parkedKeys) bool,
 ) error {
@@ -74,7 +75,8 @@ func (s *Sink) readParked(
 	return nil
 }
 
-// read adds the records at the sorted offsets that the topic still has.
+// read adds the records at the sorted offsets that the topic still has. Offsets that are close to
+// each other share one read.
 func (p *parkedKeys) read(ctx context.Context, log sqltable.Log, t *table, offsets []int64) error {
 	var scratch batch
 	for rest := offsets; len(rest) > 0; {
@@ -93,7 +95,8 @@ func (p *parkedKeys) read(ctx context.Context, log sqltable.Log, t *table, offse
 	return nil
 }
 
-// lookAhead sets isOutdated for each key that has a record between two offsets.
+// lookAhead sets isOutdated for each key that has a record between two offsets. A row that is not
+// parked has no changes, so put ignores it.
 func (p *parkedKeys) lookAhead(ctx context.Context, log sqltable.Log, t *table, from, to int64) error {
 	if from >= to {
 		return nil

@@ -17,11 +17,14 @@ import (
 // Kafka may have truncated the log meanwhile, so that the skipped offsets now belong to other
 // records. Most of this file detects that case.
 
-// resumeParked returns the position at which a partition with parked changes is read. That is its oldest
-// parked change, unless the log was truncated.
+// resumeParked returns the position at which a partition with parked changes is read. That is its
+// oldest parked change, unless the log was truncated. end is the partition's end offset, as the
+// caller of Resume has listed it.
 //
-// The caller lists the end before the cursor is loaded, and another writer may commit in between. So an end
-// proves a truncation only if it is below a cursor that an earlier Resume has seen.
+// The caller lists the end before the cursor is loaded, and another writer may commit in between.
+// So an end below the cursor proves a truncation only if it is also below the cursor that an
+// earlier Resume has seen. Otherwise resumeParked returns destination.ErrMoved, and the next Resume
+// decides.
 func (w *writer) resumeParked(end int64) (record.Position, error) {
 	at, earlier := w.stored.Position, w.lastTaken
 	w.lastTaken = w.stored.taken
@@ -45,9 +48,10 @@ func (w *writer) resumeParked(end int64) (record.Position, error) {
 	return at, nil
 }
 
-// endReplay makes sure that the replay has skipped the records that the table has had. The consumer
-// began at the oldest parked change, so it would not notice if the log had been truncated after
-// that change, and had grown again. From here on, it notices each truncation itself.
+// endReplay checks, once after a replay, that the skipped records were those that the table already
+// has. The Kafka consumer began at the oldest parked change, so it would not notice if the log had
+// been truncated after that change, and had grown again. In that case endReplay returns
+// destination.ErrMoved. After the replay, the consumer notices each truncation itself.
 func (w *writer) endReplay(ctx context.Context) error {
 	if w.parking.replayTo == 0 {
 		return nil
@@ -65,6 +69,8 @@ func (w *writer) endReplay(ctx context.Context) error {
 	return nil
 }
 
+// epochEnd returns the offset at which the leader epoch of a position ends in the log. If the epoch
+// is unknown, it returns the largest offset, so that no truncation is assumed.
 func (s *Sink) epochEnd(ctx context.Context, at record.Position) (int64, error) {
 	if at.LeaderEpoch < 0 {
 		return math.MaxInt64, nil
@@ -101,7 +107,8 @@ func (w *writer) passTruncation(
 	return destination.Progress{}, moved(w.stored.Position)
 }
 
-// moveBack forgets the taken records from a position on, whose offsets now stand for other records.
+// moveBack sets the cursor back to the position to, and unparks the changes from there on. After
+// the truncation, their offsets stand for other records.
 func (w *writer) moveBack(ctx context.Context, stored offsets, to record.Position) error {
 	rows, err := w.claimParked(ctx, stored)
 	if err != nil {

@@ -30,12 +30,15 @@ const withoutParked = " AND topic NOT LIKE '%@parked.%'"
 // maxParkedRows limits the rows of one statement.
 const maxParkedRows = 256
 
-// parkedRows has next_offset for each row of a partition, by the end of its topic after parkedSuffix.
+// parkedRows has next_offset for each extra row of a partition. The map's key is what follows
+// parkedSuffix in the column topic: "" for the row with the offset after the last taken record, and
+// "/41" for the change at offset 41.
 type parkedRows map[string]int64
 
 func nameOfParked(offset int64) string { return "/" + strconv.FormatInt(offset, 10) }
 
-// rowsOfParked returns the rows for a partition that is taken up to an offset.
+// rowsOfParked returns the rows for the parked changes at offsets. taken is the offset after the
+// last taken record. Without parked changes there are no rows at all.
 func rowsOfParked(offsets []int64, taken int64) parkedRows {
 	rows := parkedRows{}
 	for _, offset := range offsets {
@@ -44,7 +47,10 @@ func rowsOfParked(offsets []int64, taken int64) parkedRows {
 	return rows
 }
 
-// offsets returns those of the parked changes of a partition with the cursor at, in order.
+// offsets returns the sorted offsets of the parked changes, given the partition's cursor. It
+// ignores void rows: all rows if the cursor has no parked changes, and those outside the range from
+// the cursor's offset to cursor.taken. It also ignores a row whose next_offset differs from its
+// name, which is how an administrator skips a change.
 func (rows parkedRows) offsets(at cursor) (parked []int64) {
 	for name, offset := range rows {
 		if at.parks && name == nameOfParked(offset) && at.Offset <= offset && offset < at.taken {
@@ -91,7 +97,8 @@ func (o offsets) parkedOffsets(ctx context.Context, p record.Position) (cursor, 
 	return at, rows.offsets(at), err
 }
 
-// storeParked replaces the rows of the partition of at. The transaction has locked its offset.
+// storeParked turns the extra rows of a partition from old into rows, by updating, inserting and
+// deleting those that differ. The transaction must have locked the partition's offset.
 func (o offsets) storeParked(ctx context.Context, at record.Position, partitions int, old, rows parkedRows) error {
 	var gone, added []string
 	for _, name := range slices.Sorted(maps.Keys(old)) {
@@ -113,6 +120,7 @@ func (o offsets) storeParked(ctx context.Context, at record.Position, partitions
 	}
 
 	for names := range slices.Chunk(added, maxParkedRows) {
+		// query supplies $1 and $2, so args starts at $3. Each row adds its topic and its offset.
 		args, values := []any{at.Partition, at.LeaderEpoch, at.TopicID, partitions}, []string(nil)
 		for _, name := range names {
 			args = append(args, o.topic+parkedSuffix+name, rows[name])
@@ -126,7 +134,8 @@ func (o offsets) storeParked(ctx context.Context, at record.Position, partitions
 	return o.deleteParked(ctx, at.Partition, gone)
 }
 
-// deleteParked names each row by its primary key. In MySQL, a scan would wait for other partitions.
+// deleteParked deletes the rows with the given names, which are keys of parkedRows. It selects each
+// row by its primary key. In MySQL, a scan would wait for the locks of other partitions.
 func (o offsets) deleteParked(ctx context.Context, partition int32, all []string) error {
 	for names := range slices.Chunk(all, maxParkedRows) {
 		args, list := []any{partition}, []string(nil)

@@ -52,14 +52,18 @@ type parking struct {
 	nextRetry, nextSearch time.Time
 }
 
-// isDue reports whether a round should retry the parked changes. records counts its new records.
+// isDue reports whether a round should retry the parked changes. records counts the round's new
+// records, any of which may end a conflict. Without new records, retries slow down: the pause is
+// half the time for which they have brought no change, up to maxRetryPause. No retry starts before
+// nextRetry.
 func (p *parking) isDue(records int) bool {
 	pause := min(p.retried.Sub(p.changed)/2, maxRetryPause)
 	return !time.Now().Before(p.nextRetry) && (records > 0 || time.Since(p.retried) >= pause)
 }
 
-// knows reports whether all offsets are among the stored ones. A retry changes no cursor, so only an
-// unknown offset shows that a restore has undone it.
+// knows reports whether all offsets are among p.stored. A retry can write a parked change without
+// moving the cursor. If the database is then restored from an earlier backup, the only sign is a
+// parked offset that the writer no longer has.
 func (p *parking) knows(offsets []int64) bool {
 	return !slices.ContainsFunc(offsets, func(offset int64) bool {
 		_, found := slices.BinarySearch(p.stored, offset)
@@ -74,6 +78,7 @@ func (w *writer) replay(t *table, b destination.Batch) (destination.Progress, bo
 	n, _ := slices.BinarySearchFunc(b.Records, p.replayTo, func(r record.Record, offset int64) int {
 		return cmp.Compare(r.Offset, offset)
 	})
+	// The replay is over if the first record is at or after replayTo, or an empty batch ends there.
 	if n == 0 && (len(b.Records) > 0 || b.Next.Offset >= p.replayTo) {
 		return destination.Progress{}, false
 	}
@@ -95,8 +100,10 @@ type round struct {
 	keys *parkedKeys
 	// mayReject is true if there is a table of rejects, and the description of the table is fresh.
 	mayReject bool
-	taken     int
-	rejected  []rejection
+	// taken counts the records of the batch that this round has written, skipped, parked or
+	// rejected.
+	taken    int
+	rejected []rejection
 	// stopped tells why the next record was not taken, or is nil.
 	stopped error
 	// changed is true if a change was parked, or a parked one was written.
@@ -104,10 +111,13 @@ type round struct {
 	scratch batch
 }
 
-// writeRound takes the first records of b, parks those that conflict, and retries the parked changes.
+// writeRound takes the first records of b, parks those that conflict, and retries the parked
+// changes. began is when this write started. A record is rejected, or blocks the partition, only
+// with a description of the table that is not older than that.
 func (w *writer) writeRound(
 	ctx context.Context, c *conn, t *table, b destination.Batch, began time.Time,
 ) (destination.Progress, error) {
+	// A quiet partition needs no transaction until a retry is due.
 	if len(b.Records) == 0 && b.Next.Offset == w.stored.taken && !w.parking.isDue(0) {
 		return w.parkedProgress(w.offsets(c, t)), nil
 	}
@@ -153,7 +163,8 @@ func (e *tableError) Unwrap() error { return e.error }
 
 func roundTime(t *table) time.Duration { return min(maxRoundTime, t.target.Timeout/6) }
 
-// parkedProgress describes the stored state of the writer.
+// parkedProgress returns the writer's cursor as a Progress. If a key has been parked for
+// Sink.lastingAfter, it adds that conflict with advice for the administrator.
 func (w *writer) parkedProgress(stored offsets) destination.Progress {
 	done := destination.Progress{Cursor: w.stored.Position, Parks: w.stored.parks}
 	if k, found := w.parking.keys.oldest(); found && time.Since(k.since) >= w.sink.lastingAfter {
@@ -169,7 +180,8 @@ func (w *writer) parkedProgress(stored offsets) destination.Progress {
 	return done
 }
 
-// run is the body of the transaction. It returns the cursor that it has stored.
+// run is the body of the transaction. It locks the cursor, takes new records, retries the parked
+// changes if that is due, and stores the cursor and the rejects. It returns the new cursor.
 func (r *round) run(ctx context.Context, b destination.Batch) (next cursor, err error) {
 	w, stored := r.writer, r.writer.offsets(r.conn, r.table)
 	rows, err := w.claimParked(ctx, stored)
@@ -201,8 +213,10 @@ func (r *round) run(ctx context.Context, b destination.Batch) (next cursor, err 
 	return next, storeRejects(ctx, r.conn, r.table, w.topic, next.Partition)
 }
 
-// claimParked claims the cursor for a transaction that may change the parked changes, and returns
-// their rows.
+// claimParked locks the cursor for a transaction that may change the parked changes, and returns
+// their rows. It returns destination.ErrMoved if those rows are not what the writer expects:
+// another writer has taken further records, or the rows list a change that this writer does not
+// know. claim cannot detect either, because the cursor stays at the oldest parked change.
 func (w *writer) claimParked(ctx context.Context, stored offsets) (parkedRows, error) {
 	if err := w.claim(ctx, stored, w.stored); err != nil {
 		return nil, err
@@ -231,7 +245,8 @@ func (w *writer) storeCursor(
 	return next, stored.move(ctx, w.stored, next, w.partitions)
 }
 
-// take writes, parks or rejects the first records of b.
+// take writes, parks or rejects the first records of b. It ends early if a record stops the round,
+// or if the round's time is up and at least one record is taken.
 func (r *round) take(ctx context.Context, b destination.Batch) error {
 	n, undecodable := b.Decodable(r.writer.limit)
 	if undecodable != nil {
@@ -257,7 +272,8 @@ func (r *round) take(ctx context.Context, b destination.Batch) error {
 	return nil
 }
 
-// supersede drops the parked changes of the keys that the last step has written.
+// supersede drops the parked changes of the keys that the last step has written. A tombstone that
+// the batch has skipped wrote nothing, and so replaces no parked change.
 func (r *round) supersede(written []record.Record) {
 	for i := 0; i < len(written) && r.keys.changes > 0; i++ {
 		later := &written[i]
@@ -268,10 +284,14 @@ func (r *round) supersede(written []record.Record) {
 	}
 }
 
-// setAside parks a record that the last step has refused, if it conflicts with another row.
+// setAside handles a record that the last step has refused. It parks the record if it conflicts
+// with another row and there is room. It stops the round if the table is to blame. Any other record
+// goes to refuse.
 func (r *round) setAside(ctx context.Context, refused *record.Record, cause error) {
 	d := r.table.dialect
-	if d.isRefusal(cause) && !(r.changed && d.isConflict(cause)) { // a bad sequence shows in the first conflict
+	// blame may query the server, so a conflict is not examined once the round has parked a change.
+	// A sequence that repeats its values would have shown in the first conflict.
+	if d.isRefusal(cause) && !(r.changed && d.isConflict(cause)) {
 		cause = r.conn.blame(ctx, r.table, cause)
 		if !d.isRefusal(cause) {
 			r.stopped = &tableError{cause}
@@ -331,6 +351,8 @@ func (r *round) retry(ctx context.Context) error {
 	r.keys = newParkedKeys(r.keys.partition)
 	for _, k := range left {
 		r.keys.put(k)
+		// Only a key that this very retry has refused is rejected. The time may have run out before
+		// the others were tried.
 		if r.table.hasRejects() && !k.tried.Before(began) && time.Since(k.since) >= r.writer.sink.lastingAfter {
 			r.reject(k)
 		}

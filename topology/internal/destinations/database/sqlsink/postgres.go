@@ -28,6 +28,8 @@ const pgRejectsColumns = `table_name text NOT NULL, topic text NOT NULL, partiti
 const pgClustersColumns = `topic_id text NOT NULL, cluster_id text NOT NULL, ledger_id text NOT NULL,
 	PRIMARY KEY (topic_id, cluster_id, ledger_id)`
 
+// pgPageQuery is the dialect.pageQuery of PostgreSQL; rejectStore.page lists its columns. The table
+// of rejects has no primary key, so its rows are identified by their ctid.
 const pgPageQuery = `SELECT partition, record_offset, encode(sha256(value), 'hex'), key IS NOT NULL, encode(key, 'hex'),
 	array_agg(ctid) FROM %s` + rejectsOfPage + ` GROUP BY 1, 2, 3, key ORDER BY 1, 2`
 
@@ -64,6 +66,8 @@ var pgDialect = &dialect{
 	columnType: func(field *schema.Type, _ int) string { return pgType(field) },
 }
 
+// pgLiteral quotes a text. With the prefix E, a backslash is an escape whatever the session's
+// settings are.
 func pgLiteral(text string) string {
 	if strings.Contains(text, `\`) {
 		return "E" + escapedLiteral(text)

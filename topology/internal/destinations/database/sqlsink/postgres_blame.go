@@ -38,7 +38,9 @@ func hasState(e *pgconn.PgError, states []string) bool {
 	return slices.ContainsFunc(states, func(state string) bool { return strings.HasPrefix(e.Code, state) })
 }
 
-// isPGRefusal reports whether the server has refused one of the rows of a transaction.
+// isPGRefusal reports whether the server has refused one of the rows of a transaction. A RAISE in a
+// trigger counts as a refusal with any SQLSTATE that is not transient, because the author of the
+// trigger chooses the code.
 func isPGRefusal(err error) bool {
 	e, ok := errors.AsType[*rowError](err)
 	switch {
@@ -53,6 +55,10 @@ func isPGRefusal(err error) bool {
 // blame takes the result of an ended transaction on c.batch. Where the SQLSTATE can stand for a bad
 // row or a bad table, it asks the server. It returns an error that isPGRefusal classifies
 // correctly.
+//
+// An error whose code points to the table may still come from a bad value; see failsToParse.
+// Conversely, the refusal of a single record may be the table's fault: it lacks a partition for the
+// row, or a sequence has supplied the bad value.
 func (c *pgSession) blame(ctx context.Context, t *table, err error) error {
 	e, ok := errors.AsType[*rowError](err)
 	switch {
@@ -85,6 +91,7 @@ func failsToParse(ctx context.Context, c *pgSession, t *table, code string) bool
 
 		s := t.statement(columns, "", "")
 		if err := convert(s, r.changes); err != nil {
+			// The values are the cause only if the same statement succeeds without rows.
 			return sqlState(err) == code && convert(s, nil) == nil
 		}
 	}
@@ -118,10 +125,11 @@ func blameSequence(ctx context.Context, c *pgSession, t *table, refusal *rowErro
 	}
 
 	for _, r := range rows {
+		// r[2] and r[3] are the two tests of sequencesQuery: outgrown, and alone in the index.
 		name, sequence := r[0], r[1]
 		isWritten := slices.ContainsFunc(c.batch.runs[0].columns, func(i int) bool { return t.columns[i].name == name })
 		switch {
-		case isWritten:
+		case isWritten: // the value came from the record, not from the sequence
 		case e.Code == outOfRange && r[2] == "t":
 			return fmt.Errorf("sequence %s has outgrown column %q; change the column to bigint: %w",
 				sequence, name, redact.Text(refusal))

@@ -9,10 +9,18 @@ import (
 	"github.com/weirstream/weir/internal/remote/destination/sqltable"
 )
 
+// This file reads the definition of a table from the catalog of PostgreSQL.
+
+// tableQuery finds a table by its exact name $1, or else by its name in lower case $2. It returns
+// the schema, whether the table is an ordinary or partitioned one that is logged, whether it has
+// row security, and the name.
 const tableQuery = `SELECT n.nspname, c.relkind IN ('r', 'p') AND c.relpersistence = 'p', c.relrowsecurity, c.relname
 FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace WHERE c.oid = coalesce(to_regclass($1), to_regclass($2))`
 
-// columnsQuery follows the type of each column through domains and arrays to a scalar type.
+// columnsQuery follows the type of each column through domains and arrays to a scalar type. Each
+// row has: 0 name, 1 NOT NULL, 2 has a default, 3 declared type, 4 type for casts, 5 is an array, 6
+// name of the scalar type, 7 its modifier, 8 is generated, 9 is GENERATED ALWAYS AS IDENTITY, 10 is
+// a string type, 11 takes different texts for equal.
 const columnsQuery = `WITH RECURSIVE step(num, type, modifier, array_type) AS (
 	SELECT attnum, atttypid, atttypmod, NULL::oid FROM pg_attribute
 	WHERE attrelid = $1::regclass AND attnum > 0 AND NOT attisdropped
@@ -101,6 +109,8 @@ func (t *table) readDependencies(ctx context.Context, c *pgSession) error {
 	t.refersToItself = found[5] == "t"
 
 	switch {
+	// Foreign keys to this table are checked at the end of a statement. That can change the result
+	// if the table also has a foreign key of its own, or a second unique index.
 	case actsAtStatementEnd, isReferenced && (references || hasOtherUnique):
 		t.grouping = byRow
 	case isReferenced, hasOtherUnique, t.hasTriggers:
@@ -129,7 +139,7 @@ func checkStatements(ctx context.Context, c *pgSession, t *table) error {
 		return err
 	}
 	if t.hasRejects() {
-		if err := explain(t.rejectStatement(), 7); err != nil {
+		if err := explain(t.rejectStatement(), 7); err != nil { // one parameter for each column
 			return fmt.Errorf("check the table of rejects %s: %w", t.target.Rejects, err)
 		}
 	}

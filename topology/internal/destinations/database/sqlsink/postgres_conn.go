@@ -42,6 +42,9 @@ func (c *pgSession) checkDeferred(ctx context.Context) error {
 	return ofRows(c.exec(ctx, "SET CONSTRAINTS ALL IMMEDIATE"))
 }
 
+// transact implements session. The purpose selects the locks, which postgres_locks.go explains. If
+// a writing transaction times out on a lock, it ends the sessions of stalled writers, so that the
+// next try can succeed.
 func (c *pgSession) transact(ctx context.Context, t *table, p purpose, body func() error) error {
 	writeLocks := t.lockStatement() + "; " + writerMark
 	switch p {
@@ -64,8 +67,9 @@ func (c *pgSession) define(ctx context.Context, sql string, altered *table) erro
 	return c.offsets(altered).evictAfter(ctx, err) // a stalled writer locks the table too
 }
 
-// transactAfter runs the statement lock and then body in one transaction. The server gets the timeout
-// too, so that it releases the locks of a client that has vanished.
+// transactAfter runs the statements in lock and then body in one transaction. The server gets the
+// timeout too, so that it releases the locks of a client that has vanished. A wait for a lock ends
+// after a sixth of the timeout.
 func (c *pgSession) transactAfter(ctx context.Context, lock string, body func() error) error {
 	ms := c.timeout.Milliseconds()
 	err := c.exec(ctx, fmt.Sprintf("BEGIN ISOLATION LEVEL READ COMMITTED; SET LOCAL statement_timeout = %d; "+

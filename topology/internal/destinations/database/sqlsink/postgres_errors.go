@@ -64,6 +64,9 @@ func (e *rowError) with(text string) string {
 
 func (e *rowError) Unwrap() error { return e.cause }
 
+// classifyPG tells which kind of failure err is. Any error of the server that is neither transient
+// nor the refusal of a row counts as denied, not only a missing privilege. blame may yet trace such
+// an error to a bad value.
 func classifyPG(err error) failure {
 	e, ofServer := errors.AsType[*pgconn.PgError](err)
 	switch code := sqlState(err); {

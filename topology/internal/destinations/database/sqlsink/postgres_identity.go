@@ -13,7 +13,8 @@ import (
 // they disagree.
 
 // The offsets of a table that has lost its name to another one are kept under NAME.OID. No sink has
-// such a table_name, because the name of its table has no dot.
+// such a table_name, because the name of its table has no dot. formerName is the SQL expression for
+// NAME, and keptName is that for NAME.OID.
 const (
 	formerName = "split_part(table_name, '.', 1)"
 	keptName   = formerName + " || '.' || relation::oid"
@@ -35,6 +36,8 @@ func (o pgOffsets) checkIdentity(ctx context.Context) error {
 		return fmt.Errorf("look for the offsets in other schemas: %w", err)
 	}
 
+	// find looks for offsets that match the table by name or by OID, but not by both. It returns
+	// the three literals for the UPDATE in the error below.
 	find := "SELECT quote_literal($1::text), quote_literal($2::regclass), quote_literal(table_name) FROM " + o.name() +
 		" WHERE (table_name = $1) <> (relation = $2::regclass) LIMIT 1"
 	if rows, err := o.query(ctx, find); err != nil || len(rows) == 0 {
@@ -66,8 +69,9 @@ func (o pgOffsets) resetIfEmpty(ctx context.Context) error {
 	return o.freeName(ctx)
 }
 
-// freeName takes the table's name from the offsets of earlier tables. Those that still exist keep
-// their offsets, because a sink may be pointed at them.
+// freeName makes the table's name available for its own offsets, if earlier tables had that name.
+// It deletes the offsets of those that were dropped. Those that still exist keep their offsets
+// under NAME.OID, because a sink may be pointed at them.
 func (o pgOffsets) freeName(ctx context.Context) error {
 	_, err := o.query(ctx, "DELETE FROM "+o.name()+" WHERE "+formerName+` = $1 AND relation <> $2::regclass
 		AND NOT EXISTS (SELECT FROM pg_class WHERE oid = relation)`)
@@ -90,7 +94,8 @@ func (c *pgSession) offsetSchemas(ctx context.Context, _ sqltable.Name) ([][]str
 	return c.query(ctx, otherSchemasQuery, sqltable.OffsetsTable, "")
 }
 
-// followMove fetches the offsets of a table that has none from the schema that it was in before.
+// followMove handles a table that was moved to another schema. If the weir_offsets beside the table
+// has no rows for it, followMove looks in the other schemas, and moves the rows from there.
 func (o pgOffsets) followMove(ctx context.Context) error {
 	if found, err := o.areIn(ctx, offsetsName(o.of)); err != nil || found {
 		return err
@@ -114,6 +119,7 @@ func (o pgOffsets) followMove(ctx context.Context) error {
 	return nil
 }
 
+// areIn reports whether store, the weir_offsets of some schema, has rows with the table's OID.
 func (o pgOffsets) areIn(ctx context.Context, store sqltable.Name) (bool, error) {
 	rows, err := o.session.query(ctx, "SELECT 1 FROM "+store.String()+" WHERE relation = $1::regclass LIMIT 1", o.of)
 	return len(rows) > 0, err

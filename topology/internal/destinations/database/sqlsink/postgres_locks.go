@@ -17,8 +17,10 @@ const lockNumber = "2003134834"
 // despite IF NOT EXISTS.
 const definitionLock = "SELECT pg_advisory_xact_lock(" + lockNumber + ")"
 
-// lockStatement keeps the table from being replaced after its offset is checked. It waits only for
-// the first lock. A restore locks the tables in its own order, and a deadlock could abort it.
+// lockStatement returns the statements that keep the table from being replaced after its offset is
+// checked. They lock the table, and then weir_offsets and the table of rejects. Only the first lock
+// is waited for: the restore of a database backup locks the tables in its own order, and a deadlock
+// could abort that restore.
 func (t *table) lockStatement() string {
 	others := offsetsName(t.name).String()
 	if t.hasRejects() {
@@ -33,7 +35,9 @@ func (t *table) lockStatement() string {
 const writerMark = "SELECT pg_advisory_xact_lock_shared(" + lockNumber + ", 1)"
 
 // evictStalled ends the sessions of other writers that hold an offset of the table and wait for
-// their client. It spares a transaction that is younger than the timeout.
+// their client. It spares a transaction that is younger than the timeout. A row's xmax is the
+// transaction that has locked it. The condition on pg_locks finds writerMark; an objsubid of 2
+// stands for an advisory lock with two keys.
 func (o pgOffsets) evictStalled(ctx context.Context) error {
 	_, err := o.query(ctx, "SELECT pg_terminate_backend(a.pid) FROM pg_stat_activity a JOIN "+o.name()+
 		` o ON o.xmax = a.backend_xid

@@ -29,7 +29,7 @@ func (p *pipeline) add(ctx context.Context, s statement, changes []change) error
 	sql, params := p.conn.bind(s, changes)
 	formats := []int16{binaryFormat}
 	if sql == p.parsed {
-		p.queue.ExecPrepared("", params, formats, nil)
+		p.queue.ExecPrepared("", params, formats, nil) // "" is the statement that was parsed last
 	} else {
 		p.queue.ExecParams(sql, params, nil, formats, nil)
 	}
@@ -42,7 +42,8 @@ func (p *pipeline) add(ctx context.Context, s statement, changes []change) error
 	return p.flush(ctx)
 }
 
-// flush runs the queued statements. Only an identityCheck returns rows.
+// flush runs the queued statements. Only the query of table.identityCheck can return a row, and a
+// row means that a record would change an identity column. flush then returns errIdentityChanged.
 func (p *pipeline) flush(ctx context.Context) error {
 	if p.queued == 0 {
 		return nil

@@ -31,6 +31,8 @@ func (c *pgSession) writeRows(ctx context.Context, t *table) error {
 	return ofRows(c.writeRuns(ctx, t))
 }
 
+// writeRuns writes the runs of the batch in order. COPY runs at once, whereas all other statements
+// go through a pipeline.
 func (c *pgSession) writeRuns(ctx context.Context, t *table) error {
 	if err := useWholeKeys(ctx, c, t); err != nil {
 		return err
@@ -58,7 +60,9 @@ func (c *pgSession) writeRuns(ctx context.Context, t *table) error {
 	return p.flush(ctx)
 }
 
-// queueChanges adds the upserts and deletes of a run to p.
+// queueChanges adds the upserts and deletes of a run to p. If the run writes an identity column, a
+// check follows each upsert. Every change is then written, and not only the last of each key, so
+// that each is checked.
 func queueChanges(ctx context.Context, p *pipeline, t *table, r run) error {
 	deleting := []statement{t.deleteStatement(p.conn.batch.removal(t))}
 	upserting := []statement{t.insertStatement(r.columns)}
@@ -148,7 +152,8 @@ func (t *table) statement(columns []int, before, after string) statement {
 }
 
 // insertStatement returns an upsert if the sink has a key. If a key column takes different texts
-// for equal, as citext does, the upsert stores the record's text.
+// for equal, as citext does, the upsert stores the record's text. It never updates a column that is
+// GENERATED ALWAYS AS IDENTITY, which the server forbids; see identityCheck.
 func (t *table) insertStatement(columns []int) statement {
 	insert := fmt.Sprintf("INSERT INTO %s AS target (%s) OVERRIDING SYSTEM VALUE ", t.name, t.names(columns))
 	if len(t.key) == 0 {
@@ -183,8 +188,9 @@ func (t *table) deleteStatement(removal string) statement {
 		") AS wanted("+t.names(t.key)+"))")
 }
 
-// replaceStatement deletes and inserts rows. A foreign key with NO ACTION is checked at its end. The
-// count makes the server finish the DELETE first.
+// replaceStatement deletes rows and inserts them again in one statement. A foreign key with NO
+// ACTION is checked only at the end of the statement, when the rows are back. The count in the last
+// line makes the server finish the DELETE before it inserts.
 func (t *table) replaceStatement(columns []int) statement {
 	return t.statement(columns, fmt.Sprintf("WITH weir_wanted(%s) AS (", t.names(columns)), fmt.Sprintf(`),
 		weir_gone AS (DELETE FROM %s WHERE (%s) IN (SELECT %[2]s FROM weir_wanted) RETURNING 1)
@@ -193,8 +199,9 @@ func (t *table) replaceStatement(columns []int) statement {
 		t.name, t.names(t.key), t.names(columns)))
 }
 
-// identityCheck returns a query for a row whose identity column, which an upsert cannot update,
-// differs from its record.
+// identityCheck returns a query that finds a row whose identity column differs from its record. An
+// upsert cannot update such a column, and would silently keep the old value. needed is false if
+// written has no such column outside the key.
 func (t *table) identityCheck(written []int) (_ statement, needed bool) {
 	columns := slices.Clone(t.key)
 	var differences []string
@@ -213,8 +220,9 @@ func (t *table) identityCheck(written []int) (_ statement, needed bool) {
 	return t.statement(columns, "SELECT 1 FROM (", join), true
 }
 
-// useWholeKeys points the changes of c.batch at the rows that exist under their whole keys. It locks
-// those rows, so that an administrator can convert the keys while the job runs.
+// useWholeKeys redirects the changes of c.batch to rows that an earlier release has stored under
+// the whole JSON text of their key; see wholeKey. It locks those rows, so that an administrator can
+// convert the keys while the job runs.
 func useWholeKeys(ctx context.Context, c *pgSession, t *table) error {
 	b := c.batch
 	if len(b.wholeKeys) == 0 {
@@ -248,6 +256,7 @@ func useWholeKeys(ctx context.Context, c *pgSession, t *table) error {
 
 func (c *pgSession) writeRejects(ctx context.Context, t *table, topic string, partition int32) error {
 	var inserts pgconn.Batch
+	// The parameters at the indexes 5 and 6 are the record's key and value, which are raw bytes.
 	sql, formats := t.rejectStatement(), []int16{5: binaryFormat, 6: binaryFormat}
 	for _, r := range c.batch.rejected {
 		inserts.ExecParams(sql, [][]byte{

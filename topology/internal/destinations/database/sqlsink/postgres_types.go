@@ -42,8 +42,10 @@ var pgTypes = map[schema.Kind]string{
 	schema.LocalTimestamp: "timestamp", schema.Date: "date", schema.Time: "time",
 }
 
-// pgType returns the type of a new column that holds every value of a field exactly. A numeric
-// gets no precision, so that it still fits when the source's schema is widened.
+// pgType returns the type of a new column that holds every value of a field exactly. A numeric gets
+// no precision, so that it still fits when the source's schema is widened. A time with more digits
+// than microseconds becomes text. A list of scalars becomes an array, and any other nested or
+// unknown type becomes jsonb.
 func pgType(t *schema.Type) string {
 	name, scalar := pgTypes[t.Kind]
 	switch {

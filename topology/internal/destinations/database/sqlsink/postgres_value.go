@@ -11,6 +11,8 @@ import (
 	"github.com/weirstream/weir/internal/formats/lazyjson"
 )
 
+// This file converts JSON values to the text format of PostgreSQL, including arrays.
+
 // maxDimensions is the limit of PostgreSQL for arrays.
 const maxDimensions = 6
 
@@ -30,6 +32,9 @@ func (s *shape) note(depth, length int) error {
 	return nil
 }
 
+// appendArray appends a JSON list as an array literal, such as {"1",NULL}. A nested list becomes a
+// further dimension, except in an array of JSON, where it is an element. depth counts the enclosing
+// lists, and seen has the lengths so far.
 func (t *columnType) appendArray(dst, list []byte, depth int, seen *shape) ([]byte, error) {
 	if depth == maxDimensions {
 		return nil, errDimensions
@@ -76,6 +81,8 @@ var (
 // pgCodec writes the text format of PostgreSQL.
 type pgCodec struct{}
 
+// appendText implements codec. It writes 7.0 as 7 for an integer column, whose parser takes no
+// point. Most other texts are left for the server to parse.
 func (c pgCodec) appendText(t *columnType, dst, text []byte) ([]byte, error) {
 	switch {
 	case bytes.IndexByte(text, 0) >= 0:

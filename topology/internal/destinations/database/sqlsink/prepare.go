@@ -66,6 +66,7 @@ func (d definer) addColumns(ctx context.Context, t *table) error {
 	return d.run(ctx, "ALTER TABLE "+t.dialect.quoteTable(t.name)+add+columns, t)
 }
 
+// run executes and logs a CREATE TABLE or an ALTER TABLE. altered is nil for the former.
 func (d definer) run(ctx context.Context, sql string, altered *table) error {
 	shown := strings.ReplaceAll(sql, "\n\t", " ")
 	if err := d.conn.define(ctx, sql, altered); err != nil {

@@ -17,8 +17,10 @@ func (t *table) skips(r *record.Record) bool {
 	return !t.mergesKeys && deletion.IsProvisional(r, t.topic)
 }
 
-// transientDeletes tells why the job can send t a tombstone for a row that the query still has, or
-// returns "".
+// transientDeletes tells why the job can send t a tombstone that is not provisional for a row that
+// the query still has, or returns "". That needs a query that can remove a row for a moment
+// (Transient). In addition, either several inputs write the topic (Shared), or not every tombstone
+// is sent as a provisional one first (AllHeld).
 func (s *Sink) transientDeletes(t *table) string {
 	switch of := s.tombstones; {
 	case len(t.key) == 0:
@@ -38,6 +40,8 @@ func (s *Sink) warnOfDeletes(t *table) {
 				"table", t.name.String(), "because", because, "remedy", "set emit ('weir.emit' in SQL) to on_checkpoint")
 		})
 	}
+	// With AllHeld or OfErrors, the job sends provisional tombstones. A table with a looseColumn
+	// applies them instead of skipping them; see respelled.go.
 	if t.looseColumn != "" && (s.tombstones.AllHeld || s.tombstones.OfErrors) {
 		s.mergingKeys.Do(func() {
 			s.logger.Warn("two spellings of a key can be one row, so an update can delete a row and insert it again; "+

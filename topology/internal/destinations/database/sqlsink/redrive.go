@@ -79,6 +79,8 @@ func (d *redrive) name(p place) string {
 	return fmt.Sprintf("%s/%d/%d", d.store.topic, p.partition, p.offset)
 }
 
+// open reads and checks the description of the table, and finds the name under which the topic's
+// offsets and rejects are stored. Unlike a writer, it creates no table or column.
 func (d *redrive) open(ctx context.Context, c *conn, topic record.Position) (err error) {
 	if d.table, err = readTable(ctx, c, d.sink.target); err != nil {
 		return err
@@ -113,6 +115,7 @@ func (d *redrive) nextPage(ctx context.Context, log sqltable.Log, after place) (
 	return page, d.catchUp(ctx) // with the records that were written during the first pass
 }
 
+// catchUp reads the history up to the writers' present offsets. It holds no lock while it reads.
 func (d *redrive) catchUp(ctx context.Context) error {
 	var now progress
 	err := d.sink.use(ctx, ctx, func(ctx context.Context, c *conn) (err error) {
@@ -125,7 +128,9 @@ func (d *redrive) catchUp(ctx context.Context) error {
 	return d.history.readUpTo(ctx, now.next)
 }
 
-// lockProgress reads the offsets, which then stay the same until the transaction ends.
+// lockProgress reads the offsets, which then stay the same until the transaction ends. Each row has
+// the partition, its offset, whether it belongs to the redriven topic, and whether it has parked
+// changes.
 func (d *redrive) lockProgress(ctx context.Context, c *conn) (progress, error) {
 	o := offsets{conn: c, of: d.table.name, topic: d.store.topic}
 	rows, err := o.query(ctx, `SELECT "partition", next_offset, topic = $3 AND topic_id = $4, partitions < 0 FROM `+
@@ -151,7 +156,9 @@ func (d *redrive) lockProgress(ctx context.Context, c *conn) (progress, error) {
 	return now, err
 }
 
-// try runs the transaction of r and counts its result.
+// try runs the transaction of r and counts its result. After a rollback, and outside a dry run, it
+// marks a superseded record, and stores the new error of one that was refused again. It returns an
+// error only if the redrive must stop.
 func (d *redrive) try(ctx context.Context, c *conn, r reject) error {
 	c.batch.reset()
 	result := c.transact(ctx, d.table, redriving, func() error { return d.write(ctx, c, r) })
@@ -214,7 +221,8 @@ func (d *redrive) write(ctx context.Context, c *conn, r reject) error {
 
 // checkNewest returns errSuperseded or errUnverified if r must not be written. r is known to be the
 // newest if the last record of its key has the same offset and value, and no other topic writes the
-// table.
+// table. A record without a row, because the sink appends or the key is invalid, can overwrite
+// nothing, and needs no history.
 func (d *redrive) checkNewest(ctx context.Context, c *conn, r reject) error {
 	now, err := d.lockProgress(ctx, c)
 	if err != nil {

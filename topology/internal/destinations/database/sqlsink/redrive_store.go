@@ -29,7 +29,9 @@ type rejectStore struct {
 	topic string
 }
 
-// page returns the rejects that follow a partition and offset, in that order.
+// page returns the next rejects after a place, sorted by partition and offset. Each row of
+// dialect.pageQuery has: 0 partition, 1 offset, 2 digest of the value, 3 whether there is a key, 4
+// the key in hexadecimal, 5 the IDs for reject.rows.
 func (s rejectStore) page(ctx context.Context, c *conn, after place) ([]reject, error) {
 	rows, err := s.pageRows(ctx, c, after)
 	if err != nil {
@@ -104,7 +106,9 @@ func parsePlace(partition, offset string) (place, error) {
 	return place{int32(p), o}, errors.Join(badPartition, badOffset)
 }
 
-// parseBytes returns nil only for NULL.
+// parseBytes decodes a binary column that was selected as two: IS NOT NULL, and its hexadecimal
+// digits. The first is needed because session.query returns "" for NULL. The result is nil only for
+// NULL.
 func parseBytes(notNull, digits string) ([]byte, error) {
 	if !isTrue(notNull) {
 		return nil, nil

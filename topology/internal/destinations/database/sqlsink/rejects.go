@@ -33,13 +33,15 @@ func storeRejects(ctx context.Context, c *conn, t *table, topic string, partitio
 	return nil
 }
 
-// retireStatement hides rejects from later redrives. It needs a WHERE clause.
+// retireStatement returns an UPDATE that hides rejects from later redrives, by adding a suffix to
+// their table_name. The caller adds the WHERE clause.
 func (t *table) retireStatement() string {
 	return "UPDATE " + t.target.Rejects.String() + " SET table_name = concat(table_name, '.superseded')"
 }
 
-// retireRejects marks the rejects of a partition that is written again from first. The new pass
-// writes or rejects each of those records, so a redrive would repeat it.
+// retireRejects hides the earlier rejects of a partition that is written again from the position
+// first. The new pass writes or rejects each of those records, so a redrive would repeat them.
+// Nothing is done if the user may not update the table of rejects.
 func retireRejects(ctx context.Context, c *conn, t *table, topic string, first record.Position) error {
 	if !t.hasRejects() {
 		return nil

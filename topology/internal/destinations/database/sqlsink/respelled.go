@@ -26,10 +26,11 @@ import (
 // maxSpellingBytes limits each of the two generations of spellings. An entry also counts spellingOverhead.
 const maxSpellingBytes, spellingOverhead = 16 << 20, 64
 
-// spellings has the Kafka key that last wrote a row, by batch.standardKey. It has only the recent rows
-// with a provisional tombstone or an unusual spelling. The writers of a Sink share it.
+// spellings has the Kafka key that last wrote a row, by batch.standardKey. It has only the recent
+// rows with a provisional tombstone or an unusual spelling. When the map newer is full, it becomes
+// older, and the previous older is forgotten. The writers of a Sink share it.
 //
-// A rollback does not undo a change, because the writer then reads the same records again.
+// A rollback does not undo an entry, because the writer then reads the same records again.
 type spellings struct {
 	mu           sync.Mutex
 	newer, older map[string]string
@@ -49,6 +50,7 @@ func (s *spellings) admit(row string, isStandard bool, r *record.Record, topic s
 
 	switch {
 	case r.Value != nil:
+		// A row in the usual spelling needs no entry, unless one exists that must be corrected.
 		if known && last != string(r.Key) || !known && !isStandard {
 			s.set(row, r.Key)
 		}
@@ -92,7 +94,8 @@ func (s *spellings) set(row string, key []byte) {
 	s.newerBytes += len(row) + len(key) + spellingOverhead
 }
 
-// admit reports whether a table with mergesKeys gets a record. row has its key.
+// admit reports whether a table with mergesKeys gets a record. The key cells of row must be filled.
+// A record that is skipped is noted in b.spared.
 func (b *batch) admit(t *table, row []cell, r *record.Record) bool {
 	if t.looseColumn != "" {
 		if t.spellings.admitLoose(r, t.topic) {
@@ -108,7 +111,9 @@ func (b *batch) admit(t *table, row []cell, r *record.Record) bool {
 	return false
 }
 
-// standardKey returns the standard spelling of the key of a row, and whether the Kafka key has it.
+// standardKey returns a text that is equal for all spellings of a row's key that the sink can
+// compare. It consists of the standard spelling of each part, preceded by its length. isStandard is
+// true if the Kafka key already has the standard spelling.
 func (b *batch) standardKey(t *table, row []cell, kafkaKey []byte) (_ string, isStandard bool) {
 	var all strings.Builder
 	isStandard = true

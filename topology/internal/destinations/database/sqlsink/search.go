@@ -29,7 +29,7 @@ type search struct {
 	parties []*party
 }
 
-// party is a table with parked changes.
+// party is a table with parked changes that takes part in a search.
 type party struct {
 	sink   *Sink
 	table  *table
@@ -98,7 +98,7 @@ func (w *writer) breakCycles(ctx context.Context, c *conn) error {
 }
 
 // addOthers adds the job's other tables in the database that have parked changes. It leaves out a
-// table that cannot be written, which its own sink reports.
+// table that cannot be written, which its own sink reports. A sink without a key never parks.
 func (s *search) addOthers(ctx context.Context, of *Sink) error {
 	for _, to := range of.others() {
 		other, isSQL := to.(*Sink)
@@ -168,6 +168,7 @@ func (s *search) write(ctx context.Context, budget time.Duration) (untangled, er
 		var written []place
 		for _, k := range keys {
 			if k.table == p.table {
+				// The changes that are left of a key are its newest ones, so the others are done.
 				written = append(written, k.places()[:len(k.changes)-len(left[k.id()].changes)]...)
 			}
 		}

@@ -68,7 +68,7 @@ type catalog interface {
 	hasTable(ctx context.Context, name sqltable.Name) (bool, error)
 	// hasPrivilege reports whether the user may UPDATE or DELETE selected offsets or rejects.
 	hasPrivilege(ctx context.Context, on sqltable.Name, privilege string) (bool, error)
-	// mayHaveRows judges a table that the user cannot read.
+	// mayHaveRows reports whether a table may have rows, even if the user cannot read it.
 	mayHaveRows(ctx context.Context, name sqltable.Name) (bool, error)
 	// offsetSchemas returns a row for each schema that has offsets in the database of a table.
 	offsetSchemas(ctx context.Context, of sqltable.Name) ([][]string, error)
@@ -89,7 +89,7 @@ type batchWriter interface {
 	blame(ctx context.Context, t *table, err error) error
 }
 
-// hasAny takes the results of session.query.
+// hasAny takes the results of session.query, and reports whether there is a row.
 func hasAny(rows [][]string, err error) (bool, error) { return len(rows) > 0, err }
 
 // isTrue reads a boolean in a row.

@@ -30,7 +30,8 @@ type Sink struct {
 	// tombstones mean.
 	topic      string
 	tombstones destination.Tombstones
-	// deliveries may be nil.
+	// deliveries remembers which topics the job has appended to a table; see copied.go. It may be
+	// nil.
 	deliveries destination.Deliveries
 	// openLog connects to that topic, for a writer that needs records of other partitions. others
 	// opens the job's other sinks that write a table.
@@ -47,11 +48,15 @@ type Sink struct {
 	// table is the latest description of the table, or nil.
 	table     atomic.Pointer[table]
 	spellings spellings
-	origin    destination.Origin
+	// origin identifies the topic's Kafka cluster; see clusters.go.
+	origin destination.Origin
 	// warned has the logged messages of table.warnings.
-	warned              sync.Map
+	warned sync.Map
+	// rejecting and deleting limit the rate of the warnings of rejected records, and of rows that a
+	// search has deleted and inserted again.
 	rejecting, deleting seldom.Log
 
+	// Each of these guards a warning that is logged only once.
 	leavingOut, skippingGenerated, lackingClusters, keepingWholeKeys sync.Once
 	deletingTransiently, mergingKeys                                 sync.Once
 }
@@ -86,8 +91,9 @@ func (s *Sink) closeIdle() {
 	}
 }
 
-// use waits for a connection until ctx ends. It then calls f with a context that ends with requests
-// or after the timeout.
+// use calls f with a connection of the pool, and connects first if needed. The context ctx limits
+// only the wait for a free connection. f gets a context that ends with the context requests, or
+// after the sink's timeout. So a shutdown can let a running transaction finish.
 func (s *Sink) use(ctx, requests context.Context, f func(context.Context, *conn) error) (err error) {
 	if ctx.Err() != nil {
 		return ctx.Err()
@@ -121,7 +127,8 @@ func (s *Sink) use(ctx, requests context.Context, f func(context.Context, *conn)
 	return err
 }
 
-// discardAfter drops the description and the connections that a failure on c puts in doubt.
+// discardAfter drops the description and the connections that a failure on c puts in doubt. A
+// refused record and a wait for another partition are normal results, and leave both as they are.
 func (s *Sink) discardAfter(err error, c *conn) {
 	if s.dialect.isRefusal(err) || errors.Is(err, destination.ErrWaiting) || errors.As(err, new(*destination.Error)) {
 		return

@@ -18,7 +18,10 @@ import (
 // MergesKeys implements destination.KeyMerger.
 func (s *Sink) MergesKeys(ctx context.Context) (merges bool, err error) {
 	err = s.inspect(ctx, func(_ context.Context, _ *conn, t *table) error {
-		merges = t.mergesKeys || t.refusesSpellings // the repair then repeats the rows that were rejected
+		// If the result is true, a repair of the job's state writes all rows again after its
+		// tombstones. A table that refuses a second spelling needs that too, because it may have
+		// rejected a new row while the old one was still there.
+		merges = t.mergesKeys || t.refusesSpellings
 		return nil
 	})
 	return merges, err
@@ -45,7 +48,9 @@ func (t *table) setSpellings() {
 	}
 }
 
-// keepsApart reports whether different values of a field are certain to differ in the column too.
+// keepsApart reports whether different values of a field are certain to differ in the column too. A
+// plain text column stores every value as it is. Any other column parses its value, and a string or
+// an untyped field may have several texts for one value. An array is never certain.
 func (t *columnType) keepsApart(field *schema.Type) bool {
 	if t.cast == "text" || t.cast == "character varying" {
 		return true

@@ -18,12 +18,15 @@ type table struct {
 	name sqltable.Name
 	// read is a time before the catalog was read.
 	read time.Time
-	// byName, byFolded and key hold indexes into columns. byName is by the exact name of a field.
+	// byName, byFolded and key hold indexes into columns. byName is by the exact name of a field,
+	// and byFolded by the name in lower case. key is in the order of the key's parts.
 	columns  []column
 	byName   map[string]int
 	byFolded map[string]int
 	key      []int
 
+	// rowSecurity is true for row-level security in PostgreSQL. refersToItself is true if a foreign
+	// key of the table refers to the same table.
 	rowSecurity, hasTriggers bool
 	refersToItself           bool
 	grouping                 grouping

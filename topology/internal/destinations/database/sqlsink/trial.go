@@ -57,7 +57,9 @@ func (x *trial) step(
 	}
 }
 
-// try writes the batch of the connection. After an error, the transaction must end.
+// try writes the batch of the connection under a savepoint, and runs the deferred checks. If a row
+// is refused, it rolls back to the savepoint and returns that as refusal, and the transaction can
+// go on. After any other failure, which is returned as err, the transaction must end.
 func (x *trial) try(ctx context.Context, t *table) (refusal, err error) {
 	c, d := x.conn, t.dialect
 	if len(c.batch.runs) == 0 {
@@ -101,8 +103,10 @@ func (x *trial) settle(ctx context.Context, keys []parkedKey) ([]parkedKey, erro
 	}
 }
 
-// pass tries the newest change of each key, and then its earlier ones. It returns a new slice. The keys
-// of a table are adjacent.
+// pass tries the newest change of each key, and its earlier ones if that is refused. It returns the
+// keys that still have changes in a new slice, and whether it has written anything. It makes at
+// least one step even after the deadline. The keys of a table must be adjacent, because one step
+// writes keys of only one table.
 func (x *trial) pass(ctx context.Context, keys []parkedKey) (left []parkedKey, progressed bool, _ error) {
 	newest := make([]record.Record, len(keys))
 	for i, k := range keys {
@@ -135,8 +139,8 @@ func (x *trial) pass(ctx context.Context, keys []parkedKey) (left []parkedKey, p
 	return append(left, keys[i:]...), progressed, nil
 }
 
-// tryEarlier writes the latest of the earlier changes that the table accepts. Such a change may be the
-// step by which two rows swap a value.
+// tryEarlier writes the latest of the earlier changes that the table accepts. Such a change may be
+// the step by which two rows swap a value. It returns k without that change and those before it.
 func (x *trial) tryEarlier(ctx context.Context, k parkedKey) (parkedKey, error) {
 	for i := len(k.changes) - 2; i >= 0; i-- {
 		if _, refusal, err := x.step(ctx, k.table, k.changes[i:i+1], nil); err != nil || refusal == nil {

@@ -24,6 +24,7 @@ const (
 )
 
 const (
+	// anyScale is the scale of a column that does not limit the digits after the point.
 	anyScale = math.MaxInt
 	// maxTimeScale is the number of digits that a database keeps after the seconds.
 	maxTimeScale = 6
@@ -34,15 +35,17 @@ type columnType struct {
 	// declared is the type as the catalog shows it.
 	declared string
 	// cast is the type without domain and length. A cast to varchar(3) would cut a longer text,
-	// whereas the assignment to the column refuses it. A column of MySQL has the name of the
-	// PostgreSQL type with the same spellings.
+	// whereas the assignment to the column refuses it. MySQL needs no casts. There, integer types
+	// have bigint and text or binary types have text, so that keepsApart and standardSpellings
+	// apply to both databases.
 	cast  string
 	array bool
 	class class
 	codec codec
 	// takesWholeKeys is true for a text type of PostgreSQL; see wholeKey.
 	takesWholeKeys bool
-	// mergesTexts is true for a key column in which a text overwrites others that its collation equates.
+	// mergesTexts is true if the column takes different texts for equal, as citext does with Ann
+	// and ann. As a key, one such text then overwrites the row of the other.
 	mergesTexts bool
 	// takesBool is true for an integer type that stores true as 1.
 	takesBool bool
@@ -61,7 +64,8 @@ type columnType struct {
 	jsonText jsonText
 }
 
-// takes reports whether some values of a field can fit the column.
+// takes reports whether some values of a field can fit the column. A string may hold the text of
+// any scalar. A number fits a timestamp or a date as epoch milliseconds.
 func (t *columnType) takes(field *schema.Type) bool {
 	switch k := field.Kind; {
 	case k == schema.Any, k == schema.Bool && t.takesBool:

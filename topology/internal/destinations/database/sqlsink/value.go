@@ -13,6 +13,9 @@ import (
 	"github.com/weirstream/weir/internal/formats/timetext"
 )
 
+// This file converts JSON values to the texts of cells, and checks that no digit is lost. The parts
+// that differ between the databases are in their codecs.
+
 const widenColumn = "widen the column"
 
 // These errors quote no value, so every client of the status may see them.
@@ -37,6 +40,10 @@ func (t *columnType) appendValue(dst, value []byte) ([]byte, error) {
 	return t.appendArray(dst, value, 0, new(shape))
 }
 
+// appendScalar converts a JSON value for a column that is not an array, or for one element. A JSON
+// column takes it as a document. For any other column, a string loses its quotes and escapes. A
+// string of only digits is refused for a timestamp or a date: without its quotes, it would be taken
+// for epoch milliseconds.
 func (t *columnType) appendScalar(dst, value []byte) ([]byte, error) {
 	switch {
 	case t.class == jsonClass:
@@ -114,6 +121,7 @@ func (t *columnType) fittingTime(text []byte) (at time.Time, isInstant bool, _ e
 	if t.class != dateClass {
 		unit = time.Duration(math.Pow10(9 - t.scale))
 	}
+	// The digits of the text are counted too, because a time.Time keeps only nine of them.
 	if !t.rounds && (fractionDigits(text) > t.scale || !at.Truncate(unit).Equal(at)) {
 		return at, false, errRounded
 	}
@@ -161,6 +169,7 @@ func fitsScale(number []byte, scale int) bool {
 	digits := fractionDigits(number)
 	if digits == 0 {
 		whole, _, _ := bytes.Cut(number, []byte("."))
+		// Trailing zeros count as negative digits: 1200 has -2, and so fits the scale -2.
 		digits = len(bytes.TrimRight(whole, "0")) - len(whole)
 	}
 	return int64(digits)-exponent <= int64(scale) || !bytes.ContainsAny(number, "123456789")
@@ -174,7 +183,8 @@ func isDecimalNumber(text []byte) bool {
 }
 
 // fitsFloat reports whether the nearest float has all digits of a number. That holds for 0.1, but
-// not for 16777217 in 32 bits.
+// not for 16777217 in 32 bits. The number may be the shortest text of the float, or the float's
+// exact value rounded to as many digits as the number has.
 func fitsFloat(number []byte, bits int) bool {
 	f, err := strconv.ParseFloat(string(number), bits)
 	digits := significantDigits(string(number))

@@ -56,7 +56,8 @@ func (w *writer) offsets(c *conn, t *table) offsets {
 // rows of several partitions or tables depend on each other.
 const maxQuietDeadlocks = 10
 
-// Write commits one transaction with the first records of b.
+// Write commits one transaction with the first records of b. It reports the first deadlocks as
+// destination.ErrWaiting, so that the batch is tried again without counting as a failure.
 func (w *writer) Write(ctx, requests context.Context, b destination.Batch) (destination.Progress, error) {
 	done, err := w.searchAndWrite(ctx, requests, b)
 	switch {
@@ -69,6 +70,8 @@ func (w *writer) Write(ctx, requests context.Context, b destination.Batch) (dest
 	return done, err
 }
 
+// searchAndWrite first searches for cycles of parked changes, if that is due; see search.go. It
+// then writes b, and repeats that for as long as the write asks for a smaller batch.
 func (w *writer) searchAndWrite(
 	ctx, requests context.Context, b destination.Batch,
 ) (done destination.Progress, err error) {
@@ -90,8 +93,12 @@ func (w *writer) searchAndWrite(
 	}
 }
 
-// write makes one try to write b. It blames a record only with a description of the table that is
-// not older than began. A column may just have been added or widened for that record.
+// write makes one try to write b. It first finishes the work that follows a Resume: it handles a
+// truncated log, replays the records up to the cursor (parked_resume.go), and waits for other
+// partitions (growth.go).
+//
+// began is when the write started. A record is blamed only with a description of the table that is
+// not older than that, because a column may just have been added or widened for that record.
 func (w *writer) write(
 	ctx context.Context, c *conn, b destination.Batch, began time.Time,
 ) (destination.Progress, error) {
@@ -108,6 +115,7 @@ func (w *writer) write(
 	if err := w.endReplay(ctx); err != nil {
 		return destination.Progress{}, err
 	}
+	// A quiet partition only checks that nobody has changed its cursor.
 	if len(b.Records) == 0 && cursorAt(b.Next) == w.stored {
 		return destination.Progress{Cursor: b.Next}, w.offsets(c, t).verify(ctx, w.stored)
 	}
@@ -154,6 +162,7 @@ func (w *writer) writeBatch(
 	if whole := b.Whole(rows.taken); whole < rows.taken {
 		refusal = rows.fill(t, b.Records[:whole])
 	}
+	// A batch in which a stale description has rejected records is not committed, but filled again.
 	if refusal == nil && (!stale || len(rows.rejected) == 0) {
 		done, err := w.commit(ctx, c, t, b)
 		if !t.dialect.isRefusal(err) || len(rows.runs) == 0 {
@@ -181,7 +190,8 @@ func (w *writer) writeBatch(
 	return w.refuse(ctx, c, t, b, refusal)
 }
 
-// refuse sets the first record of b aside, or returns the error that blocks the partition.
+// refuse writes the first record of b to the table of rejects. Without such a table, it returns the
+// error that blocks the partition.
 func (w *writer) refuse(
 	ctx context.Context, c *conn, t *table, b destination.Batch, cause error,
 ) (destination.Progress, error) {
@@ -234,12 +244,14 @@ func (w *writer) commit(ctx context.Context, c *conn, t *table, b destination.Ba
 	return destination.Progress{Taken: rows.taken, Rejected: len(rows.rejected), Cursor: next}, nil
 }
 
-// claim begins a transaction. It moves the offset of the partition, which locks it.
+// claim is the first step of a transaction. It moves the offset of the partition, which locks it.
+// It then checks the predecessors again, because the database may have been restored from a backup
+// between the first check and the locks.
 func (w *writer) claim(ctx context.Context, stored offsets, next cursor) error {
 	if err := stored.move(ctx, w.stored, next, w.partitions); err != nil {
 		return err
 	}
-	return stored.reached(ctx, w.after) // a restore may have preceded the locks
+	return stored.reached(ctx, w.after)
 }
 
 // adaptLimit halves the size of the next transaction after a timeout, and doubles it after a quick
