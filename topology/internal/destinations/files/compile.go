@@ -22,6 +22,9 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// This file compiles the section files of a sink to a files.Target. Each entry of partition_by is a
+// level of directories, such as day=2026-01-31. To roll is to turn the waiting records into files.
+
 const (
 	defaultRollEvery, maxRollEvery            = 5 * time.Minute, 24 * time.Hour
 	defaultRollSize, minRollSize, maxRollSize = 128 << 20, 1 << 10, 1 << 30
@@ -33,6 +36,8 @@ const (
 // partitionName excludes a leading underscore, because readers skip such directories.
 var partitionName = regexp.MustCompile(`^[A-Za-z][A-Za-z0-9_]{0,63}$`)
 
+// compile implements kind.Kind.Compile. If the rest of the sink has an error, the types of its
+// values are unknown, and the columns and the levels are left out.
 func compile(c *kind.Compiler, given verb.Arg, sink *kind.Sink) kind.Compiled {
 	t := &files.Target{
 		Path: given.Get("path").Text, Format: cmp.Or(given.Get("format").Text, files.Parquet),
@@ -63,7 +68,8 @@ func compile(c *kind.Compiler, given verb.Arg, sink *kind.Sink) kind.Compiled {
 }
 
 // checkLevels makes sure that no name is both a column and a level of directories. Some readers
-// refuse such a name, and others hide the column.
+// refuse such a name, and others hide the column. A level that is just the field of its name is
+// allowed: that field is added to t.InPath, and the files get no column for it.
 func checkLevels(c *verb.Compiler, given verb.Arg, t *files.Target, known []schema.Field) {
 	inPath := func(f schema.Field) bool { return slices.Contains(t.InPath, f.Name) }
 	for _, a := range given.Items {
@@ -86,6 +92,7 @@ func isFieldItself(name, text string) bool {
 	return c.Kind == scalar.Field && slices.Equal(c.Path, []scalar.Step{{Name: name}})
 }
 
+// parseRoll returns the longest wait of a record and the most waiting bytes, or their defaults.
 func parseRoll(c *verb.Compiler, roll verb.Arg) (every time.Duration, size int64) {
 	every, size = defaultRollEvery, defaultRollSize
 	if a := roll.Get("every"); a.Given() {
@@ -107,6 +114,9 @@ func parseRoll(c *verb.Compiler, roll verb.Arg) (every time.Duration, size int64
 // successName matches the names that readers skip. The sink's own directories have such names too.
 var successName = regexp.MustCompile(`^[_.]\w[\w.-]{0,62}$`)
 
+// parseSuccess returns the name of the marker file, and its delay after the first file of a
+// directory. The name is "" if the sink writes no marker. _weir and _rejected are the sink's own
+// directories.
 func parseSuccess(c *verb.Compiler, success verb.Arg) (name string, after time.Duration) {
 	if !success.Get("after").Given() {
 		return "", 0
@@ -119,7 +129,9 @@ func parseSuccess(c *verb.Compiler, success verb.Arg) (name string, after time.D
 	return name, c.Duration(success.Get("after"), 0)
 }
 
-// parquetColumns sets the fields of t to those of value, with the changes in given.
+// parquetColumns sets the columns of t to the fields of value, with the changes in given, which is
+// the section fields. Having no column at all is an error, unless a schema that is not loaded yet
+// may still supply some.
 func parquetColumns(c *kind.Compiler, given verb.Arg, t *files.Target, sink *kind.Sink, value *schema.Type) {
 	t.Fields = parquetFields(sink, value.Fields)
 	t.Declared = len(t.Fields) == 0 || sink.Types.Declared(t.Fields)
@@ -139,9 +151,10 @@ func parquetFields(sink *kind.Sink, known []schema.Field) []schema.Field {
 	return parquetType(&schema.Type{Kind: schema.Record, Fields: known}, static.Value).Fields
 }
 
-// parquetType completes t with the static type, which may be nil, and gives each decimal a
-// precision. A string becomes a time if the static type is one. A decimal without any known
-// precision gets widestDecimal and defaultScale.
+// parquetType completes t with static, the type that the compiler has inferred for the same value,
+// which may be nil. It gives each decimal a precision. A string becomes a time if the static type
+// is one. A decimal without any known precision gets widestDecimal and defaultScale. An inferred
+// precision is cut to widestDecimal, unless its scale exceeds defaultScale.
 func parquetType(t, static *schema.Type) *schema.Type {
 	known := kind.OrAny(static)
 	isTime := known.Kind == schema.Timestamp || known.Kind == schema.Date
@@ -180,6 +193,8 @@ func partitionBy(c *kind.Compiler, given verb.Arg, t *files.Target, topic string
 	}
 }
 
+// levelScope returns the scope for the expressions of partition_by, which read JSON with the known
+// fields.
 func levelScope(known []schema.Field) *expression.Scope {
 	shape := format.Shape{Format: format.JSON}
 	schemas.Declare(&shape, &schema.Type{Kind: schema.Record, Fields: known})
@@ -203,6 +218,8 @@ func levelCompiler(topic string) func(_, _ []string, _ []schema.Field) (func() f
 	}
 }
 
+// partitioners returns a constructor, because each Partitioner needs an expression.Frame of its
+// own.
 func partitioners(
 	scope *expression.Scope, topic string, names []string, programs []*expression.Program,
 ) func() files.Partitioner {
@@ -211,6 +228,8 @@ func partitioners(
 	}
 }
 
+// newPartitioner returns a Partitioner that evaluates the program of each level. Null gives an
+// empty text.
 func newPartitioner(frame *expression.Frame, names []string, programs []*expression.Program) files.Partitioner {
 	return func(r *record.Record, values [][]byte) error {
 		frame.Load(r)

@@ -27,6 +27,7 @@ func csvFiles(c *kind.Compiler, section verb.Arg, t *files.Target, sink *kind.Si
 	for _, f := range t.Known {
 		known = append(known, f.Name)
 	}
+	// Only a row has a fixed set of fields. Any other value may have fields that are not known.
 	open := slices.ContainsFunc(sink.Inputs, func(in kind.Input) bool { return in.Shape.Format != format.Row })
 	csvtext.CheckColumns(c.Errorf, at, dialect.Columns, known, !open && known != nil)
 

@@ -13,8 +13,8 @@ import (
 )
 
 const (
-	// memoryBytes is for two row groups of 16 MiB with their open pages, and the buffers of the
-	// partitions.
+	// memoryBytes is the memory that the destination needs: two Parquet row groups of 16 MiB with
+	// their open pages, and the buffers of the partitions.
 	memoryBytes = 64 << 20
 	batch       = 1000
 )

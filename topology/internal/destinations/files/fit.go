@@ -11,10 +11,14 @@ import (
 	"github.com/weirstream/weir/topology/internal/destinations/kind"
 )
 
-// CheckWriter reports the results of writer that the files can never take.
+// This file finds out at compile time whether the Parquet columns can take the values of a topic.
+
+// CheckWriter implements kind.WriterChecker. writer is a sink that writes to the topic, and reader
+// names the sink that has the files. A value that can never fit is an error, and one that may not
+// fit is a warning.
 func (t Compiled) CheckWriter(c *kind.Compiler, reader string, writer *kind.Sink) {
 	refuse := c.Refuse
-	if t.Reject { // such a job does not block
+	if t.Reject { // a refused record is set aside and blocks nothing, so a warning is enough
 		refuse = c.Warn
 	}
 
@@ -31,9 +35,10 @@ func (t Compiled) CheckWriter(c *kind.Compiler, reader string, writer *kind.Sink
 	for _, f := range parquetFields(writer, fields) {
 		path, column := "sinks."+reader+".files.fields."+f.Name, columns.Field(f.Name)
 		switch problem := fit.problem(f.Type, column); {
-		case slices.Contains(t.InPath, f.Name):
+		case slices.Contains(t.InPath, f.Name): // the field is in the directory's name, and needs no column
 		case problem != "" && (open || fit.someCanFit(f.Type, column)):
-			// Nothing checks unchanged values against the declared fields.
+			// With open, the types are only declared. Nothing checks the values that pass through
+			// unchanged, so they may have another type that fits.
 			c.Warn(path, fmt.Sprintf("may refuse the values of sink %s: %s", writer.Name, problem))
 		case problem != "":
 			refuse(path, fmt.Sprintf("can never take the values of sink %s: %s", writer.Name, problem))
@@ -44,7 +49,9 @@ func (t Compiled) CheckWriter(c *kind.Compiler, reader string, writer *kind.Sink
 	}
 }
 
-// hasMorePlaces reports whether value is a quotient that column neither holds nor rounds.
+// hasMorePlaces reports whether value is the result of a decimal division, with more places than
+// column keeps. A column with the mark Quotient rounds such a value. Any other decimal or integer
+// column refuses it.
 func hasMorePlaces(value, column *schema.Type) bool {
 	isQuotient := value.Kind == schema.Decimal && (value.Quotient || value.Scale >= widestDecimal)
 	isExact := column.Kind == schema.Decimal || column.Kind == schema.Int
@@ -70,6 +77,7 @@ func (p parquetFit) problem(value, column *schema.Type) string {
 		return "the field has no column; add it"
 	case column.Scale > logical.MaxDigits:
 		return fmt.Sprintf("a decimal has at most %d places", logical.MaxDigits)
+	// Nothing can be ruled out if either type, or the members of the column, are unknown.
 	case value.Kind == schema.Any || column.Kind == schema.Any || column.Kind == schema.Record && column.Fields == nil:
 		return ""
 	case !slices.Contains(p.columnKinds(value.Kind), column.Kind):
@@ -104,7 +112,9 @@ func (p parquetFit) someCanFit(value, column *schema.Type) bool {
 	return isNested && slices.Contains(p.columnKinds(value.Kind), column.Kind)
 }
 
-// columnKinds returns the kinds of the columns that take some values of kind k.
+// columnKinds returns the kinds of the columns that take some values of kind k. The values reach
+// the files as JSON, where a number may be an epoch time, and a string may hold a time, a decimal,
+// bytes or a UUID.
 func (p parquetFit) columnKinds(k schema.Kind) []schema.Kind {
 	instants := []schema.Kind{schema.Timestamp, schema.LocalTimestamp, schema.Date}
 	numbers := append([]schema.Kind{schema.Int, schema.Float, schema.Decimal}, instants...)

@@ -5,11 +5,14 @@ import (
 	"github.com/weirstream/weir/topology/internal/connect/schemas"
 )
 
-// parseColumnType reads a type in the key fields of a destination.
+// parseColumnType reads the type of a column, as a destination's section "fields" gives it, such as
+// decimal(12,2).
 func parseColumnType(text string) (*schema.Type, error) {
 	return schemas.ParseNested(text, parseScalarColumn)
 }
 
+// parseScalarColumn adds any and local_timestamp to the types of schemas.ParseType. The scale of a
+// timestamp is its number of digits after the seconds.
 func parseScalarColumn(text string) (*schema.Type, error) {
 	switch text {
 	case "any":

@@ -7,7 +7,8 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// WithColumns returns known with the changes and additions in the key fields of a destination.
+// WithColumns returns a copy of known with the entries of given, a destination's section "fields".
+// An entry changes the type of the field with its name, or adds a field.
 func WithColumns(c *verb.Compiler, known []schema.Field, given verb.Arg) []schema.Field {
 	fields := slices.Clone(known)
 	for _, a := range given.Items {
@@ -28,8 +29,9 @@ func IndexOfField(fields []schema.Field, name string) int {
 	return slices.IndexFunc(fields, func(f schema.Field) bool { return f.Name == name })
 }
 
-// MapChildren returns a copy of t in which f has replaced the element and the fields. f also gets the
-// same child of other, or nil.
+// MapChildren returns a copy of t whose children, the element type and the type of each field, are
+// replaced by the results of f. f gets a child of t and the corresponding child of other, which may
+// be nil.
 func MapChildren(t, other *schema.Type, f func(child, other *schema.Type) *schema.Type) *schema.Type {
 	mapped := *t
 	if t.Element != nil {

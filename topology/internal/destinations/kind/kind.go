@@ -1,5 +1,8 @@
 // Package kind is the contract between the compiler and a built-in destination. Package destination
 // has the contract of the running job.
+//
+// A sink writes records to a Kafka topic. A destination, such as a database or files, gets a copy of
+// that topic. It is configured by a section of the sink in the pipeline file.
 package kind
 
 import (
@@ -17,9 +20,10 @@ type Kind struct {
 	// Address lists the keys that only a running job needs. A trial run, which tries a pipeline
 	// without deploying it, accepts unset variables there.
 	Address []string
-	// InTrials is true if a trial run keeps the section.
+	// InTrials is true if a trial run keeps the section. Other destinations are left out of it.
 	InTrials bool
-	// AllowsOmit is true if the sink may have the key omit.
+	// AllowsOmit is true if a sink with this destination may also have omit, which leaves fields
+	// out of its values.
 	AllowsOmit bool
 	// Compile checks the values of the section. It does no I/O, and has a result even after an error.
 	Compile func(c *Compiler, given verb.Arg, sink *Sink) Compiled
@@ -41,9 +45,10 @@ type WriterChecker interface {
 type Compiler struct {
 	// Values reads numbers and durations. It has no input, and compiles no expressions.
 	Values *verb.Compiler
-	// Errorf reports the first error of each key.
+	// Errorf reports an error in a key. Only the first error of each key is kept.
 	Errorf args.Errorf
-	// Refuse and Warn report every message for the key at path.
+	// Refuse reports an error, and Warn a warning, for the key at path. Unlike Errorf, they keep
+	// every message.
 	Refuse, Warn func(path, message string)
 	// Expression returns nil if it has reported an error.
 	Expression func(path string, scope *expression.Scope, text string) *expression.Program

@@ -25,7 +25,8 @@ type Sink struct {
 
 // Input is one stream that a sink writes.
 type Input struct {
-	// From and KeyParts are set only with Sink.Types. KeyParts is nil if the parts are unknown.
+	// From names the stream. KeyParts has the type of each part of its records' keys, or is nil if
+	// the parts are unknown. Both are set only if Sink.Types is.
 	From     string
 	KeyParts []*schema.Type
 	// Rekeyed is true if the sink sets the key.
@@ -45,7 +46,8 @@ type Types struct {
 	Open   bool
 	// UsesSchemas is true if a schema may supply further fields.
 	UsesSchemas bool
-	// Declared reports whether the values are unchanged, and known has all that their sources declare.
+	// Declared reports whether the values reach the sink as their sources had them, and known has
+	// all fields that those sources declare.
 	Declared func(known []schema.Field) bool
 }
 

@@ -52,10 +52,16 @@ func (d *customDestination) call(ctx context.Context, f func(context.Context) er
 	return f(ctx)
 }
 
+// customWriter passes one partition to the program's destination, which stores the position
+// together with the records.
 type customWriter struct {
-	to            *customDestination
+	to *customDestination
+	// first is where a new destination starts. stored is the position that the destination is
+	// expected to have.
 	first, stored record.Position
-	// inDoubt is true after a failed write, which may have taken effect.
+	// inDoubt is true if the destination's position may differ from stored: a failed write may have
+	// taken effect, and an administrator may skip a refused record. The next Write then checks the
+	// position first.
 	inDoubt bool
 }
 
@@ -77,6 +83,7 @@ func (w *customWriter) Resume(ctx context.Context, first record.Position, _ []in
 	return w.cursor(), err
 }
 
+// load asks the destination for its stored position.
 func (w *customWriter) load(ctx context.Context) (stored record.Position, err error) {
 	err = w.to.call(ctx, func(ctx context.Context) (err error) {
 		stored, err = w.to.opened.Resume(ctx, w.first)
@@ -85,14 +92,16 @@ func (w *customWriter) load(ctx context.Context) (stored record.Position, err er
 	return stored, err
 }
 
-// cursor returns the stored position under the current name of the sink.
+// cursor returns the stored position with the topic name and the partition of w.first. Only the
+// topic ID, the offset and the leader epoch are taken from the destination.
 func (w *customWriter) cursor() record.Position {
 	at := w.first
 	at.TopicID, at.Offset, at.LeaderEpoch = w.stored.TopicID, w.stored.Offset, w.stored.LeaderEpoch
 	return at
 }
 
-// Write implements destination.Writer.
+// Write implements destination.Writer. An empty batch reaches the destination only if it moves the
+// position, as after a transaction marker.
 func (w *customWriter) Write(
 	ctx, requests context.Context, b destination.Batch,
 ) (done destination.Progress, err error) {

@@ -1,5 +1,6 @@
-// Package service is the destination deliver, which posts records over HTTP. Checkpoints store its
-// cursors, so a service gets each record at least once.
+// Package service is the destination that a sink's section "deliver" selects. It posts records over
+// HTTP. Its position in each partition is stored only with checkpoints, so a service gets each record
+// at least once.
 package service
 
 import (

@@ -52,14 +52,16 @@ func (d *serviceDestination) Close() { d.client.Close() }
 // serviceWriter posts the records of one partition, with one call in flight.
 type serviceWriter struct {
 	to *serviceDestination
-	// turn has an element when caller may be able to begin a call.
+	// turn has an element when the throttle may admit a call. caller is this writer's handle on the
+	// throttle, which all partitions of the sink share.
 	turn   chan struct{}
 	caller *service.Caller
 	// limit is the most records in the next call, and successes counts the calls since it changed.
 	limit, successes int
 }
 
-// Write makes one call with the first records of b.
+// Write makes one call with the first records of b. The context ctx limits the wait for the
+// throttle, and the context calls limits the call itself.
 func (w *serviceWriter) Write(ctx, calls context.Context, b destination.Batch) (destination.Progress, error) {
 	if len(b.Records) == 0 {
 		return destination.Progress{Cursor: b.Next}, nil
@@ -106,7 +108,7 @@ func (w *serviceWriter) awaitTurn(ctx context.Context) (size int, err error) {
 	return 0, ctx.Err()
 }
 
-// succeeded undoes the effects of earlier failures.
+// succeeded marks the service as available, and doubles a reduced limit after growAfter successes.
 func (w *serviceWriter) succeeded() {
 	w.to.stats.SetAvailable()
 	w.successes++
@@ -125,7 +127,7 @@ func (w *serviceWriter) failed(cause *service.Error, sent int, suspect bool) err
 	w.successes = 0
 	e := &destination.Error{Cause: cause, RetryAfter: cause.RetryAfter}
 	switch {
-	case cause.Kind != service.Failed:
+	case cause.Kind != service.Failed: // the service is unavailable or misconfigured
 		stats.SetUnavailable(cause)
 		if cause.TimedOut || cause.Status == http.StatusServiceUnavailable { // one record can make the whole call wait
 			w.limit = (sent + 1) / 2
@@ -135,7 +137,7 @@ func (w *serviceWriter) failed(cause *service.Error, sent int, suspect bool) err
 	case cause.TimedOut && !suspect: // other records time out too
 		stats.SetUnavailable(cause)
 		w.limit = 1
-	default:
+	default: // the service refuses this single record
 		stats.SetAvailable()
 		w.limit, e.Refused = 1, true
 	}
