@@ -104,12 +104,15 @@ func quotient(x, y *apd.Decimal, exponent int32, mode Rounding) *apd.Decimal {
 	scaled.Mul(scaled, power.Exp(apd.NewBigInt(10), apd.NewBigInt(shift), nil))
 	d := &apd.Decimal{Negative: x.Negative != y.Negative, Exponent: exponent}
 	d.Coeff.QuoRem(&dividend, &divisor, &rest)
+	// Comparing twice the remainder with the divisor tells whether the dropped part is below, at or
+	// above one half.
 	if rest.Sign() != 0 && mode.ShouldAddOne(&d.Coeff, d.Negative, rest.Add(&rest, &rest).Cmp(&divisor)) {
 		d.Coeff.Add(&d.Coeff, apd.NewBigInt(1))
 	}
 	return d
 }
 
+// apply runs an operation of package apd on two decimals, and returns the result in plain form.
 func apply(operation func(d, x, y *apd.Decimal) (apd.Condition, error), a, b []byte) ([]byte, error) {
 	var n struct{ x, y, result apd.Decimal }
 	if err := errors.Join(load(&n.x, a), load(&n.y, b)); err != nil {
@@ -129,7 +132,7 @@ func load(d *apd.Decimal, plain []byte) error {
 		return err
 	}
 	d.Negative, d.Exponent = p.negative, int32(p.exponent)
-	if len(p.digits) > 18 {
+	if len(p.digits) > 18 { // may not fit into an int64
 		d.Coeff.SetString(string(p.digits), 10)
 		return nil
 	}

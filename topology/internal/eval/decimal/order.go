@@ -5,6 +5,10 @@ import "encoding/binary"
 // AppendOrdered appends bytes whose order is the numeric order of JSON numbers. All spellings of a
 // number give the same bytes, and no result is a prefix of another. It reports false if the number
 // cannot be parsed.
+//
+// The first byte is 0, 1 or 2 for a negative number, zero or a positive one. Unless the number is
+// zero, its magnitude follows, shifted to be unsigned, then its significant digits and a zero byte.
+// For a negative number those bytes are inverted, which reverses their order.
 func AppendOrdered(dst, number []byte) ([]byte, bool) {
 	var digits scratch
 	p, err := split(number, &digits)

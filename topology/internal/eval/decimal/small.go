@@ -14,13 +14,16 @@ type Small struct {
 	scale       int
 }
 
+// A coefficient has at most smallDigits digits, and so is below smallLimit. The sum of two then
+// fits into an int64. maxSmallScale is the greatest scale of a Small.
 const smallDigits, smallLimit, maxSmallScale = 18, 1e18, 32
 
 var powersOfTen = [smallDigits + 1]uint64{
 	1, 1e1, 1e2, 1e3, 1e4, 1e5, 1e6, 1e7, 1e8, 1e9, 1e10, 1e11, 1e12, 1e13, 1e14, 1e15, 1e16, 1e17, 1e18,
 }
 
-// ParseSmall reports false unless text is in plain form and has at most smallDigits digits.
+// ParseSmall reports false unless text is in plain form, and has at most smallDigits bytes after
+// its sign. The plain form rules out a leading zero as in 07, and a negative zero.
 func ParseSmall(text []byte) (s Small, ok bool) {
 	negative := len(text) > 0 && text[0] == '-'
 	if negative {
@@ -97,6 +100,7 @@ func (s Small) Append(dst []byte) []byte {
 	if s.scale == 0 {
 		return dst
 	}
+	// A number below 1 needs leading zeros: 5 with scale 2 is written as 005, and becomes 0.05.
 	if zeros := s.scale + 1 - (len(dst) - start); zeros > 0 {
 		dst = dst[:start]
 		for range zeros {
@@ -104,6 +108,7 @@ func (s Small) Append(dst []byte) []byte {
 		}
 		dst = digits.Append(dst, int64(s.magnitude()))
 	}
+	// Insert the point by moving the digits of the fraction one place to the right.
 	moved := byte('.')
 	for i := len(dst) - s.scale; i < len(dst); i++ {
 		dst[i], moved = moved, dst[i]
@@ -130,6 +135,8 @@ func (s Small) Multiply(t Small) (Small, bool) {
 
 // Divide returns s ÷ t with the given scale, rounded by HalfUp. It reports false unless that is small.
 func (s Small) Divide(t Small, scale int) (Small, bool) {
+	// The result's coefficient is that of s, times 10^shift, divided by that of t. Rescaling t
+	// keeps shift from being negative.
 	ok := t.rescale(s.scale - scale)
 	shift := scale + t.scale - s.scale
 	if !ok || shift > smallDigits || scale < 0 || scale > maxSmallScale {
@@ -137,7 +144,7 @@ func (s Small) Divide(t Small, scale int) (Small, bool) {
 	}
 
 	high, low := bits.Mul64(s.magnitude(), powersOfTen[shift])
-	if high >= t.magnitude() { // includes a division by zero
+	if high >= t.magnitude() { // the quotient exceeds 64 bits, or t is zero
 		return Small{}, false
 	}
 	whole, rest := bits.Div64(high, low, t.magnitude())
@@ -149,7 +156,7 @@ func (s Small) Divide(t Small, scale int) (Small, bool) {
 	if (s.coefficient < 0) != (t.coefficient < 0) {
 		result.coefficient = -result.coefficient
 	}
-	return result, whole < smallLimit-1
+	return result, whole < smallLimit-1 // rounding may have added 1
 }
 
 // Round returns s with the given scale, rounded by HalfUp. It reports false unless that is small.
@@ -160,8 +167,8 @@ func (s Small) Round(scale int) (Small, bool) {
 	return s.Divide(Small{coefficient: 1}, scale)
 }
 
-// roundBy returns s with the given scale, rounded by HalfUp, Floor, Ceiling and Down. It may report
-// false for any other mode.
+// roundBy returns s with the given scale. It handles the modes HalfUp, Floor, Ceiling and Down. It
+// reports false if the result is not small, and for any other mode if digits must be dropped.
 func (s Small) roundBy(mode Rounding, scale int) (Small, bool) {
 	dropped := s.scale - scale
 	if mode == HalfUp || dropped <= 0 {

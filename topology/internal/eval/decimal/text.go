@@ -79,6 +79,8 @@ func (p parts) trim(limit int) parts {
 // reduced removes all trailing zeros.
 func (p parts) reduced() parts { return p.trim(max(p.magnitude(), 0)) }
 
+// appendPlain appends the number without an exponent, and does not check its size. The cases are
+// zero, a whole number, a number with digits on both sides of the point, and one below 1.
 func (p parts) appendPlain(dst []byte) []byte {
 	if p.negative {
 		dst = append(dst, '-')
@@ -172,6 +174,7 @@ func AppendPlain(dst, number []byte) []byte {
 }
 
 // Int64 returns the value of a JSON number, and reports whether it is whole and fits into 64 bits.
+// The number of digits is checked first, so that 1e999999 is never written out.
 func Int64(number []byte) (int64, bool) {
 	var digits, out scratch
 	p, err := split(number, &digits)
@@ -208,7 +211,9 @@ func (p parts) sign() int {
 	return min(len(p.digits), 1)
 }
 
-// SortKey returns a string whose byte order is the numeric order of decimals.
+// SortKey returns a string whose byte order is the numeric order of decimals. The string is a sign
+// digit, followed by the number padded to MaxDigits and MaxScale. A negative number has each digit
+// replaced by 9 minus that digit, which reverses the order.
 func SortKey(plain []byte) string {
 	unsigned, negative := bytes.CutPrefix(plain, []byte("-"))
 	whole, fraction, _ := bytes.Cut(unsigned, []byte("."))

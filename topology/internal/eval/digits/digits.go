@@ -1,5 +1,8 @@
-// Package digits converts ints eight digits at a time. A word holds eight digits with the first in
-// its lowest byte.
+// Package digits converts between ints and decimal text, eight digits at a time. A word is a uint64
+// that holds eight digits, one per byte, with the first in its lowest byte. XOR with zeroDigits turns
+// the characters '0' to '9' into the values 0 to 9.
+//
+// The &63 in shift counts changes no result. It spares the compiler's check for a count above 63.
 package digits
 
 import (
@@ -8,9 +11,13 @@ import (
 	"strconv"
 )
 
+// ones has 1 in each byte, and zeroDigits has the character '0' in each. eightDigits is 10^8, the
+// factor between two words.
 const ones, zeroDigits, eightDigits = 0x0101010101010101, ones * '0', 100_000_000
 
-// Parse reads up to 18 digits after an optional minus sign, which cannot overflow.
+// Parse reads up to 18 digits after an optional minus sign, which cannot overflow. It reports false
+// for any other text. From 4 to 16 digits without a sign are read as words, with two loads that may
+// overlap.
 func Parse(raw []byte) (int64, bool) {
 	switch n := len(raw); {
 	case n < 4 || n > 16 || raw[0] == '-':
@@ -27,6 +34,7 @@ func Parse(raw []byte) (int64, bool) {
 	}
 }
 
+// parseBytes is Parse, one byte at a time.
 func parseBytes(raw []byte) (int64, bool) {
 	digits, sign := raw, int64(1)
 	if len(raw) > 0 && raw[0] == '-' {
@@ -56,8 +64,9 @@ func valueOf(w uint64) int64 {
 	return int64(uint32(w*10000 + w>>32))
 }
 
-// digitsOf is the inverse of valueOf. Multiplying and shifting divides all lanes at once, by 100
-// and then by 10.
+// digitsOf is the inverse of valueOf, for n below 10^8. It splits n into two groups of four digits,
+// those into pairs, and those into digits. All groups are divided at once: ×10486 >> 20 divides by
+// 100, and ×103 >> 10 by 10.
 func digitsOf(n uint64) uint64 {
 	w := n/10000 | n%10000<<32
 	high := w * 10486 >> 20 & 0x0000007f0000007f
@@ -115,6 +124,8 @@ func ParsePointed(raw []byte) (n int64, scale int, ok bool) {
 		uint64(binary.LittleEndian.Uint32(raw[size-4:])^zeroDigits>>32)<<32
 	point := uint(bits.TrailingZeros64(w&(ones*0x10))) & 56 // no digit has this bit
 	scale = 7 - int(point/8)
+	// point is a bit position. The digits before the point move up by one byte and overwrite it.
+	// The result is valid if that byte was a point, with at least one digit on each side.
 	joined := w&(1<<point-1)<<8 | w&(0xffffffffffffff00<<point)
 	return valueOf(joined), scale, byte(w>>point) == '.'^'0' && areDigits(joined) && scale > 0 && scale < size-1
 }

@@ -20,8 +20,10 @@ const mark = " "
 
 const setTo = "set to ("
 
-// Note returns a copy of format.Shape.Made with an entry for each edit. Entries are by path, so that
-// a new mask for customer.email leaves the meaning of the key customer.id unchanged.
+// Note returns a copy of made, a format.Shape.Made, with an entry for each edit. meaning describes
+// an expression in words. Entries are by path, so that a new mask for customer.email leaves the
+// meaning of the key customer.id unchanged. An edit replaces the entries of earlier edits at or
+// inside its path.
 func Note(made map[string]string, edits []verb.Edit, meaning func(verb.Expression) string) map[string]string {
 	out := map[string]string{}
 	maps.Copy(out, made)

@@ -1,5 +1,9 @@
 // Package edit changes single fields of a value and keeps the others. It has the paths that name
 // fields, the splicing of JSON text, and the shape and lineage of the edited values.
+//
+// An edit (verb.Edit) is one entry of an operator's set or drop. Its Value is nil for a drop. To
+// splice is to copy JSON text and replace only the edited members. To mask a field is to set it to a
+// value that hides the old one, such as its hash.
 package edit
 
 import (
@@ -70,6 +74,8 @@ func isPlain(name string) bool {
 // String returns the text that ParsePath reads. Checkpoints store it.
 func (p Path) String() string {
 	var text []byte
+	// A path cannot begin with a bracket, and ParsePath drops a leading "value.". In both cases the
+	// text needs the prefix value.
 	if len(p) > 0 && (!isPlain(p[0]) || p[0] == "value" && len(p) > 1) {
 		text = []byte("value")
 	}

@@ -34,7 +34,9 @@ func NeedsField(e verb.Edit) bool {
 }
 
 // Check returns an error if the shape rules out an edit of the field at path. needed is true if the
-// field must exist.
+// field must exist; see NeedsField. Check reports a path such as a.b where only a field named "a.b"
+// is known, a needed field that is unknown, and a path that leads through a scalar. Below an object
+// without known members, any path is accepted.
 func Check(in *format.Shape, path Path, needed bool) error {
 	for depth, name := range path {
 		known := members(in, path[:depth])
@@ -89,7 +91,9 @@ func Shape(in *format.Shape, edits []verb.Edit) (row.Schema, map[string]row.Sche
 	return out.Fields, out.Objects
 }
 
-// declare updates the object that holds the name at one depth of an edit's path.
+// declare records an edit in out, for the name at one depth of the edit's path. It adds, replaces
+// or removes that name among the known members of its object. Only the last name of the path gets
+// the type of the new value. The names before it are objects, which have the type Any.
 func declare(out *format.Shape, e verb.Edit, depth int) {
 	object, column := Path(e.Path[:depth]), row.Column{Name: e.Path[depth]}
 	known, isLeaf := members(out, object), depth+1 == len(e.Path)

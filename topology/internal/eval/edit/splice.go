@@ -24,10 +24,12 @@ type Field struct {
 	last    int
 }
 
-// member locates one member in the text of its object. It starts where the previous member ends.
+// member locates one member in the text of its object. It starts where the previous member ends, so
+// its text includes the comma before it.
 type member struct {
 	// field is nil if the member is not edited.
-	field      *Field
+	field *Field
+	// value and end are the offsets at which the member's value starts and ends.
 	value, end int
 }
 
@@ -60,7 +62,8 @@ func (f *Field) Child(name string) *Field {
 }
 
 // Apply returns the new value of a field that is not dropped. values has the result of each edit.
-// The text of an object is appended to scratch.
+// The text of an object is appended to scratch. A null stays null unless a field inside it is set
+// to a value. Any other scalar is an error if there are edits inside it.
 func (f *Field) Apply(old row.Value, values []row.Value, scratch []byte) (row.Value, []byte, error) {
 	switch {
 	case f.children == nil:
@@ -93,6 +96,7 @@ func (f *Field) Append(dst, object []byte, values []row.Value) (_ []byte, err er
 	dst = append(dst, object[:open]...)
 	empty, from := len(dst), open
 	for i, m := range f.members {
+		// head is the comma, the name and the colon, with their white space.
 		head := object[from:m.value]
 		from = m.end
 		if m.field != nil && (m.field.drops || m.field.last != i) {
@@ -131,8 +135,8 @@ func (f *Field) locate(object []byte) error {
 	})
 }
 
-// appendValue appends the new text of a member. f is nil if the member is not edited, and old is nil
-// if the member is new.
+// appendValue appends the new text of a member. f is nil if the member is not edited, and old is
+// nil if the member is new. A null becomes an object only if a field inside it is set to a value.
 func (f *Field) appendValue(dst, old []byte, values []row.Value) ([]byte, error) {
 	switch {
 	case f == nil:
@@ -151,7 +155,9 @@ func (f *Field) appendValue(dst, old []byte, values []row.Value) ([]byte, error)
 	return append(dst, old...), nil
 }
 
-// appendMissing appends the fields that are set and that the object lacks.
+// appendMissing appends the fields that are set and that the object lacks. A missing nested object
+// is created only if a field inside it gets a value other than null. comma is true if the object
+// already has a member.
 func (f *Field) appendMissing(dst []byte, comma bool, values []row.Value) (_ []byte, err error) {
 	for _, c := range f.children {
 		if c.last >= 0 || c.drops || c.children != nil && !c.hasValue(values) {

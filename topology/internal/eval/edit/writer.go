@@ -50,6 +50,8 @@ func newRowEditor(in, out row.Schema, tree *Field) *rowEditor {
 	return e
 }
 
+// append appends the edited form of the encoded row old. Each output column starts as the input
+// column of its name, or as null, and then gets its edits.
 func (e *rowEditor) append(dst, old []byte, values []row.Value) (_ []byte, err error) {
 	e.scratch = e.scratch[:0]
 	for i, field := range e.fields {

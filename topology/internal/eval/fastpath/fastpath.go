@@ -1,5 +1,9 @@
 // Package fastpath gives Weir's compiler the fast path of an expression.Frame. Package expression is
-// public, so any type in its signatures could never change. See docs/internals/fast-path.md.
+// public, so any type in its signatures could never change. Frame.FastPath therefore returns an
+// untyped value, and this package gives it a type.
+//
+// The fast path evaluates expressions as instructions on registers (package typed). A record on which
+// an instruction fails takes the general path instead. See docs/internals/fast-path.md.
 package fastpath
 
 import (
@@ -10,18 +14,27 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
-// Frame connects a frame with typed instructions and shared scans. expression/fast.go and
-// expression/fast_fields.go describe the methods.
+// Frame is the fast path of an expression.Frame, which holds the record that a step's expressions
+// read. A scan is one pass over a JSON value that locates its members. expression/fast.go and
+// expression/fast_fields.go implement the methods.
 type Frame interface {
 	typed.Input
-	// Behind returns a Frame.
+	// Behind returns a Frame for a later step that sees the same value as the frame first. Both
+	// steps then share one scan and their registers.
 	Behind(b *typed.Builder, first *expression.Frame) any
+	// TurnOff makes all records take the general path.
 	TurnOff()
+	// Share lets the frame use the scans of other frames.
 	Share(scans *scanshare.Table)
 	Shape() *format.Shape
+	// KeepScan lets the next Load of the frame keep the scan of the loaded record.
 	KeepScan()
+	// Code returns the form of p that package typed compiles, or nil if p has none.
 	Code(p *expression.Program) *typed.Code
+	// Compile adds the instructions of p to b, and returns the register with the result.
 	Compile(b *typed.Builder, p *expression.Program) *typed.Register
+	// Verbatim returns a register with the unparsed text of a JSON member. It returns nil unless p
+	// only copies a member of type t, which is Any or Int.
 	Verbatim(b *typed.Builder, p *expression.Program, t row.Type) *typed.Register
 }
 

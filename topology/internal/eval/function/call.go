@@ -18,6 +18,7 @@ type Operand struct {
 // Arg is the value of an argument.
 type Arg struct {
 	row.Value
+	// prepared is what param.prepare has made of the value, such as a compiled pattern, or nil.
 	prepared any
 }
 
@@ -31,6 +32,7 @@ type Call struct {
 // Bind checks the number of the arguments, compiles the constants, and reads the secrets.
 func (f *Function) Bind(operands []Operand) (*Call, error) {
 	n, last := len(operands), f.params[len(f.params)-1]
+	// There are too many arguments, or the first one that is left out is required.
 	if n > len(f.params) && !last.repeated || n < len(f.params) && !f.params[n].optional {
 		return nil, fmt.Errorf("%s: wrong number of arguments (%d), expected %s", f.Name, n, f.Signature())
 	}
@@ -48,6 +50,8 @@ func (f *Function) Bind(operands []Operand) (*Call, error) {
 	return c, nil
 }
 
+// bind prepares argument i if it is a secret or a literal. A secret is accepted only by a parameter
+// for secrets, which accepts nothing else.
 func (c *Call) bind(i int, o Operand) (err error) {
 	switch p := c.param(i); {
 	case p.secret && o.Secret == nil:
@@ -104,7 +108,9 @@ func (p *param) take(a *Arg) (err error) {
 	return err
 }
 
-// Apply returns the result of the call, and overwrites args. An error is a record error.
+// Apply returns the result of the call, and overwrites args. A null argument gives null, unless the
+// function takes nulls. Constants were prepared by Bind, and the other arguments are checked and
+// prepared here. An error concerns only the current record.
 func (c *Call) Apply(args []Arg) (row.Value, error) {
 	for i := range args {
 		switch {

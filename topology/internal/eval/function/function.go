@@ -1,6 +1,10 @@
 // Package function holds the functions that Weir adds to the expression language. [All] is the table
 // that defines them, from which docs/reference/functions.md is generated. The functions are deterministic.
 // Their results become keys and stored state, so a result must never change.
+//
+// The body of a function gets its arguments as args, in the order of its params in table.go. A
+// parameter may prepare its argument, for example by compiling a pattern. The body then finds the
+// result in Arg.prepared. A constant is prepared only once, when the expression is compiled.
 package function
 
 import (
@@ -41,7 +45,8 @@ type Function struct {
 	apply func(args []Arg) (row.Value, error)
 	// takesNull is true if apply gets null arguments. Otherwise a null argument gives null.
 	takesNull bool
-	// check is an optional check of a call at the start. Arguments that are not constant are null.
+	// check is an optional check of a call when it is compiled. Arguments that are not constant are
+	// null.
 	check func(args []Arg) error
 	// specialize is optional; see Call.Specialize.
 	specialize func(constants []Arg) Special
@@ -53,7 +58,8 @@ type param struct {
 	// kinds are the kinds of the values that it accepts, which want describes. Nil accepts all.
 	kinds []row.Kind
 	want  string
-	// prepare compiles an argument into Arg.prepared. It runs at the start for a constant.
+	// prepare converts an argument into Arg.prepared. It runs once for a constant, and otherwise
+	// for each record.
 	prepare func(v row.Value) (any, error)
 	// An optional parameter may be left out. A repeated one is the last, and takes further arguments.
 	optional, repeated bool

@@ -34,7 +34,8 @@ const maxSimplePattern, matcherBudget = 256, 1024
 // continuation reports whether the rest of a pattern matches from text[at] on.
 type continuation func(at int) bool
 
-// newMatcher returns nil unless the pattern is simple.
+// newMatcher returns nil unless the pattern is simple. It wraps the pattern in a capture with the
+// number 0, so that group 0 is the whole match.
 func newMatcher(source string, group int) *matcher {
 	tree, err := syntax.Parse(source, syntax.Perl)
 	if err != nil || len(source) > maxSimplePattern {
@@ -105,7 +106,8 @@ func isASCII(text []byte) bool {
 	return all&0x8080808080808080 == 0
 }
 
-// compile returns the continuation for re followed by next, or nil.
+// compile returns the continuation for re followed by next. It returns nil if re is not simple, or
+// if next is nil, so that one unsupported part rules out the whole pattern.
 func (m *matcher) compile(re *syntax.Regexp, next continuation) continuation {
 	if next == nil || re.Flags&(syntax.FoldCase|syntax.NonGreedy) != 0 {
 		return nil
@@ -146,6 +148,7 @@ func (m *matcher) literal(text []byte, next continuation) continuation {
 	}
 }
 
+// capture compiles a group. Only the wanted group stores its start and end.
 func (m *matcher) capture(re *syntax.Regexp, next continuation) continuation {
 	if re.Cap != m.group {
 		return m.compile(re.Sub[0], next)
@@ -153,7 +156,7 @@ func (m *matcher) capture(re *syntax.Regexp, next continuation) continuation {
 	return noting(&m.start, m.compile(re.Sub[0], noting(&m.end, next)))
 }
 
-// noting returns next, and stores the position at which it has matched.
+// noting wraps next, so that it stores the position from which it has matched.
 func noting(position *int, next continuation) continuation {
 	if next == nil {
 		return nil
@@ -167,6 +170,8 @@ func noting(position *int, next continuation) continuation {
 	}
 }
 
+// either tries the choices in order, each followed by next. Each try of a choice that has an
+// alternative costs one step of the budget.
 func (m *matcher) either(choices []*syntax.Regexp, next continuation) continuation {
 	first := m.compile(choices[0], next)
 	if first == nil || len(choices) == 1 {
@@ -182,7 +187,9 @@ func (m *matcher) either(choices []*syntax.Regexp, next continuation) continuati
 	}
 }
 
-// repeat matches from least to most characters of a class. most is -1 for no limit.
+// repeat matches from least to most characters of a class. most is -1 for no limit. It takes as
+// many as it can, and gives them back one by one until next matches. Each character that it takes
+// costs one step of the budget.
 func (m *matcher) repeat(class *syntax.Regexp, least, most int, next continuation) continuation {
 	ranges := rangesOf(class)
 	if ranges == nil {
@@ -231,7 +238,8 @@ func (s *asciiSet) add(ranges []rune) {
 	}
 }
 
-// addFirst adds the characters with which a match of a simple pattern can start.
+// addFirst adds the characters with which a match of a simple pattern can start. It reports whether
+// re can match without a character, in which case the next part can start the match too.
 func (s *asciiSet) addFirst(re *syntax.Regexp) (mayBeEmpty bool) {
 	switch re.Op {
 	case syntax.OpEmptyMatch, syntax.OpBeginText, syntax.OpEndText:

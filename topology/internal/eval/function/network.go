@@ -18,7 +18,7 @@ var (
 	errAddress = errors.New("the text is not an IP address; isIP tests for one")
 )
 
-// urlParameter returns a parameter that parse prepares.
+// urlParameter returns the parameter url. Its argument is prepared as a *url.URL by parse.
 func urlParameter(parse func(string) (*url.URL, error)) param {
 	p := text("url")
 	p.prepare = func(v row.Value) (any, error) {
@@ -33,7 +33,8 @@ func urlParameter(parse func(string) (*url.URL, error)) param {
 }
 
 // parseWithoutPath is url.Parse for a caller that reads only the host or the query. It accepts
-// invalid escapes in the path and the user's name.
+// invalid escapes in the path and the user's name. For that, it escapes each % before the query and
+// parses again. The host must still be valid.
 func parseWithoutPath(address string) (*url.URL, error) {
 	u, err := url.Parse(address)
 	if !errors.As(err, new(url.EscapeError)) {
@@ -92,6 +93,8 @@ func parseAddress(text string) (netip.Addr, error) {
 	return address.WithZone("").Unmap(), nil
 }
 
+// parseCIDR refuses an IPv4-mapped network. It could contain no address, because parseAddress turns
+// such addresses into IPv4.
 func parseCIDR(text string) (netip.Prefix, error) {
 	prefix, err := netip.ParsePrefix(text)
 	if err != nil || prefix.Addr().Is4In6() {

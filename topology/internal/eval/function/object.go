@@ -8,8 +8,9 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
-// An object reaches a function as the text of the record or, from expr's machine, as the text of a
-// Go map. The results are in compact form, so they do not depend on which it was.
+// This file has the functions on JSON objects. An object reaches a function either as the text in the
+// record, or as the text of a Go map, if the virtual machine of the library expr has evaluated it.
+// The results are in compact form (see appendCompact), so they do not depend on which it was.
 
 func objectParam() param {
 	return param{name: "object", kinds: []row.Kind{row.IsJSON}, want: "an object",
@@ -95,6 +96,8 @@ func toCompactJSON(args []Arg) (row.Value, error) {
 	return row.OfText(text), inArgument(0, err)
 }
 
+// merge implements merge(object...). Later members replace earlier ones. Null arguments are
+// skipped, and the result is null if all are null.
 func merge(args []Arg) (row.Value, error) {
 	if !slices.ContainsFunc(args, func(a Arg) bool { return !a.IsNull() }) {
 		return row.Value{}, nil

@@ -21,6 +21,8 @@ type pattern struct {
 // maxLead stands for any greater or unlimited size.
 const maxLead = 64
 
+// newPattern looks for the first case-sensitive literal among the top-level parts of re. It gives
+// up once the parts before that literal could match maxLead bytes.
 func newPattern(re *regexp.Regexp) *pattern {
 	p := &pattern{Regexp: re}
 	tree, err := syntax.Parse(re.String(), syntax.Perl)
@@ -61,8 +63,9 @@ func maxSize(re *syntax.Regexp) (size int) {
 	return size
 }
 
-// searched returns the end of text in which the first match must lie, and false if there is no match.
-// The result starts at least one character before the match, so ^ and \b keep their meaning.
+// searched returns the suffix of text in which the first match must lie. It reports false if text
+// lacks the literal, and so has no match. Unless the suffix is the whole text, it starts at least
+// one character before the match, so ^ and \b keep their meaning.
 func (p *pattern) searched(text []byte) ([]byte, bool) {
 	at := bytes.Index(text, p.literal)
 	if at < 0 {

@@ -48,7 +48,8 @@ func groupParam() param {
 	}
 }
 
-// groupIndex returns the index of the group with the given name or number, or -1.
+// groupIndex returns the index of the group with the given name or number, or -1. A number must
+// have its plain spelling: as in regexp.Expand, 01 is a name.
 func groupIndex(re *pattern, name string) int {
 	if n, err := strconv.Atoi(name); err == nil && n >= 0 && n <= re.NumSubexp() && strconv.Itoa(n) == name {
 		return n
@@ -100,7 +101,8 @@ func regexExtract(args []Arg) (row.Value, error) {
 	return submatch(text, re.FindSubmatchIndex(text), group), nil
 }
 
-// submatch returns the text of a group, and null if the group has no part in a match.
+// submatch returns the text of a group, and null if the group has no part in a match. match has the
+// start and the end of each group, as package regexp returns them.
 func submatch(text []byte, match []int, group int) row.Value {
 	if match == nil || match[2*group] < 0 {
 		return row.Value{}

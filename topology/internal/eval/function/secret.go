@@ -61,6 +61,8 @@ func (s *Secret) load() (signer, error) {
 	}, nil
 }
 
+// read returns the key from the variable or the file. A file loses one line end at its end. The
+// error for a file keeps only its cause, and not the path; see load.
 func (s *Secret) read() ([]byte, error) {
 	if s.From == SecretEnv {
 		key, set := os.LookupEnv(s.Name)
@@ -90,5 +92,5 @@ func readStart(path string) ([]byte, error) {
 		return nil, err
 	}
 	defer f.Close()
-	return io.ReadAll(io.LimitReader(f, maxSecretBytes+3))
+	return io.ReadAll(io.LimitReader(f, maxSecretBytes+3)) // CR, LF and one byte too many
 }

@@ -22,8 +22,10 @@ func (c *Call) Specialize() Special {
 	return c.specialize(c.constants)
 }
 
-// formatByPeriod formats times with a constant pattern. It remembers the period in which its last
-// result holds.
+// formatByPeriod is a faster formatTime for a constant pattern and zone. A pattern such as %Y-%m-%d
+// gives one text for a whole day, so the last result is reused for times in the same period. It
+// returns nil for a pattern with fractions of a second. Only an int from 0 to record.MaxTime takes
+// this path.
 func formatByPeriod(constants []Arg) Special {
 	format, zone := constants[1].prepared.(*timeFormat), preparedOr(constants, 2, time.UTC)
 	size := format.period().Milliseconds()
@@ -59,7 +61,9 @@ func periodOf(t time.Time, size int64) (from, to int64) {
 	return max(from, start.UnixMilli()), to
 }
 
-// period returns the unit of local time within which the text stays the same, or 0 for none.
+// period returns the unit of local time within which the text stays the same, or 0 for none. It
+// removes the pattern's directive letters unit by unit, from days to seconds. The unit that removes
+// the last of them is the finest one that the pattern shows.
 func (f *timeFormat) period() time.Duration {
 	letters, _ := lettersOf(f.pattern, formattedDirectives) // the pattern is checked
 	for _, unit := range []struct {

@@ -23,6 +23,7 @@ type template struct {
 	tail        string
 }
 
+// conversion is one directive such as %05d. before is the literal text that precedes it.
 type conversion struct {
 	before, flags string
 	// precision is -1 if the conversion has none.
@@ -34,6 +35,8 @@ type conversion struct {
 // the verb without one.
 var conversionSyntax = regexp.MustCompile(`^%([-+0]*)(\d{0,3})(?:\.(\d{1,2})([sf])|([sdfxX]))`)
 
+// compileTemplate splits a format into its conversions. t.tail collects literal text, including the
+// % of each %%, until the next conversion takes it.
 func compileTemplate(format string) (*template, error) {
 	t := new(template)
 	for {
@@ -61,6 +64,8 @@ func compileTemplate(format string) (*template, error) {
 	}
 }
 
+// checkTemplate makes sure that there is one value for each conversion. When the call is compiled,
+// it can do so only for a constant format, so sprintf calls it again.
 func checkTemplate(args []Arg) error {
 	if t, known := args[0].prepared.(*template); known && len(t.conversions) != len(args)-1 {
 		return inArgument(0, fmt.Errorf("the number of conversions is %d, and the number of values is %d",
@@ -133,6 +138,8 @@ func (c *conversion) text(v row.Value) (text []byte, err error) {
 	return text, err
 }
 
+// appendPadded appends text, padded to the width in code points. The flag - pads on the right, 0
+// pads with zeros after the sign, and + gives a sign also to a number that is not negative.
 func (c *conversion) appendPadded(dst, text []byte) []byte {
 	sign, isNumber := "", c.verb != 's'
 	if isNumber && text[0] == '-' {

@@ -18,9 +18,12 @@ const (
 	formattedDirectives = parsedDirectives + "GVusZ"
 )
 
+// directive matches a % with an optional modifier and the next character, valid or not.
 var directive = regexp.MustCompile(`(?s)%[-:]?.?`)
 
-// lettersOf returns the letters of a pattern's directives, and fails for those that are not allowed.
+// lettersOf returns the letters of a pattern's directives, and fails for those that are not
+// allowed. Modifiers are allowed only in %:z, and as the - that drops the padding of a number, as
+// in %-d.
 func lettersOf(pattern, allowed string) (letters string, err error) {
 	for _, d := range directive.FindAllString(pattern, -1) {
 		letter := d[len(d)-1:]
@@ -82,8 +85,9 @@ func compileTimePattern(pattern string) (*timePattern, error) {
 	return p, nil
 }
 
-// addLayout translates a pattern, if that is possible. strftime.Layout is stricter than the layout that
-// the library parses with, which only an error tells.
+// addLayout translates a pattern to a Go layout, if that is possible. strftime.Layout would refuse
+// some patterns that strftime.Parse accepts. The library reveals the layout that it parses with
+// only in an error, so addLayout provokes one by parsing an empty text.
 func (p *timePattern) addLayout(pattern string) {
 	var mismatch *time.ParseError
 	if _, err := strftime.Parse(pattern, ""); errors.As(err, &mismatch) {

@@ -5,6 +5,8 @@ import (
 	"net/url"
 )
 
+// This file lists all functions, with their parameters and their texts for the reference page.
+
 // Group is a section of the reference page.
 type Group struct {
 	Title string

@@ -88,7 +88,7 @@ func ofEpoch(v row.Value, unit time.Duration) (time.Time, error) {
 	exact, _ := new(big.Rat).SetString(string(digits.Text())) // a decimal is a valid fraction
 	nanos := new(big.Int).Mul(exact.Num(), big.NewInt(int64(unit)))
 	seconds, rest := nanos.Div(nanos, exact.Denom()).DivMod(nanos, big.NewInt(int64(time.Second)), new(big.Int))
-	if seconds.BitLen() > 40 {
+	if seconds.BitLen() > 40 { // far beyond the year 9999; checkRange has the exact limits
 		return time.Time{}, errTimeRange
 	}
 	return time.Unix(seconds.Int64(), rest.Int64()), nil
@@ -115,6 +115,7 @@ func fromEpoch(args []Arg) (row.Value, error) {
 func toEpoch(args []Arg) (row.Value, error) {
 	t, err := timeOf(args[0].Value, time.Millisecond, time.UTC)
 	unit := args[1].prepared.(time.Duration)
+	// UnixNano overflows silently, which the conversion back reveals.
 	if err == nil && unit == time.Nanosecond && !time.Unix(0, t.UnixNano()).Equal(t) {
 		err = inArgument(0, errors.New("an int holds nanoseconds only from September 1677 to April 2262"))
 	}
@@ -133,6 +134,7 @@ func toRFC3339(args []Arg) (row.Value, error) {
 // truncation returns the start of the period that contains t, in the zone of t.
 type truncation func(t time.Time) time.Time
 
+// parseTruncation returns the truncation for a unit of truncateTime. A week starts on Monday.
 func parseTruncation(unit string) (truncation, error) {
 	switch unit {
 	case "second":
@@ -165,6 +167,8 @@ func byClock(period time.Duration) truncation {
 	}
 }
 
+// byCalendar truncates to local midnight of the month and day that start returns, in the year of
+// the time. The day may be below 1, for a week that began in the previous month.
 func byCalendar(start func(time.Time) (time.Month, int)) truncation {
 	return func(t time.Time) time.Time {
 		month, day := start(t)

@@ -15,7 +15,8 @@ type timeFormat struct {
 	numeric string
 }
 
-// numericDirectives are written here, because the library parses its pattern for each record.
+// numericDirectives are the directives that timeFormat.format writes by itself. That is faster than
+// the library, which parses its pattern for each record.
 const numericDirectives = "YmdHMSL"
 
 func compileTimeFormat(pattern string) (*timeFormat, error) {
@@ -29,6 +30,8 @@ func compileTimeFormat(pattern string) (*timeFormat, error) {
 	return f, err
 }
 
+// format returns the text of t. It leaves the work to the library unless the pattern is numeric and
+// the year has four digits.
 func (f *timeFormat) format(t time.Time) []byte {
 	year, month, day := t.Date()
 	if f.numeric == "" || year < 1000 || year > 9999 {

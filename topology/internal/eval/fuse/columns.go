@@ -37,7 +37,9 @@ func store(b *typed.Builder, x *typed.Register, t row.Type) column {
 	}, x)}
 }
 
-// storeAny turns floats and decimals into their JSON text, from which a reader may get another kind.
+// storeAny compiles the write to a column of type Any. It turns floats and decimals into their JSON
+// text, from which a reader may get another kind. A string that is not valid UTF-8 takes the
+// general path.
 func storeAny(b *typed.Builder, x *typed.Register) *typed.Register {
 	return b.Emit("store any", func(out *typed.Register) typed.Instruction {
 		var text []byte
@@ -56,7 +58,8 @@ func storeAny(b *typed.Builder, x *typed.Register) *typed.Register {
 	}, x)
 }
 
-// read returns the register with the result of row.Schema.Get.
+// read returns the register with the value that row.Schema.Get would return for the column. A step
+// that reads the column needs the parsed value, so a register cannot stay lazy.
 func (c column) read(b *typed.Builder) *typed.Register {
 	if !c.unparsed {
 		c.value.Lazy = false
@@ -84,7 +87,9 @@ type input struct {
 	step int
 }
 
-// Read implements typed.Input. It resolves a name as expression.Scope does.
+// Read implements typed.Input. It resolves a name as expression.Scope does. A column of the row has
+// precedence over a name for the record's key. Of the record's attributes, it provides the key, the
+// timestamps and tombstone. It returns nil for anything else.
 func (in *input) Read(b *typed.Builder, c scalar.Column) *typed.Register {
 	i, r := in.run.schema.Index(c.Name()), in.run
 	var attribute string
@@ -122,7 +127,8 @@ type writer struct {
 	columns []column
 	// registers has the value of each column.
 	registers []*typed.Register
-	// sparse has the indexes of the other columns if some are always null, and is nil otherwise.
+	// sparse is nil unless some columns are pruned, and so always null. It then has the indexes of
+	// the columns that are not.
 	sparse []int
 	// names has the JSON text before each column.
 	names  [][]byte
@@ -146,11 +152,12 @@ func newWriter(schema row.Schema, columns []column) writer {
 	return w
 }
 
+// row encodes the columns with row.Schema.Append. It is the slower fallback for typed.Row.
 func (w *writer) row() (_ []byte, err error) {
 	for i, c := range w.columns {
 		v := c.value.Value
 		if v.Kind() == row.IsDecimal && w.schema.Columns[i].Type == row.Int {
-			v, _ = row.View(v.Text(), row.Int) // the register is lazy
+			v, _ = row.View(v.Text(), row.Int) // a lazy register holds an int as a decimal
 		}
 		w.values[i] = v
 	}

@@ -2,6 +2,12 @@
 // encoder of a sink. The rows between these steps exist only in registers. A record for which an
 // instruction fails is called unusual. It takes the general path instead, through the steps' own
 // operators. See docs/internals/fast-path.md.
+//
+// A run is such a sequence of fused steps. Their expressions are compiled to instructions, each of
+// which leaves its result in a register (package typed). A lazy register may hold the JSON text of a
+// field in place of its parsed value. A frame (expression.Frame) holds the record that a step's
+// expressions read, and its scan has the positions of the members in a JSON value. To prune a value
+// is to remove the columns that no later step reads (package prune).
 package fuse
 
 import (
@@ -26,6 +32,8 @@ func Start(op verb.Operator) *Run {
 	}
 	apply, validator := each.Unwrap()
 	r := &Run{first: apply, validator: validator}
+	// Run.Apply validates every record, so it cannot serve a step that validates only the records
+	// that it drops.
 	if validator != nil && validator.DroppedOnly || !r.add(each.With(r), apply) {
 		return nil
 	}
@@ -45,7 +53,9 @@ func funcOf(op verb.Operator) step.Func {
 // Add makes op the next step, and reports whether it could. It must not be called again after false.
 func (r *Run) Add(op verb.Operator) bool { return r.add(op, funcOf(op)) }
 
-// add compiles apply, the function of op, as the next step. It reports whether it could.
+// add compiles apply, the function of op, as the next step. It reports whether it could. Nothing
+// can follow a step that prunes, and Pass cannot be the first step. A filter that is always true
+// gets no condition.
 func (r *Run) add(op verb.Operator, apply step.Func) (ok bool) {
 	if r.prunes {
 		return false
@@ -78,8 +88,9 @@ func (r *Run) add(op verb.Operator, apply step.Func) (ok bool) {
 	return ok
 }
 
-// Encode makes op the last step, and reports whether it could. op takes only the records for which
-// isLocal is true.
+// Encode makes op the last step, and reports whether it could. op must be the JSON encoder of a
+// sink, for exactly the columns of the run's last map. It takes only the records for which isLocal
+// is true, which are those that stay in this subtask.
 func (r *Run) Encode(op verb.Operator, isLocal func(*record.Record) bool) bool {
 	if e, ok := funcOf(op).(*format.Encoder); ok && r.columns != nil && r.has(e.ObjectColumns()) {
 		r.encoder, r.isLocal = op, isLocal
@@ -99,8 +110,10 @@ func (r *Run) writes(s *format.Shape) bool {
 	return s.Format == format.Row && r.has(s.Fields.Columns)
 }
 
-// input returns nil unless the next step, which has the frame f, can read the run's records. Up to
-// the first map, the result is a fastpath.Frame.
+// input returns the source from which the next step, which has the frame f, reads its fields. It
+// returns nil if that step cannot read the run's records. The first step reads its own frame. Later
+// steps up to and including the first map share that frame's scan, and also get a fastpath.Frame.
+// Steps after a map read the registers of its columns.
 func (r *Run) input(f *expression.Frame) typed.Input {
 	switch fast := fastpath.Of(f); {
 	case fast == nil:
@@ -123,7 +136,8 @@ func (r *Run) compile(p *expression.Program, in typed.Input) *typed.Register {
 	return r.builder.Compile(r.frame.Code(p), in)
 }
 
-// rename compiles a map.
+// rename compiles a map with named columns, and reports whether it could. Its columns become the
+// row that the later steps read.
 func (r *Run) rename(p *step.Project) bool {
 	in, columns := r.input(p.Frame), make([]column, len(p.Values))
 	if in == nil {
@@ -143,7 +157,9 @@ func (r *Run) rename(p *step.Project) bool {
 	return true
 }
 
-// column compiles one column of a map. A copied field stays unparsed where that is possible.
+// column compiles one column of a map. A copied field stays unparsed where that is possible: a
+// member of the JSON value keeps its text, and an int column of an earlier map keeps its register,
+// which may be lazy. The result has no value if p cannot be compiled.
 func (r *Run) column(p *expression.Program, t row.Type, in typed.Input) column {
 	if fast, ok := in.(fastpath.Frame); ok {
 		if x := fast.Verbatim(&r.builder, p, t); x != nil {
@@ -168,6 +184,8 @@ func (r *Run) rekey(key *typed.Register) bool {
 		return func() bool {
 			var err error
 			text := key.Value.Text()
+			// A string is its own key. The text of an int, or of a list that is known to be
+			// canonical, is used as it is. A null key takes the general path.
 			if key.Value.Kind() == row.IsInt && key.JSON != nil {
 				text = key.JSON
 			} else if key.Value.Kind() != row.IsString && !key.Canonical {

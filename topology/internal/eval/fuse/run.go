@@ -18,7 +18,8 @@ import (
 // through one step. Records are therefore rejected in the same order as without a Run.
 type Run struct {
 	builder typed.Builder
-	// first, validator, source and frame belong to step 0. validator may be nil.
+	// These belong to step 0. first is its function on the general path, and validator, which may
+	// be nil, checks its input. source is its frame, and frame is the fast path of source.
 	first     step.Func
 	validator *step.Validator
 	source    *expression.Frame
@@ -40,6 +41,7 @@ type Run struct {
 type progress struct {
 	batch  *record.Batch
 	record *record.Record
+	// encode is true if the run writes the sink's JSON for the records that stay in this subtask.
 	encode bool
 	// unusual has the indexes in the batch of the records that take the general path.
 	unusual []int
@@ -58,14 +60,15 @@ type stage struct {
 	dropped   int
 }
 
-// Begin starts a batch. encode may be true only if Encode has succeeded.
+// Begin starts a batch. encode may be true only if Encode has succeeded. A run without an encoder
+// always writes rows, which need parsed ints, so its typed columns stop being lazy.
 func (r *Run) Begin(b *record.Batch, encode bool) {
 	r.progress = progress{batch: b, encode: encode, unusual: r.unusual[:0]}
 	for i := range r.stages {
 		r.stages[i].dropped = 0
 	}
 	for _, c := range r.columns {
-		if r.encoder == nil && !c.unparsed { // a row needs the values of ints
+		if r.encoder == nil && !c.unparsed {
 			c.value.Lazy = false
 		}
 	}
@@ -84,7 +87,8 @@ func (r *Run) Step(n int) (results int, err error) {
 	return r.results(n), err
 }
 
-// results returns the number of results of step n, which has just completed.
+// results returns the number of results of step n, which has just completed. Step 0 has already
+// removed the usual records that later filters drop, so those are added back.
 func (r *Run) results(n int) (results int) {
 	for i := n + 1; i < len(r.stages); i++ {
 		results += r.stages[i].dropped
@@ -137,7 +141,12 @@ func (r *Run) Apply(b *record.Batch, in *record.Record) (keep bool, err error) {
 	return keep, err
 }
 
-// fast takes a record through all steps. If ok is false, it has changed at most the key and the group.
+// fast takes a record through all steps. keep is false if a filter has dropped it. ok is false if
+// the record is unusual: an instruction has failed, a condition is not a bool, or the result cannot
+// be encoded. fast has then changed at most the record's key and key group.
+//
+// After a map, the value becomes the sink's JSON if the run encodes and the record stays in this
+// subtask. Otherwise it becomes a row.
 func (r *Run) fast(in *record.Record) (keep, ok bool) {
 	r.record = in
 	for _, s := range r.working {
@@ -191,7 +200,8 @@ func (r *Run) general(op verb.Operator) (err error) {
 	return err
 }
 
-// sift removes the records for which keep is false from the batch. keep gets each record as a slice.
+// sift removes the records for which keep is false from the batch. keep gets each record as a
+// slice. sift updates r.unusual to the new indexes.
 func (r *Run) sift(keep func(one []record.Record, unusual bool) bool) {
 	all, pending, n := r.batch.Records, r.unusual, 0
 	r.unusual = r.unusual[:0]

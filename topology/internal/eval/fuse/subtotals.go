@@ -71,7 +71,8 @@ func newSubtotals(sets *Sets, r *UnnestRun) *subtotals {
 	return s
 }
 
-// find returns the group of the record whose columns are in the registers, or nil.
+// find returns the group of the record whose columns are in the registers, or nil. It leaves the
+// group's key in s.key for open. A late record has no group.
 func (s *subtotals) find(in *record.Record) *finestGroup {
 	s.key = s.key[:0]
 	pane, onTime := s.folder.Pane(in)
@@ -88,14 +89,16 @@ func (s *subtotals) find(in *record.Record) *finestGroup {
 	return s.groups[string(s.key)]
 }
 
-// open starts the group that find has missed.
+// open starts the group that find has missed. start and end locate the copies of its first row. A
+// late row, and a row without any copy, start no group.
 func (s *subtotals) open(start, end int) {
 	if len(s.key) > 0 && start < end {
 		s.groups[string(s.key)] = &finestGroup{start: start, end: end}
 	}
 }
 
-// add reports whether it could add a copy of a row to g.
+// add adds a row to the partial result of g. It reports false if the arguments of the aggregates
+// cannot be evaluated, or after an earlier error. An error of Folder.AddTo is kept for finish.
 func (s *subtotals) add(g *finestGroup, r *record.Record) bool {
 	if s.err != nil || s.read(r) != nil {
 		return false
@@ -125,7 +128,8 @@ func (s *subtotals) finish(b *record.Batch) error {
 }
 
 // foldOrCopy adds a row to the subtotal of its group. Only the first row of a group is copied for
-// each grouping set, which shows that the keys of all its copies can be computed.
+// each grouping set, which shows that the keys of all its copies can be computed. A row that cannot
+// be added is copied too. The results are those of expand.
 func (r *UnnestRun) foldOrCopy(in *record.Record, out []record.Record) ([]record.Record, int, bool) {
 	g := r.subtotals.find(in)
 	if g == nil {
@@ -145,7 +149,9 @@ func (r *UnnestRun) foldOrCopy(in *record.Record, out []record.Record) ([]record
 	return out, len(r.subtotals.current.Value) + grown, true
 }
 
-// fold reports whether it could add in to g. first is a copy of the first row of g.
+// fold adds the record in to the partial result of g, and reports whether it could. first is a copy
+// of the first row of g. It is added when the second row arrives, because finish will replace the
+// values of those copies.
 func (r *UnnestRun) fold(g *finestGroup, first, in *record.Record) bool {
 	s := r.subtotals
 	if len(g.partial) == 0 && !s.add(g, first) {

@@ -64,8 +64,8 @@ func (r *TableRun) Add(op verb.Operator) bool {
 // Encode reports false, because a sink does not encode changes.
 func (*TableRun) Encode(verb.Operator, func(*record.Record) bool) bool { return false }
 
-// Begin starts a batch. If too few changes of the previous one took the fused path, it pauses that
-// path for some batches.
+// Begin starts a batch. If fewer than three quarters of the previous batch's changes took the fused
+// path, it pauses that path for pauseBatches batches, because an unusual change is computed twice.
 func (r *TableRun) Begin(b *record.Batch, encode bool) {
 	r.paused = max(r.paused-1, 0)
 	if 4*r.fused < 3*r.kept {
@@ -116,7 +116,9 @@ func (r *TableRun) mapRow(row []byte) []byte {
 	return r.current.Value
 }
 
-// inPlace adapts an operator that keeps the slice of its records, and has at most one result for each.
+// inPlace wraps an operator that may keep the slice of its records, and has at most one result for
+// each. Run.general needs the results in the slice that it has passed. So inPlace gives the
+// operator a copy, and copies the results back.
 type inPlace struct {
 	verb.Operator
 	spare []record.Record

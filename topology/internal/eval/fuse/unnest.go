@@ -20,20 +20,24 @@ import (
 // those rows as a JSON list. This file avoids that list: it computes the carried columns once, and
 // then takes one element after another through the following steps.
 
-// UnnestRun is a Run whose first step is the flat_map of an UNNEST. The later steps read each element and
-// the carried columns from registers. If one element is unusual, all of its record take the general path.
+// UnnestRun is a Run whose first step is the flat_map of an UNNEST. The later steps read each
+// element and the carried columns from registers. If one element is unusual, the whole record takes
+// the general path.
 type UnnestRun struct {
 	*Run
 	flatMap *step.FlatMap
-	outer   bool
+	// outer is true if an empty collection gives one row, whose position and element are null.
+	outer bool
 	// parent computes the collection and the carried columns, which loop holds.
 	parent                        typed.Block
 	loop                          typed.Loop
 	collection, position, element *typed.Register
 	elements                      sqleval.Elements
-	// dropped has the counters of the working stages before the current record.
+	// dropped has the counters of the working stages before the current record. They are restored
+	// if that record turns out to be unusual.
 	dropped []int
-	// sets may be nil. subtotals is nil until the run of sets has the key change of their window.
+	// sets is nil unless the flat_map copies rows for GROUPING SETS; see subtotals.go. subtotals is
+	// nil until the key change of their window has been added to the run.
 	sets      *Sets
 	subtotals *subtotals
 }
@@ -67,6 +71,9 @@ func StartUnnest(op verb.Operator) *UnnestRun {
 	return r
 }
 
+// compileParent compiles the instructions that run once for each record: the carried columns and
+// the collection. It reports whether it could. The rows of the UNNEST have the carried columns,
+// then the position, and last the element.
 func (r *UnnestRun) compileParent(u *typed.Unnest) bool {
 	var columns []column
 	for i, code := range u.Carried {
@@ -92,7 +99,8 @@ func (r *UnnestRun) compileParent(u *typed.Unnest) bool {
 }
 
 // Add makes op the next step, and reports whether it could. The run of Sets ends with the key
-// change. It does not prune, because few rows are left.
+// change. That key change is compiled without its pruning, because few rows are left after the
+// subtotals.
 func (r *UnnestRun) Add(op verb.Operator) bool {
 	if r.sets == nil {
 		return r.Run.Add(op)
@@ -111,8 +119,9 @@ func (r *UnnestRun) Add(op verb.Operator) bool {
 	return true
 }
 
-// Part does the work of step 0 for the first records of the batch, as topology.Parted does. The caller
-// calls it between Begin and Step.
+// Part does the work of step 0 for the first records of the batch, until their results take about
+// the given bytes. It returns the remaining records; see topology.Parted. The caller calls it
+// between Begin and Step.
 func (r *UnnestRun) Part(bytes int) (rest []record.Record, err error) {
 	rest, err = r.flatMap.ProcessPart(r.batch, bytes)
 	r.markUnusual(len(r.batch.Records))
@@ -158,7 +167,7 @@ func (r *UnnestRun) markUnusual(end int) {
 }
 
 // expand appends the results of one record to out. If ok is false, the flat_map handles the record
-// itself.
+// itself. written is the size of the results in bytes.
 func (r *UnnestRun) expand(in *record.Record, out []record.Record) (_ []record.Record, written int, ok bool) {
 	r.markUnusual(len(out))
 	if in.Value == nil || !r.parent.Run() {
@@ -191,7 +200,8 @@ func (r *UnnestRun) copyParent(in *record.Record, out []record.Record) (_ []reco
 }
 
 // appendResults takes each element of the loaded record through the later steps. It also returns
-// the bytes that they have written.
+// the bytes that they have written. Positions start at 1. It returns errUnusual if an element needs
+// the general path, or if the results exceed sqleval.MaxUnnested.
 func (r *UnnestRun) appendResults(in *record.Record, out []record.Record) ([]record.Record, int, error) {
 	written := 0
 	add := func(position, element row.Value) error {
