@@ -60,11 +60,13 @@ type Event struct {
 	Timer string
 	// Time is the time of the record or of the timer. Now is the clock on which timers run.
 	Time, Now int64
-	// Topic, Partition and Offset identify the event. Topic is empty if they do not.
+	// Topic, Partition and Offset together are the ID of the event. Topic is empty if the event has
+	// no such ID.
 	Topic     string
 	Partition int32
 	Offset    int64
-	// Suffix completes that ID with a slash and an index for each flat_map that the record has passed.
+	// Suffix tells apart the events that flat_map has made from one input record. It has a slash
+	// and an index for each flat_map that the record has passed, such as "/2/0".
 	Suffix string
 	// Tries is how often the event has ended with ErrRetryKey before.
 	Tries int
@@ -93,7 +95,8 @@ type Result struct {
 
 // Timer sets, replaces or cancels the timer with a name.
 type Timer struct {
-	Name   string
+	Name string
+	// At is when the timer fires, in epoch milliseconds on the clock of Event.Now.
 	At     int64
 	Cancel bool
 }

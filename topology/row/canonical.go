@@ -25,21 +25,25 @@ func (v Value) AppendCanonical(dst []byte) ([]byte, error) {
 	return v.AppendJSON(dst)
 }
 
-// isSimpleKey reports whether raw is a short list without space, of unsigned ints and of strings
-// that need no escape sequence. It may also be an object with one such member. Most composed keys
-// have these forms, which are canonical.
+// isSimpleKey reports whether raw is certain to be canonical already, so that it can be copied. It
+// accepts a short list without space, of unsigned ints and of strings that need no escape sequence,
+// such as [17,"de"]. It also accepts an object with one such member. Most composed keys have these
+// forms.
 func isSimpleKey(raw []byte) bool {
 	if len(raw) > decimal.MaxDigits {
 		return false
 	}
 	inString, separator := false, byte(',')
 	if raw[0] == '{' {
+		// A comma is then refused, because several members might need sorting.
 		raw, separator = raw[1:len(raw)-1], ':'
 	}
 	for _, c := range raw {
 		switch {
 		case c == '"':
 			inString = !inString
+		// Outside strings, only digits, brackets and the separator may occur. c-'0' wraps around
+		// for a byte below '0', so one comparison tests for a digit.
 		case inString && mayBeEscaped(c), !inString && c-'0' > 9 && c != separator && c != '[' && c != ']':
 			return false
 		}
@@ -47,6 +51,7 @@ func isSimpleKey(raw []byte) bool {
 	return true
 }
 
+// appendCanonical appends the valid JSON value raw in the form that AppendCanonical describes.
 func appendCanonical(dst, raw []byte) ([]byte, error) {
 	switch raw[0] {
 	case '{':
@@ -71,6 +76,8 @@ func appendCanonical(dst, raw []byte) ([]byte, error) {
 	return decimal.AppendCanonical(dst, raw), nil
 }
 
+// appendCanonicalObject appends the object raw with its members sorted by name. The sort is stable,
+// so that of several members with one name, the last in raw is the one that is kept.
 func appendCanonicalObject(dst, raw []byte) ([]byte, error) {
 	type member struct{ name, value []byte }
 	var members []member
@@ -98,6 +105,8 @@ func appendCanonicalObject(dst, raw []byte) ([]byte, error) {
 	return append(dst, '}'), nil
 }
 
+// mayBeEscaped reports whether encoding/json might write the byte c of a string differently. That
+// package also escapes <, > and &, and some characters beyond ASCII.
 func mayBeEscaped(c byte) bool {
 	return c < ' ' || c > '~' || c == '"' || c == '\\' || c == '<' || c == '>' || c == '&'
 }

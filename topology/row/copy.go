@@ -12,9 +12,11 @@ import (
 // The functions of this file handle the common values between JSON text and rows without a general
 // conversion. Each reports false for other values, and the caller then takes the general way.
 
-// View returns raw as a value of type t, without a copy. raw is valid JSON, or nil for null. It
-// reports false unless raw is null, an int, a string without escape sequences or a decimal in plain
-// form that is of type t. The caller must then use FromJSON and As.
+// View is a shortcut for FromJSON followed by As(t), which copies nothing. raw is valid JSON, or
+// nil for a missing value, which gives null. View handles three more cases: a string without escape
+// sequences for the types String and Any, an int for Int and Any, and a short number in plain form
+// (decimal.IsPlain) for Decimal. For all else it reports false, and the caller must use FromJSON
+// and As.
 func View(raw []byte, t Type) (Value, bool) {
 	switch {
 	case len(raw) == 0:
@@ -31,13 +33,15 @@ func View(raw []byte, t Type) (Value, bool) {
 // Verbatim returns a value for a column of type Any that holds the valid JSON text raw unparsed. It
 // reports false for null, and if FromJSON followed by AppendJSON might change the text.
 func Verbatim(raw []byte) (Value, bool) {
+	// Parsing and formatting turn -0 into 0, and may spell an escape sequence differently.
 	ok := len(raw) > 0 && raw[0] != 'n' && string(raw) != "-0" && (raw[0] != '"' || bytes.IndexByte(raw, '\\') < 0)
 	return Value{kind: IsJSON, view: viewOf(raw)}, ok
 }
 
-// AppendObject appends the columns of a row as JSON, each after its element of names. It reports
-// false for a corrupt row and for a float that JSON cannot hold. It may overwrite the spare capacity
-// of dst.
+// AppendObject appends a row as a JSON object. names[i] is all the text that precedes the value of
+// column i, including the opening brace or the comma, the quoted name and the colon. It reports
+// false for a corrupt row and for a float that JSON cannot hold. It may overwrite the spare
+// capacity of dst.
 func (s *Schema) AppendObject(dst, row []byte, names [][]byte) (_ []byte, ok bool) {
 	if len(row) < s.FixedSize() {
 		return dst, false
@@ -63,6 +67,7 @@ func (s *Schema) AppendObject(dst, row []byte, names [][]byte) (_ []byte, ok boo
 				continue
 			}
 		}
+		// A bool, a float, and text that has to be parsed take the general way.
 		v, err := s.Get(row, i)
 		if err == nil {
 			dst, err = v.AppendJSON(dst)

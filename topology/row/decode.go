@@ -7,6 +7,9 @@ import (
 	"github.com/weirstream/weir/internal/formats/lazyjson"
 )
 
+// This file has the conversions of values: from JSON to Go values, from plain text, and from one
+// type to another.
+
 // decode builds the Go value of a JSON text whose structure has been checked, with ints where FromJSON would see them
 // (encoding/json makes every number a float64, which loses large ids).
 // scalar converts the values that are neither objects nor arrays.
@@ -66,6 +69,8 @@ func ParseText(text []byte, t Type) (Value, error) {
 // every type.
 func (v Value) As(t Type) (Value, error) {
 	switch {
+	// Nothing has to change. A float literal, which is a float that keeps its source text
+	// (number.go), is excluded: the next case drops that text.
 	case t == Any, v.kind == Null, v.kind == t.kind() && !v.HasLiteral():
 		return v, nil
 	case t == Float && v.IsNumber():
@@ -81,4 +86,5 @@ func (v Value) As(t Type) (Value, error) {
 
 var kindOfType = [...]Kind{Bool: IsBool, Int: IsInt, Float: IsFloat, String: IsString, Decimal: IsDecimal}
 
+// kind returns the kind of the values of type t. Any has no single kind, and gives Null.
 func (t Type) kind() Kind { return kindOfType[t] }

@@ -16,7 +16,10 @@ import (
 // A float that is read from JSON keeps its source text unless formatting the float is certain to
 // give that text back. Copies write the text, and arithmetic uses the float.
 
-// number reads a JSON number; the scanner that found raw has checked its form.
+// number reads a JSON number whose form the scanner has checked. A number without fraction and
+// exponent becomes an int, or an IsLargeInt if it exceeds 64 bits. Any other becomes a float. A
+// number beyond the range of a float is accepted with its text, so that it can still be copied;
+// Rounded refuses it.
 func number(raw []byte) (Value, error) {
 	if n, ok := digits.Parse(raw); ok {
 		return OfInt(n), nil
@@ -46,6 +49,8 @@ func number(raw []byte) (Value, error) {
 // floatOf returns the float f, which was read from raw. short is true if raw has no exponent and at
 // most 15 digits.
 func floatOf(f float64, raw []byte, short bool) Value {
+	// Formatting gives raw back, unless it would drop a trailing zero, as in 19.90, or switch to an
+	// exponent, which appendFloat does below 1e-6.
 	if short && raw[len(raw)-1] != '0' && math.Abs(f) >= 1e-6 {
 		return OfFloat(f)
 	}
@@ -93,6 +98,7 @@ func (v Value) Inexact() bool {
 // a float.
 func (v Value) Rounded() (Value, error) {
 	switch {
+	// There is nothing to round. The text of a decimal or a string is the value itself.
 	case v.view == "" || v.kind != IsFloat && v.kind != IsLargeInt:
 		return v, nil
 	case math.IsInf(v.Float(), 0):

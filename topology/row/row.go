@@ -97,6 +97,8 @@ func (s *Schema) Append(dst []byte, values []Value) ([]byte, error) {
 		if v.kind == Null {
 			continue
 		}
+		// A float is converted even for a float column. As then refuses a literal such as 1e999,
+		// which is beyond the range of a float.
 		if t != Any && (v.kind != t.kind() || t == Float) {
 			converted, err := v.As(t)
 			if err != nil {
@@ -106,6 +108,8 @@ func (s *Schema) Append(dst []byte, values []Value) ([]byte, error) {
 		}
 		rowlayout.SetPresent(dst[start:], i)
 		bits := v.bits
+		// These types have their text in the tail, and their slot tells where. A column of type Any
+		// holds JSON, which an object or an array is already.
 		if t == String || t == Decimal || t == Any {
 			var err error
 			if t != Any || v.kind == IsJSON {
@@ -128,6 +132,7 @@ func (s *Schema) CheckFinite(row []byte) error {
 		}
 		v, err := s.Get(row, i)
 		if f := v.Float(); err == nil && (math.IsNaN(f) || math.IsInf(f, 0)) {
+			// AppendJSON fails for this value, and supplies the message.
 			_, err = v.AppendJSON(nil)
 		}
 		if err != nil {

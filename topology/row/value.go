@@ -1,4 +1,9 @@
 // Package row holds typed values and the compact binary rows of them that travel between operators in place of JSON.
+//
+// A view is text that points into the memory of a record or a row, and is valid only as long as
+// that memory. A float literal is a float that keeps the JSON text from which it was read, such as
+// 19.90, so that a copy of it is written unchanged. "expr" is the library expr-lang/expr, which
+// evaluates expressions on ordinary Go values.
 package row
 
 import (
@@ -82,6 +87,7 @@ type Value struct {
 	// The compiler keeps a struct of up to four words in registers. With a slice in place of view,
 	// every call would copy a Value through memory.
 	kind Kind
+	// bits holds a bool, an int or the bits of a float. For IsLargeInt it holds the nearest float.
 	bits uint64
 	// view aliases the bytes of the text, which may be reused. It must not escape as a string.
 	view string
@@ -167,6 +173,7 @@ func (v Value) Order(w Value) int {
 	switch {
 	case v.kind == IsInt && w.kind == IsInt:
 		return cmp.Compare(v.Int(), w.Int())
+	// A float is compared as a float with any number but a decimal.
 	case v.kind != IsDecimal && w.kind != IsDecimal && (v.kind == IsFloat || w.kind == IsFloat):
 		return cmp.Compare(v.Float(), w.Float())
 	}
@@ -260,6 +267,8 @@ func Named(x any) (any, error) {
 	return x, nil
 }
 
+// nameAll does the work of Named for one map. name returns the text of a key. It is an error if two
+// keys have the same text, as 1 and "1" do.
 func nameAll[K comparable, V any](m map[K]V, name func(K) (string, error)) (any, error) {
 	all := make(map[string]any, len(m))
 	for k, e := range m {
@@ -277,6 +286,8 @@ func nameAll[K comparable, V any](m map[K]V, name func(K) (string, error)) (any,
 	return all, nil
 }
 
+// keyText returns the member name for the key of a map. A float literal gets its canonical form, so
+// that 1.50 and 1.5 give the same name.
 func keyText(key any) (string, error) {
 	v, err := FromGo(key)
 	if err != nil {
@@ -377,8 +388,9 @@ func (v Value) AppendText(dst []byte) ([]byte, error) {
 // FixedSize is the number of bytes that PutFixed writes.
 const FixedSize = 9
 
-// inexactTag is the stored kind of a float literal with more digits than the float. Any other float
-// literal is stored as IsJSON, which every reader of form 1 copies to its output unchanged.
+// inexactTag is the tag that PutFixed writes for a float literal with more digits than its float
+// holds. Any other float literal gets the tag IsJSON. A release that knows no float literals can
+// read such state too, and copies the text to its output unchanged.
 const inexactTag = 0x80 | byte(IsFloat)
 
 // PutFixed writes v into the first FixedSize bytes of dst. For a value with text, it writes only
@@ -414,6 +426,8 @@ func Fixed(src, text []byte) Value {
 	switch {
 	case !hasText(src[0]):
 		v.bits = binary.BigEndian.Uint64(src[1:])
+	// The text of a string or a decimal is the value. Any other text is JSON, and parsing it
+	// restores the kind and the float of a large int or a float literal.
 	case len(text) == 0 || v.kind == IsString || v.kind == IsDecimal:
 		v.view = viewOf(text)
 	default:

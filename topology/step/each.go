@@ -1,5 +1,10 @@
 // Package step holds the operators that look at one record at a time: filter, map, flat_map, the
 // change of a key and the encoding for a sink, and the loop that they share.
+//
+// A step may also check that each value is JSON before it uses the value (validate.go).
+// A frame (expression.Frame) holds the record that the expressions of a step see. Chunked output
+// means that a step stops after a budget of bytes and returns the unprocessed records, so that
+// large results do not pile up in one batch. The results of one such call are a part.
 package step
 
 import (
@@ -63,6 +68,10 @@ func (e *Each) Process(b *record.Batch) error {
 	return err
 }
 
+// Part applies the Func to the records of b, until the values of the results reach the budget in
+// bytes. It leaves the results in b, and returns the records that it has not reached. A record that
+// fails goes to on_error, and the loop continues after it.
+//
 // Part does the work of topology.Parted's ProcessPart. It has another name so that only the few
 // steps that need chunked output implement that interface.
 func (e *Each) Part(b *record.Batch, bytes int) (rest []record.Record, err error) {
@@ -165,7 +174,9 @@ func Stop(err error) error {
 	return fatal{stopError{err}}
 }
 
-// Refuse applies reject to r, unless the cause is marked by Fatal. It returns that cause then.
+// Refuse handles the failure of the record r. If Fatal or Stop has marked the cause, Refuse returns
+// the cause, which ends the attempt. Otherwise it returns the result of reject, the on_error
+// policy.
 func Refuse(reject Reject, r *record.Record, cause error) error {
 	var f fatal
 	if errors.As(cause, &f) {

@@ -38,8 +38,11 @@ func (f *Filter) Apply(_ *record.Batch, r *record.Record) (bool, error) {
 	return v.Bool(), nil
 }
 
-// Rekey sets the key of records to the text of an expression: strings as they are, numbers as in JSON.
-// Numbers, objects and lists are in canonical form unless the program is a legacy one.
+// Rekey sets the key of records to the text of an expression: strings as they are, numbers as in
+// JSON. A null key is an error, except for a tombstone, which is dropped and counted.
+//
+// Numbers, objects and lists are written in canonical form, so that equal values give equal keys. A
+// legacy program is the exception: it keeps the earlier key form with which its state was written.
 type Rekey struct {
 	Frame *expression.Frame
 	Key   *expression.Program
@@ -52,7 +55,10 @@ var errNoKey = errors.New("the key is null")
 
 // Apply implements Func.
 func (k *Rekey) Apply(b *record.Batch, r *record.Record) (bool, error) {
-	if r.Value == nil && r.Source < 0 { // a tombstone of a backfill may have the key of its topic already
+	// A backfill also deletes those keys of a sink's topic that no row of the table can have any
+	// more. Package backfill calls them retired. Such a tombstone comes from no source, and carries
+	// the key of the topic behind a prefix, so no expression is needed.
+	if r.Value == nil && r.Source < 0 {
 		if _, key, retired := backfill.CutRetired(r.Key); retired {
 			r.Key, r.Group = key, record.NoGroup
 			return true, nil
@@ -99,14 +105,18 @@ type Project struct {
 	Frame  *expression.Frame
 	Values []*expression.Program
 	Schema row.Schema
-	// block computes all Values into registers. registers is nil if the fast path is off.
+	// block is the fast path, which computes all Values without the general evaluator. It leaves
+	// the result for column i in registers[i]. registers is nil if the fast path is off.
 	block     typed.Block
 	registers []*typed.Register
-	row       []row.Value
-	buf       []byte
+	// row and buf are scratch memory for the values and the bytes of one result.
+	row []row.Value
+	buf []byte
 }
 
-// Apply implements Func.
+// Apply implements Func. It compiles the fast path at the first record, and tries it first for each
+// record. If the fast path gives up, the general evaluator computes the values or reports the
+// error. If only typed.Row cannot write the values, Schema.Append writes them.
 func (p *Project) Apply(b *record.Batch, r *record.Record) (bool, error) {
 	if r.Value == nil {
 		return true, nil
@@ -133,6 +143,8 @@ func (p *Project) Apply(b *record.Batch, r *record.Record) (bool, error) {
 	return true, nil
 }
 
+// compile allocates p.row, and builds the fast path if that is turned on. A column of type Any that
+// only copies a JSON member keeps the member's text, which saves parsing it.
 func (p *Project) compile() {
 	p.row, p.registers = make([]row.Value, len(p.Values)), nil
 	fast := fastpath.Of(p.Frame)

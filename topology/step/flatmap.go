@@ -24,10 +24,12 @@ type FlatMap struct {
 	reject Reject
 	// appendRow is set for format.Row.
 	appendRow func(dst, object []byte) ([]byte, error)
-	// shortcut may be nil.
+	// shortcut is a faster way to the same results, which the compiler may add with With. It may be
+	// nil.
 	shortcut expander
-	out      []record.Record
-	buf      []byte
+	// out collects the results of a call, and then changes places with the batch's list of records.
+	out []record.Record
+	buf []byte
 }
 
 // NewFlatMap returns the operator. f is the format of the elements.
@@ -63,7 +65,9 @@ func (m *FlatMap) Process(b *record.Batch) error {
 	return err
 }
 
-// ProcessPart implements topology.Parted. The elements of one record are in the same part.
+// ProcessPart implements topology.Parted. It expands records until their results reach the budget
+// in bytes, and returns the records that it has not reached. The elements of one record are never
+// divided between two calls.
 func (m *FlatMap) ProcessPart(b *record.Batch, bytes int) (rest []record.Record, err error) {
 	m.out = m.out[:0]
 	in, done := b.Records, 0
@@ -94,7 +98,8 @@ func (m *FlatMap) ProcessPart(b *record.Batch, bytes int) (rest []record.Record,
 	return nil, nil
 }
 
-// expand adds the results of r to m.out. written is that of the shortcut.
+// expand validates r and adds its results to m.out, by the shortcut if that succeeds. written is
+// the number of bytes that the shortcut has taken from the batch, or 0 without one.
 func (m *FlatMap) expand(b *record.Batch, r *record.Record) (written int, err error) {
 	defer Recover(&err)
 	if err := m.Validator.Validate(r); err != nil {
@@ -117,6 +122,7 @@ func (m *FlatMap) expand(b *record.Batch, r *record.Record) (written int, err er
 // evaluate adds a result for each element in the list of the loaded record r.
 func (m *FlatMap) evaluate(b *record.Batch, r *record.Record) error {
 	v, err := m.list.Eval(m.frame)
+	// A tombstone has no fields, so a failure of the expression is expected and yields no result.
 	if err != nil && r.Value == nil {
 		return nil
 	}
@@ -143,6 +149,8 @@ func (m *FlatMap) encode(b *record.Batch, raw []byte) (value []byte, err error) 
 	}
 
 	element, err := row.FromJSON(raw)
+	// A legacy program must keep the earlier key form (see Rekey), in which a float has no source
+	// text.
 	if err == nil && !m.list.Canonical() {
 		element, err = element.Rounded()
 	}

@@ -12,16 +12,21 @@ import (
 type Validator struct {
 	// Frame is the frame of the step's expressions, which reuse the scan that validates a record.
 	Frame *expression.Frame
-	// Objects is true for each source whose values must be objects.
+	// Objects and Tables are indexed by record.Record.Source. Objects is true for each source whose
+	// values must be objects, because it declares fields.
 	Objects []bool
 	// Tables is true for each source in which the value null is a tombstone.
 	Tables []bool
-	// DroppedOnly limits validation to the records that the step does not pass on.
+	// DroppedOnly limits validation to the records that the step does not pass on. The compiler
+	// sets it if a later step parses the value anyway, and validates the other records in that
+	// pass.
 	DroppedOnly bool
 }
 
-// Validate checks the value of r. A tombstone and a partial result are valid, and so is every record
-// for a nil Validator.
+// Validate checks the value of r, and may change it: it removes a byte order mark, and turns the
+// value null of a table into a tombstone. A tombstone is valid. So is a partial result of
+// pre-aggregation (record.PartialSide), whose value is not JSON. A nil Validator accepts every
+// record.
 func (v *Validator) Validate(r *record.Record) error {
 	if v == nil || r.Side == record.PartialSide {
 		return nil
@@ -45,6 +50,8 @@ func (v *Validator) Validate(r *record.Record) error {
 	return nil
 }
 
+// holdsFor returns the entry of bySource for the source of r. It returns false for a record without
+// a source, such as the result of a timer.
 func holdsFor(bySource []bool, r *record.Record) bool {
 	return r.Source >= 0 && int(r.Source) < len(bySource) && bySource[r.Source]
 }
@@ -60,6 +67,8 @@ func (v *Validator) Around(f Func) Func {
 	return &validated{v, f}
 }
 
+// validated is a Func that validates each record before next sees it. With DroppedOnly, it instead
+// validates a record after next has dropped it.
 type validated struct {
 	validator *Validator
 	next      Func
@@ -81,6 +90,8 @@ func (v *validated) Apply(b *record.Batch, r *record.Record) (bool, error) {
 	return keep, err
 }
 
+// validatedAhead is validated for a Func that also implements Ahead, which the wrapper must not
+// hide.
 type validatedAhead struct {
 	validated
 	ahead Ahead

@@ -2,9 +2,10 @@ package verb
 
 import "github.com/weirstream/weir/record"
 
-// Async is an Operator that waits for I/O in other goroutines; see [Compiled.Async]. Process copies
-// its records, and may have results only while nothing is unfinished.
-// Advance must hold the watermark back for the unfinished records.
+// Async is an Operator that waits for I/O in other goroutines; see [Compiled.Async]. Process must
+// copy the records that it keeps, and their results come later from Poll. Process itself may have
+// results only while no earlier work is unfinished. Advance must hold the watermark back for the
+// unfinished records.
 type Async interface {
 	Timed
 	// Poll appends the results of finished work to b, which arrives empty, and starts further work.

@@ -20,8 +20,9 @@ type Comparison struct {
 	Notes []string
 	// Warnings tell which results will be incomplete, although the state continues.
 	Warnings []string
-	// Migrate is nil if the stored bytes stay valid. It is required if a field is migrated, dropped
-	// or incompatible. stored is when the state was stored.
+	// Migrate returns the Migration that rewrites the stored bytes. It is nil if they stay valid,
+	// and required if a field is migrated, dropped or incompatible. Its parameters are the time at
+	// which the state was stored, and the current time.
 	Migrate func(stored, now time.Time) Migration
 	// MayRefuse is true if Migrate fails for some valid entries. Weir then tries it before a deployment.
 	MayRefuse bool

@@ -14,6 +14,9 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
+// This file has the input and the output of Verb.Compile: the arguments from the pipeline file, the
+// Compiler that checks them, and Compiled, the description of the resulting operator.
+
 // Arg is the value of a key in a pipeline file, after variables are replaced.
 type Arg struct {
 	// Name is the key. It is empty for an element of a list and for an absent key.
@@ -70,8 +73,10 @@ type Compiler struct {
 	// Identified is true if the topic, partition, offset and indexes of a record tell it from all
 	// others that the operator receives, also in a replay.
 	Identified bool
-	// Indexes is the number of flat_map operators that an identified record has passed. With
-	// [Compiled.UsesIDs], its origin ends with an index of four bytes, big endian, for each.
+	// Indexes is the number of flat_map operators that an identified record has passed. The results
+	// of one flat_map share an offset, and differ in their index in the list. With
+	// [Compiled.UsesIDs], the origin in the record's stamp ends with these indexes, each of four
+	// bytes, big endian.
 	Indexes int
 	// Sides describes the inputs of a verb with two. Its expressions see the names left and right, and
 	// run after expression.Frame.SetSides.
@@ -80,8 +85,9 @@ type Compiler struct {
 	Expression func(a Arg) Expression
 	// Meaning describes an expression in terms of the sources' fields, for [Origin.Means].
 	Meaning func(e Expression) string
-	// Compares declares that the state orders the values of e, or tells them apart. It reports an
-	// error at a if they are times of several forms. e may be nil.
+	// Compares declares that the state orders the values of e, or tells them apart. If those values
+	// are times that can come in several forms, it reports an error at the argument a. e may be
+	// nil.
 	Compares func(a Arg, e Expression)
 	// Errorf reports a validation error at a. Only the first error of each value is shown.
 	Errorf func(a Arg, format string, args ...any)
@@ -150,8 +156,8 @@ type Compiled struct {
 	// Arrival declares that the operator processes an input with event time as it arrives, so that its
 	// results depend on timing. Weir then buffers nothing for InOrder and InOrderWithExpiry.
 	Arrival bool
-	// Supersedes declares that each result replaces the previous one of its key. With Arrival, Weir
-	// keeps these results in order for the operators downstream.
+	// Supersedes declares that each result replaces the previous one of its key, as a running total
+	// does. With Arrival, Weir keeps these results in order for the operators downstream.
 	Supersedes bool
 	// ReportsLate declares that the operator calls [Context.Late]. Its sources then need on_late.
 	ReportsLate bool
@@ -181,7 +187,8 @@ type Compiled struct {
 	// Async declares that the operator implements [Async]. It requires one input, and New must take
 	// [Context.Validator]. An operator with state also needs a Time that gives it records on arrival.
 	Async bool
-	// Retries declares that the operator uses [Context.Retrier]. It must implement topology.Parted.
+	// Retries declares that the operator uses [Context.Retrier]. It must implement topology.Parted,
+	// whose method ProcessPart can return the records that have to wait.
 	Retries bool
 	// TwoInputs is set exactly if the verb has [Verb.Second]. It requires State and Output.
 	TwoInputs *TwoInputs
@@ -227,8 +234,8 @@ const (
 	InOrderWithExpiry
 	// OnArrival gives a [Timed] operator its records as they arrive.
 	OnArrival
-	// OnArrivalWithExpiry gives such an operator its records as they arrive, with the same
-	// estimates.
+	// OnArrivalWithExpiry gives records as they arrive to a [Timed] operator that uses watermarks
+	// only to remove state. A source without time gives it estimates, as for InOrderWithExpiry.
 	OnArrivalWithExpiry
 )
 

@@ -83,14 +83,17 @@ type Context struct {
 	Output row.Schema
 	// Now returns the wall-clock time.
 	Now func() time.Time
-	// LookupClock measures for how long a lookup remembers former rows. It is nil unless streams wait
-	// for their tables.
+	// LookupClock is for the built-in join. A lookup remembers the recent changes of its table for
+	// a while, so that a record which had to wait still sees the row of its own time. LookupClock
+	// measures that while. It is nil unless streams wait for their tables.
 	LookupClock func() time.Duration
 	// Merges lets the built-in aggregate emit only the last result of each key before a barrier.
 	// With IsDimension, it still emits the first result of a key at once, because a join would
 	// otherwise lack that row until the barrier.
 	Merges, IsDimension bool
-	// EachChange tells the built-in join that each of its records stands for one input record.
+	// EachChange tells the built-in join that each record of its stream stands for exactly one
+	// input record, and has its Kafka timestamp. A lookup can then tell by the timestamps whether a
+	// row changed before or after the record.
 	EachChange bool
 	// Reject applies on_error to a record. An error from it ends the attempt.
 	Reject step.Reject
@@ -108,7 +111,8 @@ type Context struct {
 	Presorted bool
 	// Immediate tells a built-in verb to handle its records on arrival, even if they have event time.
 	Immediate bool
-	// Pace tells a built-in verb how it keeps the order of time for a TTL.
+	// Pace tells a built-in verb how it keeps the order of time for a TTL. A backlog is read out of
+	// order between partitions, and could otherwise make keys expire early; see package pace.
 	Pace pace.Step
 	// LendsStamps permits a built-in verb to use record.Batch.LendStamp for its results.
 	LendsStamps bool
@@ -134,10 +138,16 @@ type Context struct {
 	Prune func(b *record.Batch, value []byte) []byte
 	// Pairing tells the built-in join how to find its pairs. It may be nil.
 	Pairing *pairing.Plan
-	// Answer is set if the built-in join is a part of a star join. It appends the record that gives
-	// a right row to a left one. left is nil if the right row has changed.
+	// Answer is set if the built-in join is a part of a star: several foreign-key joins of one
+	// table that run as a unit (package star). Such a join emits only the matching right row, in
+	// place of a joined row. Answer appends that message to dst.
+	//
+	// owner identifies the foreign key. left is nil if a change of the right row causes the
+	// message, and right is nil if no row matches. refers is true if the join has stored the key of
+	// the left row.
 	Answer func(dst, owner, left, right []byte, refers bool) ([]byte, error)
-	// WholeLists is compiler.whole_lists.
+	// WholeLists is the setting compiler.whole_lists. It lets the aggregate function collect, if it
+	// has the highest limit, keep any number of values up to a size in bytes.
 	WholeLists bool
 	// Lookup returns the row of a key, or nil. It is set if the second input has [Side.File].
 	Lookup func(key []byte) []byte

@@ -42,7 +42,8 @@ type TwoInputs struct {
 	// NewSide builds the step for the source or operator called input. The step must run
 	// ctx.Validator on every record, and set the key and record.Record.Side. ctx.Frame runs [Side.Key].
 	NewSide func(ctx *Context, side int, input string) (Operator, error)
-	// Watermarks is true for each side whose step implements [Timed].
+	// Watermarks is true for each side whose step implements [Timed]. Its indexes are Left and
+	// Right.
 	Watermarks [2]bool
 	// Timed is true if the keyed operator and its results have event time.
 	Timed bool
@@ -52,11 +53,14 @@ type TwoInputs struct {
 	// AwaitsTable makes every attempt report record.Watermark.Loading until the tables that feed
 	// the second input are read to the end that they have then.
 	AwaitsTable bool
-	// ReadsVersions declares that an operator which makes a table reads the table of its second input
-	// by event time.
+	// ReadsVersions declares that an operator which makes a table reads its second input as of an
+	// event time, as a join with at: as_of does. It thus needs earlier versions of the rows.
 	ReadsVersions bool
-	// ByLeftKey declares that the results have the keys that the left records had before their step.
-	// Their values are then updates for the stage that merges the results of a foreign-key join.
+	// ByLeftKey declares that the results have the keys that the left records had before their
+	// step. A foreign-key join of orders with shops runs under the key of the shop, but its results
+	// have the key of the order. If an order moves to another shop, two subtasks may report on it.
+	// The values of the results are therefore updates for a further stage, which merges those
+	// reports.
 	ByLeftKey bool
 	// ByPair declares that the results are the rows of a table, under keys that name a row of each
 	// side. A tombstone with record.Record.Side 1 declares a row final, which is then no longer stored.
@@ -65,7 +69,8 @@ type TwoInputs struct {
 	FinalAfter time.Duration
 	// Warnings describe arguments that do not have the effect which their author may expect.
 	Warnings []string
-	// Broadcast declares that the steps of the sides choose the keys, so the operator needs no key.
-	// Without ByPair, the results have the keys of the left records.
+	// Broadcast is for a broadcast join. It declares that the steps of the sides choose the keys,
+	// so the operator needs no key in the pipeline file. Without ByPair, the results have the keys
+	// of the left records.
 	Broadcast bool
 }

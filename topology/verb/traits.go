@@ -38,7 +38,8 @@ type Traits struct {
 	FunctionErrors bool
 	// Ranked is for the built-in verb top.
 	Ranked Ranked
-	// Pace is for the built-in verbs with state.
+	// Pace is for the built-in verbs with state. It tells what the verb needs to keep the order of
+	// time for a TTL; see package pace.
 	Pace pace.Needs
 	// Nondeterminism is set if the results can differ between two runs on the same input.
 	Nondeterminism *Nondeterminism
@@ -52,7 +53,9 @@ type Ranked struct {
 	Rows, Numbered bool
 	// ByPosition declares that this number changes when the row moves in its list.
 	ByPosition bool
-	// CanLend declares that the operator supports [Context.OldRows], and that a restore can read its rows.
+	// CanLend declares that the table of the results need not store its rows, because the state of
+	// top has them. The operator then supports [Context.OldRows], and a restore can read the rows
+	// from its state.
 	CanLend bool
 	// Latest declares that each record replaces the row of its key.
 	Latest bool

@@ -5,6 +5,18 @@
 //
 // Every optional field is safe when it is left out. Setting one enables an optimization or permits
 // a change that Weir would refuse. docs/yaml/extending.md has a complete example.
+//
+// # Terms
+//
+//	edit       A change of the pipeline file of a job that has stored state.
+//	change     A record of a table between operators. It has the old row, the new row or both.
+//	side       One of the two inputs of a verb such as join.
+//	stamp      The due time and the origin of a record, which give its place in event time.
+//	redrive    To write a dead letter to its input topic again, with "weir dlq redrive".
+//	lookup     A join of a stream with the current rows of a table.
+//	formula    An expression over aggregate functions, such as sum(price) / count().
+//	pruned     Left null, because nothing downstream reads the column.
+//	built-in   A verb that comes with Weir, unlike one that an embedding program defines.
 package verb
 
 import (
@@ -33,8 +45,9 @@ type Verb struct {
 	StateKinds map[string]func() State
 	// Second is set for a verb with two inputs, whose Compile must then set [Compiled.TwoInputs].
 	Second *SecondInput
-	// CarriesKey is for a verb that shows whole input rows. If the operator changes the key of rows
-	// whose former key has a name, that key becomes a further column of [Compiler.In].
+	// CarriesKey is for a verb that emits whole input rows, such as top. Suppose that the rows of
+	// an aggregate have a key named shop, and the operator groups them by city. The shop would then
+	// be lost. With CarriesKey, that former key becomes a further column of [Compiler.In].
 	CarriesKey bool
 }
 
@@ -104,6 +117,8 @@ func (v *Verb) Check() error {
 
 var keyName = regexp.MustCompile(`^[a-z][a-z0-9_]*$`)
 
+// checkProperties returns the first error in the definitions of a list of keys, or of the keys of
+// their sections.
 func checkProperties(list []Property) error {
 	for i, p := range list {
 		switch {

@@ -15,13 +15,16 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// operator holds the watermark back by State.Wait, because results have the times of their windows.
+// operator wraps the keyed.Operator that runs the handler. A result has the time of its window, but
+// is emitted State.Wait later. So operator holds its output watermark back by State.Wait.
 type operator struct {
 	*keyed.Operator
 	handler *handler
 }
 
-// Advance implements verb.Timed. The watermarks that mark the start and the end of an input stay.
+// Advance implements verb.Timed. It notes how far the windows have closed, and lowers the output
+// watermark by State.Wait. The special watermarks are passed on unchanged: those up to
+// record.Beginning+1, which precede all event times, and record.EndOfTime.
 func (o *operator) Advance(w record.Watermark, b *record.Batch) (verb.Progress, error) {
 	p, err := o.Operator.Advance(w, b)
 	if p.Watermark.Time >= record.MinTime { // otherwise, rows of a backfill may still wait
@@ -31,6 +34,8 @@ func (o *operator) Advance(w record.Watermark, b *record.Batch) (verb.Progress, 
 	if t := p.Watermark.Time; t > record.Beginning+1 && t < record.EndOfTime {
 		p.Watermark.Time -= o.handler.Wait
 	}
+	// The front tells how far Kafka has been read (record.Front). It must not pass the open
+	// windows.
 	p.Watermark.Front = p.Watermark.Front.Pending(p.Watermark.Time)
 	return p, err
 }
@@ -43,24 +48,30 @@ func (o *operator) Barrier(n record.CheckpointID, b *record.Batch) (more bool, e
 	return o.Operator.Barrier(n, b)
 }
 
-// CatchesUpAtStop reports that an edit needs a checkpoint in which no window is closing.
+// CatchesUpAtStop reports true, so that a stopping job first emits the windows that are due. An
+// edit that refills the operator needs a checkpoint in which no window is closing; see
+// State.Emptying.
 func (*operator) CatchesUpAtStop() bool { return true }
 
 // handler applies the changes of the table to the stored rows, and emits the rows of each window
 // that closes.
 type handler struct {
 	*State
-	ctx      *verb.Context
-	time     *expression.Program
-	rows     rows
-	windows  windows
-	limit    window.SessionLimit
+	ctx *verb.Context
+	// time computes the time of a row, which decides its windows.
+	time    *expression.Program
+	rows    rows
+	windows windows
+	limit   window.SessionLimit
+	// results adds window_start and window_end to a row.
 	results  window.Bounder
 	progress *progressStore
 	// loaded is the record in ctx.Frame.
 	loaded record.Record
 }
 
+// newOperator opens the state tables of h, and returns the operator that calls h with the changes
+// and timers in the order of their due times.
 func newOperator(h *handler) (verb.Operator, error) {
 	table, err := h.ctx.Table(rowsTable)
 	if err != nil {
@@ -93,19 +104,23 @@ func (h *handler) openWindows() (windows, error) {
 	return &sessions{handler: h, open: btree.New(table)}, nil
 }
 
-// now returns the time up to which windows have closed for the call. That is the time of the call
-// less the option wait, but no earlier than the windows that had closed before the last edit
-// (refill.go). A preloaded row is due before all times, and counts at record.MinTime.
+// now returns the time up to which windows have closed during the call c. That is c.Time minus
+// State.Wait. A window that had closed before the last edit stays closed, so the result is at least
+// progress.sealed (refill.go). A preloaded row, which is part of the table's initial content, is
+// due before all event times. Its call counts as one at record.MinTime.
 func (h *handler) now(c *keyed.Call) int64 {
 	return max(max(c.Time, record.MinTime)-h.Wait, h.progress.sealed)
 }
 
-// closeAfter sets the timer of the window whose results have the time last.
+// closeAfter sets the timer that closes a window. The parameter last is the timestamp of the
+// window's results: End-1 for a fixed window, and End for a session.
 func (h *handler) closeAfter(c *keyed.Call, last int64) error {
 	return step.Fatal(c.SetTimer(last+h.Wait, nil))
 }
 
-// Record implements keyed.Handler. A final row stays in its windows.
+// Record implements keyed.Handler. It takes the old row of a change out of the open windows, and
+// puts the new row into them. A change that only declares a row final is ignored, so the row stays
+// in its windows.
 func (h *handler) Record(c *keyed.Call, r *record.Record) error {
 	before, after, err := change.Rows(r.Value)
 	if err != nil || change.IsFinal(r.Value) {
@@ -130,12 +145,15 @@ func (h *handler) Record(c *keyed.Call, r *record.Record) error {
 	if err != nil {
 		return err
 	}
+	// A backfill sends all stored rows, also those of closed windows. Those rows are not late.
 	if missed && r.Partition != change.ScannedPartition {
 		h.countLate(c, r, t, notice.LateChange)
 	}
 	return h.add(c, t, after, missed)
 }
 
+// timeOf returns the time of a row in Unix milliseconds. The row is the old or the new one of the
+// change r, which supplies the key and the metadata for the expression.
 func (h *handler) timeOf(r *record.Record, row []byte) (int64, error) {
 	h.loaded = *r
 	h.loaded.Value = row
@@ -148,6 +166,8 @@ func (h *handler) timeOf(r *record.Record, row []byte) (int64, error) {
 	return eventtime.Parse(v, "ms")
 }
 
+// remove takes the old row of the change r out of the open windows. If a closed window has emitted
+// the row, that result stands, and the removal is counted as late.
 func (h *handler) remove(c *keyed.Call, r *record.Record, row []byte) error {
 	t, err := h.timeOf(r, row)
 	if err != nil {
@@ -163,7 +183,8 @@ func (h *handler) remove(c *keyed.Call, r *record.Record, row []byte) error {
 		return err
 	}
 
-	// An open session can reach back to the time of a row that a closed one has emitted.
+	// The method missed overlooks one case. A closed session has emitted and dropped the row, and a
+	// session that is still open has since grown back to the row's time.
 	emitted := !found && h.Window.Sessions() && t+h.Window.Gap < h.now(c)
 	if missed || emitted {
 		h.countLate(c, r, t, notice.LateRemoval)
@@ -174,6 +195,8 @@ func (h *handler) remove(c *keyed.Call, r *record.Record, row []byte) error {
 	return h.windows.release(c, t, row)
 }
 
+// add stores a new row of the time t, unless all its windows have closed. missed is the result of
+// windows.missed for t.
 func (h *handler) add(c *keyed.Call, t int64, row []byte, missed bool) error {
 	open, err := h.windows.enter(c, t, row, missed)
 	if err != nil || !open {
@@ -193,7 +216,9 @@ func (h *handler) countLate(c *keyed.Call, r *record.Record, t int64, cause noti
 	h.ctx.Notices.Keep(cause, notice.Example{Source: r.Source, Partition: r.Partition, Offset: r.Offset, Text: text})
 }
 
-// Timer implements keyed.Handler.
+// Timer implements keyed.Handler. It emits the rows of the window that closes, and then drops the
+// state that only this window needed. If the output is full first, Timer is called again with a
+// cursor.
 func (h *handler) Timer(c *keyed.Call, _ []byte) error {
 	w, found, err := h.windows.closing(c)
 	if err != nil || !found {
@@ -207,8 +232,9 @@ func (h *handler) Timer(c *keyed.Call, _ []byte) error {
 	return step.Fatal(h.windows.leave(c, w))
 }
 
-// emit emits the rows of w in parts, between which a barrier can pass. The cursor has the number of
-// emitted copies of the next row, and the ID of that row.
+// emit emits the rows of w, each as often as it has copies. If the output is full, emit stores a
+// cursor with c.Resume and reports paused, so that a barrier can pass before the next call. The
+// cursor has the number of copies of the next row that are already emitted, and the ID of that row.
 func (h *handler) emit(c *keyed.Call, w window.Bounds) (paused bool, err error) {
 	var done uint64
 	var from []byte
@@ -238,6 +264,7 @@ func (h *handler) emit(c *keyed.Call, w window.Bounds) (paused bool, err error) 
 			if err != nil {
 				return false, err
 			}
+			// The ID begins with the time of the row, which thus orders the results of a window.
 			c.EmitEarlier(result, h.now(c), e.Key[:timeSize])
 		}
 

@@ -17,6 +17,8 @@ import (
 // closing. Those that end by the second had closed before the last edit, and take no row.
 const progressTable = "progress"
 
+// later merges the values of two key groups in progressTable. The encoded times sort as bytes, so
+// the value with the later progress.reached wins.
 func later(a, b []byte) []byte {
 	if bytes.Compare(a, b) > 0 {
 		return a
@@ -24,7 +26,8 @@ func later(a, b []byte) []byte {
 	return b
 }
 
-// progress is a value of progressTable.
+// progress is a value of progressTable. reached is the first of its two times, and sealed the
+// second.
 type progress struct{ reached, sealed int64 }
 
 var noProgress = progress{record.NoTime, record.NoTime}
@@ -33,6 +36,7 @@ func (p *progress) bytes() []byte {
 	return record.AppendTime(record.AppendTime(nil, p.reached), p.sealed)
 }
 
+// include raises each time of p to that in a stored value of progressTable.
 func (p *progress) include(stored []byte) error {
 	if len(stored) != 2*timeSize {
 		return errCorrupt
@@ -46,11 +50,14 @@ func (p *progress) include(stored []byte) error {
 // progressStore maintains progressTable for one subtask.
 type progressStore struct {
 	progress
-	table  verb.Table
+	table verb.Table
+	// groups are the key groups of the subtask. stored is the value that was last written for them.
 	groups []record.KeyGroup
 	stored []byte
 }
 
+// openProgress opens progressTable, and starts from the latest times that any key group of the
+// subtask has stored.
 func openProgress(ctx *verb.Context) (*progressStore, error) {
 	table, err := ctx.Table(progressTable)
 	if err != nil {
@@ -75,6 +82,8 @@ func openProgress(ctx *verb.Context) (*progressStore, error) {
 	return p, nil
 }
 
+// store writes the progress to every key group of the subtask, unless it is unchanged since the
+// last call. Each key group needs its own copy, because it may move to another subtask.
 func (p *progressStore) store() error {
 	value := p.bytes()
 	if bytes.Equal(value, p.stored) {
@@ -90,8 +99,10 @@ func (p *progressStore) store() error {
 	return nil
 }
 
-// Refills reports whether the current rows of the table determine the open windows of s, and now has
-// the same windows. The bounds of a session also depend on rows that are gone.
+// Refills reports whether the operator may start empty after an edit, and get its rows from a
+// backfill. s is the stored state, and the parameter now describes the state after the edit. Both
+// must have the same windows, and those must not be sessions: the bounds of a session also depend
+// on rows that the table has since deleted.
 func (s *State) Refills(now verb.State) bool {
 	is, ok := now.(*State)
 	return ok && is.Form == s.Form && is.Window == s.Window && !s.Window.Sessions()
@@ -111,13 +122,19 @@ func (s *State) Emptying(closing error) verb.Migration {
 // emptying reads the stored entries for State.Emptying, and writes only the progress.
 type emptying struct {
 	*State
+	// closing is the error to return if a window may be closing, or nil to skip that check.
 	closing  error
 	progress progress
-	groups   []record.KeyGroup
-	// first is the time of the earliest timer or waiting change, and last that of the latest change.
+	// groups are the key groups that have an entry in progressTable.
+	groups []record.KeyGroup
+	// first is the due time of the earliest timer or waiting change, and last that of the latest
+	// waiting change. State.Wait is subtracted from both, so that they compare with the ends of
+	// windows.
 	first, last int64
 }
 
+// read drops every stored entry. It first notes the progress, or the due times of the timers and
+// waiting changes, that the entry holds.
 func (m *emptying) read(e verb.Entry) (value []byte, keep bool, err error) {
 	if e.Table == progressTable {
 		m.groups = append(m.groups, e.Group)
@@ -125,6 +142,7 @@ func (m *emptying) read(e verb.Entry) (value []byte, keep bool, err error) {
 	}
 
 	return nil, false, keyed.Pending(e, func(due int64, r *record.Record) {
+		// A preloaded or backfilled row is due before all event times, and so closes no window.
 		if due <= record.Beginning {
 			return
 		}
@@ -136,6 +154,8 @@ func (m *emptying) read(e verb.Entry) (value []byte, keep bool, err error) {
 	})
 }
 
+// finish writes the progress of each key group again. It seals the windows that have closed so far,
+// so that they take no row of the backfill.
 func (m *emptying) finish(emit func(verb.Entry) error) error {
 	if err := m.check(); err != nil {
 		return err

@@ -7,15 +7,19 @@ import (
 	"github.com/weirstream/weir/topology/internal/runtime/latest"
 )
 
-// rows stores the rows of the open windows by their times.
+// rows stores the rows of the open windows, in one tree for each key. The ID of a row in that tree
+// is its time followed by a digest of its bytes, so a scan yields the rows by time. Equal rows
+// share one entry, which counts their copies.
 type rows struct {
-	tree      *btree.Tree
+	tree *btree.Tree
+	// id and value are scratch memory for the entry that is being read or written.
 	id, value []byte
 }
 
 func (s *rows) of(c *keyed.Call) *btree.Tree { return s.tree.SelectKey(c.Group, c.Key, nil) }
 
-// find sets s.id, and returns the number of stored copies of a row.
+// find returns the number of stored copies of a row with the time t. It leaves the ID of the row in
+// s.id, for a following call of set.
 func (s *rows) find(c *keyed.Call, t int64, row []byte) (copies uint64, err error) {
 	s.id = latest.AppendDigest(record.AppendTime(s.id[:0], t), row)
 	stored, found, err := s.of(c).Get(s.id)
@@ -59,7 +63,8 @@ func (s *rows) dropBefore(c *keyed.Call, t int64) error {
 	return s.of(c).DeleteRange(nil, s.id)
 }
 
-// scan calls f for the rows from the ID from on whose times are before end, while f returns true.
+// scan calls f for each row of the key whose time is before end, until f returns false. It starts
+// at the ID in the parameter from, or at the first row if that is nil.
 func (s *rows) scan(c *keyed.Call, from []byte, end int64, f func(btree.Entry) (bool, error)) error {
 	return s.of(c).Scan(from, func(e btree.Entry) (bool, error) {
 		if len(e.Key) < timeSize {

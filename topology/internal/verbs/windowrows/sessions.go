@@ -36,12 +36,15 @@ func (w session) merge(other session) session {
 	return session{Bounds: bounds, rows: w.rows + other.rows, bytes: w.bytes + other.bytes}
 }
 
-// sessions has windows that grow with each new row. They never shrink, because the watermark may
-// have passed the end that a session would have without a deleted row.
+// sessions implements windows for session windows. A session grows with each new row. It never
+// shrinks when a row is deleted, because the watermark may have passed the end that the session
+// would then have.
 type sessions struct {
 	*handler
+	// open is the tree of sessionsTable.
 	open *btree.Tree
 
+	// These fields are scratch memory: the result of touching, and the key and value of an entry.
 	touched    []session
 	end, value []byte
 }
@@ -86,7 +89,8 @@ func (s *sessions) forget(c *keyed.Call, w window.Bounds) error {
 	return s.open.SelectKey(c.Group, c.Key, nil).Delete(s.end)
 }
 
-// missed reports whether a session from the time t on has closed, and reaches no open one.
+// missed reports whether a row of the time t is too late for any session. That is so if its own
+// session, from t to t plus the gap, would already have closed, and touches no open session.
 func (s *sessions) missed(c *keyed.Call, t int64) (bool, error) {
 	if t+s.Window.Gap >= s.now(c) {
 		return false, nil
@@ -129,6 +133,7 @@ func (s *sessions) enter(c *keyed.Call, t int64, row []byte, missed bool) (bool,
 	return true, s.closeAfter(c, w.End)
 }
 
+// release subtracts a removed row from the size of its session. The bounds stay.
 func (s *sessions) release(c *keyed.Call, t int64, row []byte) error {
 	w, found, err := s.at(c, t)
 	if err != nil {
@@ -143,6 +148,8 @@ func (s *sessions) release(c *keyed.Call, t int64, row []byte) error {
 	return s.store(c, w)
 }
 
+// closing returns the session that ends at the time of the timer. Timers cannot be removed, so a
+// session that has grown leaves timers for its earlier ends. For those, closing reports false.
 func (s *sessions) closing(c *keyed.Call) (window.Bounds, bool, error) {
 	w, found, err := s.at(c, s.now(c))
 	return w.Bounds, found && w.End == s.now(c), err

@@ -23,8 +23,10 @@ const timeSize, countSize = 8, 8
 
 var errCorrupt = step.Fatal(errors.New("a stored row of an open window is corrupt"))
 
-// State describes the state.
+// State describes the stored state of a window_rows operator. Checkpoints keep it as JSON. Its
+// methods answer the questions that the compiler asks about an operator with windows.
 type State struct {
+	// Form is the version of the layout of the tables.
 	Form   int         `json:"form"`
 	Window window.Spec `json:"window"`
 	// Wait is in milliseconds.
@@ -33,7 +35,8 @@ type State struct {
 	Input keyed.Values `json:"input"`
 }
 
-// Waiting tells that changes wait for the watermark.
+// Waiting returns ordering.Always, because every change waits for the watermark before it is
+// applied.
 func (*State) Waiting() ordering.Waiting { return ordering.Always }
 
 // Closes reports that a change from before the watermark may belong to a window that has closed.
@@ -45,7 +48,8 @@ func (*State) HasWindows() bool { return true }
 // WindowsChanges reports whether the results depend on the times of a table's deletes.
 func (*State) WindowsChanges() bool { return true }
 
-// LastResult implements cutoff.Delayer.
+// LastResult implements cutoff.Delayer. It returns the latest time of a result that depends on a
+// row of the time t.
 func (s *State) LastResult(t int64) int64 {
 	windows := window.Options{Spec: s.Window}
 	return windows.LastResult(t)
@@ -61,6 +65,8 @@ func (s *State) Tables() []verb.TableSpec {
 	}
 }
 
+// render shows an entry of rowsTable for "weir state", as {"rows":[{"copies":1,"row":…},…]}. The
+// entry is a node of a tree. A node without rows is left out.
 func (s *State) render(e verb.Entry, _ verb.GroupValues) (verb.Rendered, error) {
 	entries, err := btree.Leaf(e.Value)
 	if err != nil || len(entries) == 0 {
@@ -83,6 +89,8 @@ func (s *State) render(e verb.Entry, _ verb.GroupValues) (verb.Rendered, error) 
 	return verb.Rendered{JSON: fmt.Appendf(nil, `{"rows":[%s]}`, bytes.Join(rows, []byte(",")))}, nil
 }
 
+// appendCounted appends a big-endian count and then rest. That is the form of a value in rowsTable,
+// and of the cursor of handler.emit.
 func appendCounted(dst []byte, count uint64, rest []byte) []byte {
 	return append(binary.BigEndian.AppendUint64(dst, count), rest...)
 }

@@ -3,6 +3,14 @@
 // The changes of the table are applied in the order of their due times. A row is stored once, for as
 // long as one of its windows is open. When a window closes, the rows that it still has are emitted.
 // Aggregates, rankings and joins downstream therefore never have to take a row back.
+//
+// A change has the old row, the new row or both. A change is late if a window of its row has
+// closed. The option wait keeps each window open that much longer: with a wait of 5m, the window
+// that ends at 10:00 closes when the watermark reaches 10:05.
+//
+// An edit is a change of the pipeline file. A backfill sends the stored rows of the table to an
+// operator that starts empty after an edit (refill.go). Package keyed sorts the changes, keeps the
+// timers, and calls the handler of this package for each of them (handler.go).
 package windowrows
 
 import (
@@ -35,6 +43,8 @@ func Verb() verb.Verb {
 	}
 }
 
+// compile checks the arguments of one operator. The input must be a table, the option window must
+// be given, and the limits of a session are accepted only for a window with a gap.
 func compile(c *verb.Compiler) verb.Compiled {
 	section := c.Args.Get(name)
 	if !c.In.Table {

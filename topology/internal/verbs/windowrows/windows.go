@@ -5,13 +5,14 @@ import (
 	"github.com/weirstream/weir/topology/internal/runtime/window"
 )
 
-// windows opens and closes the windows of a key.
+// windows opens and closes the windows of a key. It has two implementations: fixed, below, and
+// sessions. The handler stores and emits the rows for both.
 type windows interface {
 	// missed reports whether a window of the time t has closed.
 	missed(c *keyed.Call, t int64) (bool, error)
-	// enter sets the timer for a new row, and reports whether any window of that row is open.
-	// A row that does not fit gets an error for on_error, and changes nothing. missed is the
-	// result of that method for t.
+	// enter sets the timer for a new row of the time t, and reports whether any window of that row
+	// is open. If the row would take a session over its limit, enter changes nothing and returns an
+	// error for on_error. The parameter missed is what the method missed has returned for t.
 	enter(c *keyed.Call, t int64, row []byte, missed bool) (open bool, err error)
 	// release notes that a stored row was taken back.
 	release(c *keyed.Call, t int64, row []byte) error
@@ -31,6 +32,8 @@ func (f fixed) missed(c *keyed.Call, t int64) (bool, error) {
 	return f.grid.FirstOf(t).End <= f.now(c), nil
 }
 
+// enter sets the timer of the first open window that contains t. It reports false if t is before
+// the start of the first open window, because all windows of the row have then closed.
 func (f fixed) enter(c *keyed.Call, t int64, _ []byte, _ bool) (bool, error) {
 	w := f.grid.FirstOf(max(t, f.now(c)))
 	if t < w.Start {
