@@ -14,6 +14,8 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
+// This file lets a caller inspect, abort or commit the transactions of a job without running it.
+
 // TransactionState is Kafka's description of one transactional ID of the job.
 type TransactionState struct {
 	TransactionalID string
@@ -92,6 +94,8 @@ func (t *Transactions) describe(ctx context.Context, s *slot, into *TransactionS
 	return err
 }
 
+// stateOf converts an entry of a DescribeTransactions response. Kafka reports a negative start time
+// if there is none.
 func stateOf(x sarama.TransactionState) TransactionState {
 	s := TransactionState{
 		TransactionalID: x.TransactionalID, State: x.TransactionState, Timeout: x.TransactionTimeout,

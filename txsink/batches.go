@@ -50,6 +50,7 @@ func (t *Transactions) eachBatch(
 		for data := got.Records; len(data) > 0 && r.from < r.end; {
 			var b wire.Batch
 			b, data, err = wire.Next(data)
+			// A response may end in the middle of a batch. The next fetch begins with that batch.
 			if errors.Is(err, wire.ErrCut) {
 				break
 			}
@@ -65,7 +66,8 @@ func (t *Transactions) eachBatch(
 	return nil
 }
 
-// fetch returns the first record batches of r.
+// fetch returns the first record batches of r. The broker waits for records for at most the
+// duration wait, so the result may be empty.
 func (t *Transactions) fetch(ctx context.Context, r offsetRange, wait time.Duration) (got *wire.Fetched, err error) {
 	req := &wire.FetchRequest{
 		MaxWait: int32(wait / time.Millisecond), MaxBytes: fetchBytes, Uncommitted: r.uncommitted,

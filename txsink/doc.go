@@ -29,4 +29,12 @@
 // checkpoints use in turn. A marker is the control record with which Kafka ends a transaction in
 // one partition. To repair a transaction is to write a marker that a broker has lost (markers.go).
 // Comments that cite a rule by its number refer to DESIGN.md.
+//
+// An identity is a transactional ID with a producer ID and an epoch; each transaction has its own.
+// A stray is a transactional ID that an earlier run with more slots has left. A transaction hangs
+// in a partition that has its records but not its marker. An intent is the record in the ledger
+// that announces a repair (intent.go). A period is the writes of one lane to one transaction.
+//
+// Calls of planted.Is switch on deliberate bugs, with which tests show that they detect them. They
+// are constant and false in a normal build.
 package txsink

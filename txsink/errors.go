@@ -109,6 +109,8 @@ var ErrEmptied = errors.New("its records were deleted, and with them what tells 
 // TooLargeError reports a batch that exceeds the size limit of its topic. Another attempt would
 // fail on the same record.
 type TooLargeError struct {
+	// Topic and Partition name the output. Records and Bytes are the size of the batch, before
+	// compression.
 	Topic          string
 	Partition      int32
 	Records, Bytes int

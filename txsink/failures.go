@@ -13,8 +13,9 @@ type Failure struct {
 	Err error
 }
 
-// Failures returns the longest failure among the partitions of each output, in the order of
-// WriterOptions.Outputs. Any goroutine may call it.
+// Failures returns an entry for each output, in the order of WriterOptions.Outputs. If several
+// partitions of an output fail, the entry describes the one that has been failing the longest. Any
+// goroutine may call it.
 func (w *Writer) Failures() []Failure {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -29,7 +30,8 @@ func (w *Writer) Failures() []Failure {
 	return all
 }
 
-// refusalOf returns why a partition takes no writes. The caller holds the writer's lock.
+// refusalOf returns why a partition takes no writes: its last produce error, or else the lack of a
+// leader, or else errNoAnswer. The caller holds the writer's lock.
 func (w *Writer) refusalOf(p *partition) error {
 	_, _, noLeader := w.cluster.Leader(p.tp.Topic, p.tp.Partition)
 	return cmp.Or(p.refusal, noLeader, errNoAnswer)

@@ -32,7 +32,9 @@ type GroupHistory interface {
 	WasForeign(ctx context.Context) (bool, error)
 }
 
-// movedHistory is the GroupHistory of a job that can be moved to the offsets in its own group.
+// movedHistory is an optional method of a GroupHistory. With --seek, an administrator can move a
+// job to the offsets that its consumer group has. The job may then overwrite those offsets,
+// although they lack its mark.
 type movedHistory interface {
 	// MovedTo reports whether this attempt has taken its position in a partition from that offset.
 	MovedTo(offset record.Position) bool
@@ -140,6 +142,8 @@ func (t *Transactions) checkGroup(ctx context.Context) (adopted []record.Positio
 // protocol type alone does not make a group with Weir's offsets foreign, because a compatible
 // broker may report one for every group.
 func (t *Transactions) checkJoined(ctx context.Context, state groupState) error {
+	// Members were here, and Weir has no offset here. After a passed check, this attempt's own
+	// first commit may just not be visible yet.
 	if state.marked == 0 && !t.ownership.mu.checked {
 		return errGroupHadMembers
 	}
@@ -164,6 +168,8 @@ func (t *Transactions) checkUnmarked(ctx context.Context, state groupState) erro
 	switch {
 	case state.joined:
 		return evidence
+	// An earlier check has adopted these offsets, and the commit that marks them is not visible
+	// yet. Any other unmarked offset has appeared since that check, and so is foreign.
 	case known.checked && containsOffsets(known.adopted, state.unmarked):
 		return nil
 	case known.checked:
@@ -180,6 +186,8 @@ func (t *Transactions) checkUnmarked(ctx context.Context, state groupState) erro
 	return evidence
 }
 
+// wasForeign reports whether the job has ever seen another application in the group. It asks
+// GroupHistory until it has an answer, and then keeps that. The caller holds t.ownership.mu.
 func (t *Transactions) wasForeign(ctx context.Context) (bool, error) {
 	known := &t.ownership.mu
 	if known.wasForeign == nil && t.opts.GroupHistory != nil {

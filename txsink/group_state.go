@@ -72,6 +72,7 @@ func (g *groupState) readOffsets(b *sarama.Broker, group string) (sarama.KError,
 }
 
 // GroupIsWeirs reports whether the consumer group has no members, and only offsets that Weir wrote.
+// A group without any offset does not count as Weir's.
 func (t *Transactions) GroupIsWeirs(ctx context.Context) (bool, error) {
 	state, err := t.readGroup(ctx)
 	return err == nil && !state.members && state.marked > 0 && len(state.unmarked) == 0, err

@@ -99,9 +99,11 @@ func (t *Transactions) hiddenWitness(ctx context.Context, id record.Identity) (h
 		return nil, err
 	}
 
+	// The records of an undecided transaction lie at or after the last stable offset.
 	log.from = stable[p]
 	d := &wire.Decompressor{Limit: witnessBytes}
 	err = t.eachBatch(ctx, log, func(b *wire.Batch, _ bool) error {
+		// Skip the markers, and the batches of all other transactions.
 		if b.Control || b.ProducerID != id.ProducerID || b.ProducerEpoch != id.Epoch {
 			return nil
 		}
@@ -141,7 +143,9 @@ func (t *Transactions) noteIntents(v *ledgerView, records []record.Record) error
 	return nil
 }
 
-// trustIntents counts the transactions of the open intents as committed.
+// trustIntents counts the transactions of the intents without a tombstone as committed, because
+// only the repair of a commit is announced. The copy of a witness in an intent becomes doubtful, so
+// that restoreWitness writes it again if the ledger lacks it.
 func (v *ledgerView) trustIntents() {
 	for _, i := range v.intents {
 		v.committed[i.Identity] = true

@@ -14,7 +14,8 @@ import (
 type Lane struct {
 	writer  *Writer
 	subtask int
-	// gather has a slot for each partition of each output; filled lists those that hold records.
+	// gather has the open batch of each partition, indexed by output and partition. filled lists
+	// those that have received records since they were last flushed.
 	gather [][]gathering
 	filled []*gathering
 	// since is when the open batches began to linger, or zero if they are not lingering. overdue
@@ -98,11 +99,15 @@ func (l *Lane) gatherAll(output int, records []record.Record) (held int, err err
 		// most is an upper bound for the encoded bytes of r. alone is true if r needs its own
 		// batch.
 		g, most, alone := &parts[r.Group%n], wire.Bound(r), false
+		// Most records need no check. One is needed if the topic has rules for single records, or
+		// if r alone may exceed the topic's size limit.
 		if screens || most+wire.BatchOverhead > topicBytes {
 			if alone, err = l.screen(limits, r, i); err != nil {
 				return held, err
 			}
 		}
+		// Finish the open batch first if r needs its own, or would exceed the limit of records or
+		// bytes.
 		if g.slab != nil && (alone || g.slab.Count >= l.writer.opts.BatchRecords || g.slab.Len()+most > batchBytes) {
 			if err = l.seal(g); err != nil {
 				return held, err
@@ -150,6 +155,7 @@ func (l *Lane) Flush() {
 // at the end of the linger time.
 func (l *Lane) lingers() bool {
 	linger := l.writer.opts.Linger
+	// A full lane must not wait: its subtask writes no more until some batches are acknowledged.
 	if linger == 0 || len(l.filled) == 0 || l.Full() {
 		return false
 	}
@@ -165,7 +171,8 @@ func (l *Lane) lingers() bool {
 	return true
 }
 
-// flush seals the open batches of the partitions for which now returns true.
+// flush seals the open batch of each partition that the function in the parameter now accepts. The
+// other batches stay open and listed in l.filled.
 func (l *Lane) flush(now func(*Writer, *partition) bool) {
 	l.since = time.Time{}
 	late := l.filled[:0]
@@ -197,7 +204,9 @@ func (l *Lane) Barrier(n record.CheckpointID, next record.Identity) {
 	l.start(next)
 }
 
-// seal turns what g has gathered into a batch and queues it.
+// seal turns the records in g into a batch and queues it. Within a transaction, the batch has the
+// identity of the current period, and sequence numbers start at 0 for each identity. Otherwise it
+// has the writer's idempotent producer ID, or none if Writer.Identify has not obtained one.
 func (l *Lane) seal(g *gathering) error {
 	id := l.now.identity
 	if g.identity != id {

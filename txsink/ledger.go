@@ -16,6 +16,9 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
+// This file writes witnesses to the ledger, and reads the ledger to find the committed
+// transactions. doc.go explains both terms.
+
 // ledgerVersion is the version of the witness's form. A reader refuses others.
 const ledgerVersion = 2
 
@@ -169,6 +172,8 @@ func (t *Transactions) again(ctx context.Context, r kafka.Request, err error, to
 	return true
 }
 
+// onceOnLeader sends a request once to the known leader of p. It turns an error code in the
+// response into a *kafka.Error.
 func (t *Transactions) onceOnLeader(
 	ctx context.Context, p kafka.TopicPartition, op string, request func(*kafka.Conn) (int16, error),
 ) error {
@@ -244,7 +249,9 @@ func (t *Transactions) lastWitness(ctx context.Context, end int64, advanced func
 		if v.last == nil && err == nil && from == starts[tp] && from > 0 {
 			err = &LedgerError{t.opts.Ledger, ErrEmptied}
 		}
-		// An open intent follows the last witness of its transactional ID.
+		// The last witness is not enough. An open intent follows the last witness of its
+		// transactional ID, and the IDs are used in turn. So the search goes back until it has as
+		// many committed transactions as there are IDs, or has reached the start of the ledger.
 		if v.last != nil && len(v.committed) >= len(t.all()) || err != nil || from == starts[tp] {
 			v.trustIntents()
 			return v, err
@@ -252,8 +259,9 @@ func (t *Transactions) lastWitness(ctx context.Context, end int64, advanced func
 	}
 }
 
-// scan reads the ledger from one offset until its position reaches end. It waits for the last
-// stable offset to get there.
+// scan reads the offsets [from, end) of the ledger, and returns the committed witnesses, the
+// doubtful ones and the open intents among them. It waits for the last stable offset to reach end,
+// and calls advanced for each batch.
 func (t *Transactions) scan(ctx context.Context, from, end int64, advanced func()) (ledgerView, error) {
 	v := ledgerView{committed: map[record.Identity]bool{}, intents: map[string]intent{}}
 	r := offsetRange{TopicPartition: t.ledgerPartition(), from: from, end: end}

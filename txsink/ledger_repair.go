@@ -52,6 +52,9 @@ const lostMarkerText = "transaction %v ended without its marker here (KAFKA-2073
 	"If this user lacks Read on the output topics, grant it and start the job again. " +
 	"Otherwise delete the ledger topic, and the next start says how to resume from the newest checkpoint"
 
+// wasCommitted reports whether transaction id was committed. Unless this recovery has a proof
+// already, it searches the outputs for the marker, and fails with errNoEvidence if they do not
+// tell.
 func (r *recovery) wasCommitted(ctx context.Context, id record.Identity) (bool, error) {
 	if r.committed[id] {
 		return true, nil

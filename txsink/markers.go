@@ -47,6 +47,7 @@ func (t *Transactions) Release(ctx context.Context, i int, id record.Identity) e
 func (t *Transactions) verifyMarkers(
 	ctx context.Context, s *slot, id record.Identity, written map[kafka.TopicPartition]int64,
 ) error {
+	// After the last epoch, no repair is possible, so the markers must be there beforehand.
 	if id.Epoch >= lastEpoch {
 		if err := t.awaitMarkers(ctx, id, written); err != nil {
 			return err
@@ -186,8 +187,11 @@ func (t *Transactions) repair(
 		}
 		for _, o := range open {
 			s := slotOfProducer(of, o.ProducerID)
+			// Skip a transaction of another producer. Also skip a slot that has opened a
+			// transaction since it got its identity, and a transaction whose epoch is not older
+			// than the slot's. Those may be open legitimately.
 			if s == nil || !s.fresh || o.Epoch >= s.last.Epoch {
-				continue // another producer's transaction, or one that is legitimately open
+				continue
 			}
 			o.TransactionalID = s.id
 			if err := t.repairOne(ctx, s, o, p, committed(o)); err != nil {
@@ -258,6 +262,7 @@ func (r *recovery) finishRepairs(ctx context.Context) error {
 		if err := r.describe(ctx, s, &open); err != nil {
 			return err
 		}
+		// Only an ongoing transaction without the ledger is the repair of an output.
 		if open.State != "Ongoing" || slices.Contains(open.Partitions, r.ledgerPartition()) {
 			continue
 		}
@@ -317,6 +322,8 @@ func (t *Transactions) openProducers(ctx context.Context, p kafka.TopicPartition
 	return open, err
 }
 
+// askProducers sends one DescribeProducers request to the leader of p, and returns the producers
+// with an unfinished transaction there. Kafka reports a negative start offset for all others.
 func (t *Transactions) askProducers(ctx context.Context, p kafka.TopicPartition) ([]record.Identity, error) {
 	addr, _, err := t.cluster.Leader(p.Topic, p.Partition)
 	if err != nil {

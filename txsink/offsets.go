@@ -13,6 +13,9 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
+// This file publishes the job's input offsets in its consumer group, so that ordinary tools can
+// show the lag. group_ownership.go decides whether the job may write to that group.
+
 // sentinelMember is the member ID of transactional offset commits. A broker refuses it with
 // UNKNOWN_MEMBER_ID if the group has members, which covers a member that joins after checkGroup.
 // A commit with an empty member ID would be accepted.
@@ -49,6 +52,7 @@ func (t *Transactions) CommitOffsets(ctx context.Context, id record.Identity, po
 	if !id.IsZero() && (s == nil || s.last != id) {
 		return fmt.Errorf("%v is not an open transaction of this attempt", id)
 	}
+	// There is nothing to publish, or another application was seen in the group.
 	if t.opts.Group == "" || len(positions) == 0 || t.GroupWarning() != "" {
 		return nil
 	}
@@ -154,6 +158,8 @@ func (t *Transactions) offsetCommit(ctx context.Context, positions []record.Posi
 	return answer.named(err)
 }
 
+// txnOffsetCommit commits the positions within the open transaction of s, under the given member
+// ID. Each offset carries Weir's mark. The generation is -1, because Weir never joins the group.
 func (t *Transactions) txnOffsetCommit(ctx context.Context, s *slot, positions []record.Position, member string) error {
 	req := &sarama.TxnOffsetCommitRequest{
 		Version: 3, TransactionalID: s.id, GroupID: t.opts.Group, ProducerID: s.last.ProducerID, ProducerEpoch: s.last.Epoch,

@@ -68,7 +68,9 @@ func (t *Transactions) committedInOutputs(ctx context.Context, id record.Identit
 	return strongest != abortMarker, nil
 }
 
-// findMarker reads ever longer tails of log, until one begins before the end of transaction id.
+// findMarker returns what one partition shows about the end of transaction id. It reads ever longer
+// tails of log, until a tail has a batch of the producer from before the marker, or is the whole
+// log. A shorter tail might begin after the marker.
 func (t *Transactions) findMarker(ctx context.Context, log offsetRange, id record.Identity) (evidence, error) {
 	for step := int64(ledgerStep); ; step *= 8 {
 		tail := log
@@ -106,7 +108,11 @@ type markerSearch struct {
 	marker evidence
 }
 
-// add takes the next batch. aborts is true for an abort marker.
+// add takes the next batch of the partition. aborts is true for an abort marker.
+//
+// Each transaction of a producer has its own epoch. A marker with the epoch of s.id is certainly
+// the one sought. A marker with a later epoch counts only if it is the first marker found, and no
+// batch is missing before it.
 func (s *markerSearch) add(b *wire.Batch, aborts bool) {
 	s.gap = s.gap || b.FirstOffset > s.next
 	s.next = b.LastOffset + 1
@@ -116,6 +122,7 @@ func (s *markerSearch) add(b *wire.Batch, aborts bool) {
 
 	own := b.ProducerEpoch == s.id.Epoch
 	switch {
+	// A batch of an earlier transaction, or records of this one: the marker is still to come.
 	case b.ProducerEpoch < s.id.Epoch, own && !b.Control:
 		s.anchored = true
 		s.hasRecords = own

@@ -19,6 +19,8 @@ func (o Output) partitions() (list []kafka.TopicPartition) {
 	return list
 }
 
+// include adds the partitions of out to those of every transaction, unless its topic is there
+// already. It copies the slices, so that RecoverWith can put the former ones back.
 func (t *Transactions) include(out Output) {
 	if !slices.Contains(t.topics(), out.Topic) {
 		t.opts.Outputs = append(slices.Clip(t.opts.Outputs), out)
@@ -46,6 +48,7 @@ func (t *Transactions) AddOutput(ctx context.Context, out Output, id record.Topi
 	t.opts.TopicIDs = ids
 	t.include(out)
 
+	// Recover has not run yet, and will repair this topic with the others.
 	if t.proved == nil {
 		return nil
 	}

@@ -25,7 +25,8 @@ type batch struct {
 	// against the lane's buffer.
 	data          []byte
 	records, held int
-	done          bool
+	// done is true once the broker has acknowledged the batch.
+	done bool
 }
 
 // queue orders the batches of one output partition. It is a state machine without I/O:
@@ -39,11 +40,14 @@ type batch struct {
 //     unacknowledged batches are then resent in order. The broker detects duplicates by their
 //     sequence numbers.
 type queue struct {
+	// window is the most batches that may be sent from the oldest unacknowledged one on.
 	window  int
 	batches []*batch
 	// sent counts the leading batches that have been sent, including those acknowledged out of
 	// order.
-	sent     int
+	sent int
+	// inFlight counts the batches that await a response. failed is true from a failure until the
+	// resending begins.
 	inFlight int
 	failed   bool
 	// stopped is set by a fatal answer: nothing is sent any more, the attempt is about to end.
@@ -111,6 +115,8 @@ func (q *queue) answer(b *batch, err error) (v verdict, acked []*batch) {
 		b.done = true
 		return written, q.pop()
 	}
+	// behind is true if an earlier batch has failed or is not acknowledged yet. Only then is a gap
+	// in the sequence numbers to be expected.
 	behind := q.failed || q.batches[0] != b
 	q.failed = true
 	switch {

@@ -36,6 +36,7 @@ func (p *Pulse) ID() string { return p.slot.id }
 // call, and it fails if the brokers could not show the pulse to other processes.
 func (p *Pulse) Send(ctx context.Context) error {
 	before := p.slot.last
+	// Other processes see a pulse through Observe, so the first call checks that Observe works.
 	if before.IsZero() {
 		if _, err := p.Observe(ctx); err != nil {
 			return err
@@ -44,6 +45,8 @@ func (p *Pulse) Send(ctx context.Context) error {
 	if err := p.txns.initialise(ctx, &p.slot, noIdentity); err != nil {
 		return err
 	}
+	// Without another sender, the epoch has grown by exactly one. Epochs cannot be compared at the
+	// first pulse, or if Kafka has assigned a new producer ID, as it does when the epochs run out.
 	if now := p.slot.last; !before.IsZero() && now.ProducerID == before.ProducerID && now.Epoch != before.Epoch+1 {
 		return ErrOtherPulse
 	}

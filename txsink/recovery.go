@@ -46,10 +46,11 @@ func (t *Transactions) ledgerPartition() kafka.TopicPartition {
 type recovery struct {
 	*Transactions
 	prepared []Witness
-	// last is the last witness that the verdict found; committed are the identities whose commit is proved.
+	// last is the last witness that the method verdict has read from the ledger. committed has the
+	// identities whose commit is proved.
 	last      *Witness
 	committed map[record.Identity]bool
-	// intents are the open ones that the verdict found.
+	// intents are the intents without a tombstone that verdict has read, by key.
 	intents map[string]intent
 }
 
@@ -99,6 +100,8 @@ func (t *Transactions) Recover(ctx context.Context, prepared []Witness) (*Witnes
 	}
 }
 
+// carryOut performs one action of the state machine barrier.Recovery against Kafka, and returns the
+// event with which that machine continues.
 func (r *recovery) carryOut(ctx context.Context, action barrier.RecoveryAction) (barrier.RecoveryEvent, error) {
 	switch a := action.(type) {
 	case barrier.RollForward:
@@ -116,7 +119,9 @@ func (r *recovery) carryOut(ctx context.Context, action barrier.RecoveryAction) 
 	}
 }
 
-// tryForward commits the prepared checkpoint of a permit if that is still possible. The only error is the end of ctx.
+// tryForward commits the prepared checkpoint that p permits, if that is still possible. A failed
+// commit is reported in the event, because fencing and the ledger decide afterwards. tryForward
+// returns an error only if ctx has ended.
 func (r *recovery) tryForward(ctx context.Context, p barrier.Permit) (barrier.RecoveryEvent, error) {
 	for _, w := range r.prepared {
 		if w.Checkpoint != p.Checkpoint() {

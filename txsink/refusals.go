@@ -19,6 +19,7 @@ import (
 // sent in a batch of its own. The error is a *record.RefusedError if the topic does not take it.
 func (l *Lane) screen(limits *topiclimits.Limits, r *record.Record, index int) (alone bool, err error) {
 	alone, refusal := limits.Check(r)
+	// The upper bound of the record's size exceeds the limit, so its real size has to decide.
 	if refusal == nil && wire.Bound(r)+wire.BatchOverhead > limits.BatchBytes(l.compressor.Codec != wire.None) {
 		size, err := l.sizeAlone(r)
 		if err != nil {

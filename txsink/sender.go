@@ -23,7 +23,7 @@ type sender struct {
 	conn *kafka.Conn
 	// broken is the connection on which a request has failed.
 	broken atomic.Pointer[kafka.Conn]
-	// first is the index of the partition that the next request begins with.
+	// first is the index in Writer.parts of the partition that the next request begins with.
 	first int
 }
 
@@ -34,6 +34,7 @@ func newSender(w *Writer, addr string) *sender {
 	return &sender{writer: w, addr: addr, wake: make(chan struct{}, 1)}
 }
 
+// kick makes run look for ready batches. It never blocks.
 func (s *sender) kick() {
 	select {
 	case s.wake <- struct{}{}:
@@ -47,6 +48,8 @@ type sending struct {
 	batch     *batch
 }
 
+// run is the sender's goroutine. It sends requests while batches are ready, and otherwise sleeps
+// until a kick or the end of a backoff. It returns when ctx ends.
 func (s *sender) run(ctx context.Context) error {
 	defer s.drop()
 	for ctx.Err() == nil {
@@ -98,6 +101,7 @@ func (s *sender) collect(now time.Time) (*wire.ProduceRequest, []sending, time.D
 			continue
 		}
 		size += batchFields + len(p.tp.Topic) + len(ready.data)
+		// The request is full. Its first batch is always taken, so that a large one is not stuck.
 		if size > w.requestRoom && len(sent) > 0 {
 			s.first = at // it begins the next request, so that each has its turn
 			break

@@ -40,7 +40,8 @@ func (s *WriterStats) retry(err error) {
 	s.retries[name]++
 }
 
-// Retries returns how often each error code was answered.
+// Retries returns the number of failed writes of batches by cause. A cause is a Kafka error code in
+// decimal, such as "19", or "connection" for a failure without a code.
 func (s *WriterStats) Retries() map[string]int64 {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -29,6 +29,7 @@ func (t *Transactions) findStrays(ctx context.Context) error {
 func (t *Transactions) takeStrays(ids []string) {
 	for _, id := range ids {
 		n, ok := t.slotNumber(id)
+		// Skip an ID of another job, one of the current slots, and one that is known already.
 		if !ok || n < len(t.slots) || slices.ContainsFunc(t.strays, func(s *slot) bool { return s.id == id }) {
 			continue
 		}
@@ -37,7 +38,8 @@ func (t *Transactions) takeStrays(ids []string) {
 	}
 }
 
-// slotNumber is the n of an id Job-n.
+// slotNumber returns n for a transactional ID of the form Job-n. It reports false for any other ID,
+// including one such as Job-01 that this job would not have written.
 func (t *Transactions) slotNumber(id string) (int, bool) {
 	digits, ok := strings.CutPrefix(id, t.opts.Job+"-")
 	if !ok {

@@ -45,6 +45,9 @@ func (t *Transactions) TakenOver(ctx context.Context) (Takeover, []TransactionSt
 		}
 		used++
 		switch {
+		// The last conditional InitProducerId did not return the next epoch, and the ID has moved
+		// on from the identity that it named. That request may have fenced a successor; see
+		// TookBack.
 		case !s.contested.IsZero() && now.State != Absent && now.Identity != s.contested:
 			back++
 		case now.heldByOtherThan(s.last):

@@ -101,8 +101,9 @@ type slot struct {
 	// opened with it.
 	last  record.Identity
 	fresh bool
-	// contested is the identity that the last conditional InitProducerId named, unless the response
-	// had the next epoch. Then it is zero. See TookBack.
+	// contested is the identity that the last conditional InitProducerId named. It is reset to zero
+	// if the response has the next epoch or a new producer ID, as expected. Otherwise that request
+	// may have fenced another instance; see TookBack.
 	contested record.Identity
 	// opened says that a transaction was opened under the id by this attempt; it may have ended since.
 	opened bool
@@ -357,7 +358,8 @@ func (t *Transactions) Abort(ctx context.Context, i int) error {
 
 // AbortOpen aborts the open transactions of all slots, as far as Kafka responds before ctx ends. It
 // must not run concurrently with other methods. A transaction that is already committed or aborted
-// is unaffected.
+// is unaffected. An unfinished repair stays open, because its abort would also abort the hanging
+// records.
 func (t *Transactions) AbortOpen(ctx context.Context) error {
 	g, ctx := errgroup.WithContext(ctx)
 	for i := range t.slots {

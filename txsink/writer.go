@@ -115,7 +115,8 @@ type Writer struct {
 	// producer is the producer ID and epoch for writes outside transactions.
 	producer wire.Producer
 	parts    []*partition
-	failure  chan error
+	// failure carries the first fatal error to Run.
+	failure chan error
 	// lost tells the manager that a partition needs a sender.
 	lost  chan struct{}
 	slabs slabs
@@ -263,7 +264,10 @@ func (w *Writer) fail(err error) {
 // leaderPause is the interval between metadata refreshes while a partition has no leader.
 const leaderPause = 50 * time.Millisecond
 
-// manage finds the leaders of partitions and keeps a sender for each broker.
+// manage finds the leaders of partitions and keeps a sender for each broker. While a partition has
+// no leader, it refreshes the metadata every leaderPause. When a partition loses its sender, it
+// refreshes them unless the response has named the new leader. It fails if a partition has rejected
+// writes for RefusedFor, or if the metadata request fails permanently.
 func (w *Writer) manage(ctx context.Context, g *errgroup.Group) error {
 	for {
 		var again <-chan time.Time
@@ -338,7 +342,8 @@ func (w *Writer) assign(ctx context.Context, g *errgroup.Group) (remain bool) {
 	return remain
 }
 
-// refusing returns an error if a partition has rejected writes for RefusedFor.
+// refusing returns an error if a partition has rejected writes for RefusedFor. It never does if
+// that option is 0.
 func (w *Writer) refusing() error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -352,7 +357,8 @@ func (w *Writer) refusing() error {
 	return nil
 }
 
-// enqueue takes a sealed batch.
+// enqueue adds a sealed batch to the queue of p and wakes its sender. It fails if another lane has
+// written to p, because the sequence numbers of two lanes would conflict.
 func (w *Writer) enqueue(p *partition, b *batch) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -414,10 +420,11 @@ type outcome struct {
 func (w *Writer) answered(p *partition, b *batch, o outcome) {
 	w.mu.Lock()
 	v, acked := p.queue.answer(b, o.err)
+	// A leader that is cut off from its replicas rejects writes forever, unaware that it was
+	// replaced. So after refusedLong of retries, look for the leader again, at most once per
+	// refusedLong.
 	if v == again && !p.refusedSince.IsZero() && time.Since(p.refusedSince) >= refusedLong &&
 		time.Since(p.lookedFor) >= refusedLong {
-		// A leader that is cut off from its replicas rejects writes forever, unaware that it was
-		// replaced.
 		v, p.lookedFor = refresh, time.Now()
 	}
 	var settled []record.CheckpointID
@@ -496,6 +503,8 @@ func (w *Writer) recycle(p *partition, l *Lane, acked []*batch) {
 		w.stats.outputs[p.output].bytes.Add(size)
 		w.slabs.give(b.slab)
 		b.slab, b.data = nil, nil
+		// Wake the subtask if this batch has taken its lane below the limit, which ends
+		// backpressure.
 		if left := l.held.Add(-size); left < w.opts.Buffer && left+size >= w.opts.Buffer {
 			w.opts.Wake(l.subtask)
 		}

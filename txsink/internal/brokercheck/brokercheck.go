@@ -1,5 +1,9 @@
 // Package brokercheck checks that a Kafka cluster fits a job before the job reads or writes, and
 // creates the job's ledger topic.
+//
+// The ledger is the compacted topic in which each transaction of the job has its commit record, the
+// witness (package txsink). A broker verifies transactional writes (KIP-890) if it rejects a write
+// that arrives after its transaction has ended.
 package brokercheck
 
 import (
@@ -90,6 +94,7 @@ func (p *checker) warn(format string, args ...any) {
 	p.warnings = append(p.warnings, fmt.Sprintf(format, args...))
 }
 
+// fault records an error that waiting cannot fix.
 func (p *checker) fault(format string, args ...any) {
 	p.lasting++
 	p.passing(format, args...)
@@ -138,6 +143,7 @@ type topicWanted struct {
 	acls       []kafka.Right
 }
 
+// wanted lists the job's topics, each with its role for messages and the ACLs that the job needs.
 func (p *checker) wanted() []topicWanted {
 	var all []topicWanted
 	for _, t := range p.opts.Inputs {
@@ -173,6 +179,7 @@ func (p *checker) checkTopics(ctx context.Context) {
 		}
 		p.present = append(p.present, t)
 		p.checkLeaders(w, t)
+		// told is false if the brokers have not reported the ACLs of the topic, which is no error.
 		r, told := granted[w.name]
 		for _, acl := range w.acls {
 			if told && !r.Has(acl) {
@@ -214,7 +221,8 @@ const (
 
 // finding is one problem, with all brokers or topics that have it.
 type finding struct {
-	text  string
+	text string
+	// fault is true for an error, and false for a warning. where names the brokers or topics.
 	fault bool
 	where []string
 }
@@ -222,6 +230,8 @@ type finding struct {
 // findings lists the problems of all brokers or topics, in the order of discovery.
 type findings []*finding
 
+// add notes a problem of the broker or topic named by where. Problems with the same text become one
+// finding.
 func (f *findings) add(where string, fault bool, format string, args ...any) {
 	text := fmt.Sprintf(format, args...)
 	for _, known := range *f {
@@ -262,6 +272,8 @@ const transactionLog = "__transaction_state"
 func (p *checker) checkReplication(ctx context.Context) {
 	var topics []*kafka.Topic
 	for _, t := range p.present {
+		// Only the topics that the job writes count: the ledger, and the outputs, even if it also
+		// reads them.
 		if !slices.Contains(p.opts.Inputs, t.Name) || slices.Contains(p.opts.Outputs, t.Name) {
 			topics = append(topics, t)
 		}
@@ -278,6 +290,7 @@ func (p *checker) checkReplication(ctx context.Context) {
 	}
 	settings, err := p.cluster.TopicSettings(ctx, names, minISRSetting)
 	p.unreadSettings(minISRSetting+" was", err)
+	// A single broker on loopback cannot follow advice on replication.
 	if kafka.IsDevelopment(p.cluster.Brokers()) {
 		return
 	}

@@ -14,7 +14,9 @@ import (
 )
 
 // checkBrokers checks every broker, because any of them may become a coordinator or a leader. It
-// reports whether the job may use transactions on this cluster.
+// reports false if a broker is refused because it does not verify transactional writes. If no
+// broker responds, it records an error and reports true, because nothing is known against the
+// cluster.
 func (p *checker) checkBrokers(ctx context.Context) bool {
 	var (
 		found    findings
@@ -108,6 +110,8 @@ func (p *checker) checkVerification(broker string, v kafka.Verification, setting
 		cause, unverifiedRisk, fix, allowUnverifiedKey)
 }
 
+// checkBrokerSettings refuses a broker whose longest transaction timeout is below the job's, and
+// warns of unclean leader election.
 func (p *checker) checkBrokerSettings(broker string, s kafka.Settings, found *findings) {
 	longest, err := strconv.ParseInt(s[maxTimeoutSetting], 10, 64)
 	if want := p.opts.TransactionTimeout; err == nil && longest < want.Milliseconds() {

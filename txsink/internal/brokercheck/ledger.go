@@ -34,6 +34,9 @@ func (p *checker) createLedger(ctx context.Context) {
 // create creates the ledger with the brokers' default replication factor. If that is refused, it
 // uses one replica for each broker, up to goodReplicas.
 func (p *checker) create(ctx context.Context) error {
+	// Replicas -1 asks for the brokers' default. safe also sets min.insync.replicas, and is used
+	// only with at least goodReplicas replicas, so that the ledger stays writable if one broker
+	// fails.
 	t := kafka.NewTopic{Name: p.opts.Ledger, Partitions: 1, Replicas: -1, Settings: ledgertopic.Settings()}
 	safe := kafka.NewTopic{Name: t.Name, Partitions: 1, Replicas: -1, Settings: maps.Clone(t.Settings)}
 	safe.Settings[minISRSetting] = strconv.Itoa(goodMinISR)
