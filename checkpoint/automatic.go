@@ -86,6 +86,8 @@ func (c *Catalog) AutomaticNames(ctx context.Context) ([]string, error) {
 	return c.automaticAmong(files), nil
 }
 
+// automaticAmong returns the names of the automatic savepoints whose records are among the listed
+// files, newest first. The directory also holds the records of upgrades, which have other names.
 func (c *Catalog) automaticAmong(files []string) (names []string) {
 	folder := c.upgradesFolder()
 	for _, file := range files {
@@ -99,7 +101,8 @@ func (c *Catalog) automaticAmong(files []string) (names []string) {
 	return names
 }
 
-// unwrittenAmong returns the names of the automatic savepoints that still need their checkpoints.
+// unwrittenAmong returns the names of the automatic savepoints that have no savepoint.json among
+// the listed files. They have no files of their own yet, and so still need their checkpoints.
 func (c *Catalog) unwrittenAmong(files []string) []string {
 	return slices.DeleteFunc(c.automaticAmong(files), func(name string) bool {
 		return slices.Contains(files, path.Join(c.savepointsFolder(), name, savepointFile))

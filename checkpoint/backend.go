@@ -84,6 +84,8 @@ func (b plainBackend) removeAll(ctx context.Context, names []string) (int, error
 	return removeEach(ctx, names, removalsAtOnce, b.Remove)
 }
 
+// removeEach calls remove for each name, with at most atOnce calls in parallel. It returns the
+// number of successful calls and the first error, which cancels the context of the others.
 func removeEach(
 	ctx context.Context, names []string, atOnce int, remove func(context.Context, string) error,
 ) (int, error) {
@@ -108,6 +110,7 @@ func (d *Dir) removeAll(ctx context.Context, names []string) (int, error) {
 	return plainBackend{d}.removeAll(ctx, names)
 }
 
+// missing lists the directory once, and opens only the names that the listing lacks.
 func (b plainBackend) missing(ctx context.Context, folder string, names []string) (lost []string, _ error) {
 	listed, err := b.List(ctx, folder)
 	if err != nil {

@@ -38,7 +38,8 @@ func (b *Bound) check(f *faults) {
 	}
 }
 
-// Completion records that all results of a bounded run are committed and delivered.
+// Completion records that all results of a bounded run are committed, and delivered to the
+// destinations of its sinks.
 type Completion struct {
 	// Until is that of the Bound, and Revision that of the pipeline.
 	Until    string `json:"until"`

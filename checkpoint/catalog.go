@@ -139,6 +139,7 @@ func (c *Catalog) Read(ctx context.Context, location, committed string) (*Manife
 	if err != nil {
 		return nil, &CorruptError{File: location, Cause: err}
 	}
+	// An intact manifest that was copied or moved here must not pass for this checkpoint.
 	if m.Job != c.job || c.location(m.Checkpoint, m.Run) != location {
 		return nil, &CorruptError{
 			File: location, Cause: fmt.Errorf("it is checkpoint %d, run %s, of job %s", m.Checkpoint, m.Run, m.Job),
@@ -193,6 +194,7 @@ func (c *Catalog) refs(names []string) []Ref {
 		if parts == nil {
 			continue
 		}
+		// parts[1] is the checkpoint number, and parts[2] the run.
 		id, err := strconv.ParseInt(parts[1], 10, 64)
 		if ref := (Ref{record.CheckpointID(id), parts[2], name}); err == nil && c.location(ref.Checkpoint, ref.Run) == name {
 			refs = append(refs, ref)

@@ -16,6 +16,9 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
+// This file is the garbage collection of the store. Collect lists the job's files once, chooses the
+// manifests to keep, removes the others, and then removes the blobs that no kept manifest needs.
+
 // Retention describes the checkpoints that Collect must keep.
 type Retention struct {
 	// Keep is the number of most recent committed checkpoints to retain, at least 1.
@@ -24,7 +27,8 @@ type Retention struct {
 	Committed record.CheckpointID
 	// Run is the run of the caller, which may have uploaded files that no manifest refers to yet.
 	Run string
-	// Former is the location of an older manifest that stays too, or "".
+	// Former is the location of an older manifest that stays too, or "". A repair still needs that
+	// manifest; see Repair.KeptState.
 	Former string
 }
 
@@ -108,6 +112,9 @@ func (c *Catalog) CollectOrphans(ctx context.Context, run, last string, alone fu
 	k := &collection{catalog: c, attempt: attempt, needed: map[string]bool{}}
 	for ref, listed := range k.fileLists(ctx, c.refs(names)) {
 		files, err := listed.files, listed.err
+		// A damaged manifest cannot be restored, so it protects no files. But if it is the one in
+		// last, or if a manifest fails for another reason, the needed files are unknown and nothing
+		// is removed.
 		if corrupt := (*CorruptError)(nil); err != nil && (ref.Location == last || !errors.As(err, &corrupt)) {
 			return err
 		}
@@ -199,29 +206,39 @@ type collection struct {
 	written filesByManifest // the manifests that this catalog has written since
 	read    filesByManifest // the cache of the retained manifests, for the next collection
 	done    Collected
-	// current is true if the caller has the newest checkpoint, so that no other run can need a head start.
+	// current is true if no newer run than the caller's has stored a checkpoint. Only then may the
+	// files of a head start be removed, because a newer run might be using them.
 	current bool
 }
 
-// choose decides which manifests are retained. An unreadable one does not count toward Keep, so
-// that Keep usable checkpoints remain.
+// choose decides which manifests are retained, and fills k.remove, k.freed and k.needed. A damaged
+// manifest does not count toward Keep, so that Keep usable checkpoints remain.
 func (k *collection) choose(ctx context.Context, refs []Ref, r Retention) error {
 	if !slices.ContainsFunc(refs, func(ref Ref) bool { return ref.Checkpoint == r.Committed }) {
 		return fmt.Errorf("nothing is collected: the manifest of committed checkpoint %d is not listed", r.Committed)
 	}
+	// kept counts the retained checkpoints up to r.Committed, and last is the oldest of them so
+	// far.
 	kept, last := 0, record.CheckpointID(0)
 	for ref, listed := range k.fileLists(ctx, refs) { // newest first
 		newer := CompareRuns(ref.Run, r.Run) > 0
 		if newer {
 			k.done.Newer = ref.Run
 		}
+		// A manifest is removed once Keep checkpoints are retained, with these exceptions:
+		//   - It belongs to a newer run, or to a checkpoint that may still be committed.
+		//   - It has the number of the last retained checkpoint. Several runs can store one number,
+		//     and the collector does not know whose manifest was committed.
+		//   - A reader, an automatic savepoint or a repair needs it.
 		old := !newer && ref.Checkpoint <= r.Committed && kept >= r.Keep && ref.Checkpoint != last &&
 			!k.isHeld(ref) && ref.Location != r.Former
 		if old {
 			k.remove = append(k.remove, ref.Location)
 		}
 		files, err := listed.files, listed.err
-		// A newer version of Weir may have run the job for a while.
+		// The files of an unreadable manifest are unknown. That is tolerated for a damaged one. It
+		// is also tolerated for an old one of an unknown version, because a newer version of Weir
+		// may have run the job for a while.
 		if corrupt := (*CorruptError)(nil); errors.As(err, &corrupt) || old && errors.Is(err, ErrVersion) {
 			continue
 		}
@@ -271,6 +288,8 @@ func (k *collection) fileLists(ctx context.Context, refs []Ref) iter.Seq2[Ref, f
 	}
 }
 
+// readTogether returns the file list of each manifest in refs. It takes a list from the caches if
+// it can, and reads the other manifests in parallel.
 func (k *collection) readTogether(ctx context.Context, refs []Ref) []fileList {
 	lists := make([]fileList, len(refs))
 	var reading sync.WaitGroup
@@ -326,9 +345,11 @@ func (k *collection) removePins(ctx context.Context) (err error) {
 	return err
 }
 
-// removeBlobs deletes those of the named files that lie in the shared directory, are not needed,
-// and are free to go: they were freed in this collection, or are orphans. A file of a head start is
-// instead free only if its token is not pinned.
+// removeBlobs deletes those of the named files that lie in the shared directory and that no
+// retained manifest needs. Such a file may still belong to a checkpoint in progress, so it is
+// deleted only if a removed manifest referred to it, or if it is an orphan of an earlier attempt. A
+// file of a head start follows another rule: it is deleted if k.current is true and its pins have
+// ended.
 func (k *collection) removeBlobs(ctx context.Context, names []string) (err error) {
 	var unused []string
 	for _, name := range names {

@@ -56,7 +56,8 @@ func (s *Saved) CopyTo(ctx context.Context, other *Catalog, scratch string) (err
 	return err
 }
 
-// token returns the token under which the files of the savepoint were written.
+// token returns the token of the pin under which the files of the savepoint were written. It is the
+// first element of their names. A savepoint without files gets a placeholder.
 func (s *Saved) token() string {
 	files := s.files()
 	if len(files) == 0 {
@@ -66,7 +67,8 @@ func (s *Saved) token() string {
 	return token
 }
 
-// copyFiles copies the files to a directory in the store of pin, each through the path local.
+// copyFiles copies the files to a directory in the store of pin, and renews the pin meanwhile. Each
+// file is first downloaded to the scratch file whose path is in local.
 func (s *Saved) copyFiles(ctx context.Context, pin *Pin, folder, local string) error {
 	ctx, stop := pin.Keep(ctx)
 	defer stop()

@@ -146,7 +146,8 @@ func (d *Dir) publish(ctx context.Context, f *os.File, from string, blob record.
 	return d.name(ctx, from, blob)
 }
 
-// name links the file at from, which is durable, to its name, if that is free.
+// name gives the temporary file at the path from, whose content is durable, the name of blob, and
+// makes that name durable. If the name is taken, it succeeds only if the content is the same.
 func (d *Dir) name(ctx context.Context, from string, blob record.Blob) error {
 	to := d.path(blob.Name)
 	failpoint.Pass(failpoint.FileUnpublished)
@@ -329,7 +330,8 @@ func (d *Dir) prune(folder string) {
 	}
 }
 
-// Sweep implements Store.
+// Sweep implements Store. All writers share one temporary directory, so it sweeps the files of
+// every job.
 func (d *Dir) Sweep(_ context.Context, _ string, before time.Time) error {
 	entries, err := os.ReadDir(filepath.Join(d.root, temporary))
 	if err != nil {

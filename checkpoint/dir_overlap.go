@@ -51,6 +51,8 @@ func (d *Dir) publishManifest(ctx context.Context, f *os.File, from string, blob
 	}
 	failpoint.Pass(failpoint.FileUnpublished)
 	switch err := d.disk.link(from, to); {
+	// The name is taken, or a concurrent Remove has pruned the new directory. The method name
+	// handles both.
 	case errors.Is(err, fs.ErrExist), errors.Is(err, fs.ErrNotExist):
 		return d.name(ctx, from, blob)
 	case err != nil:

@@ -20,6 +20,7 @@ type disk interface {
 	syncFolder(path string) error
 }
 
+// system is the disk of the operating system.
 type system struct{}
 
 func (system) create(path string) (*os.File, error) {

@@ -75,4 +75,18 @@
 //	settled    A checkpoint is settled if its results reflect all input before its offsets, apart
 //	           from records that wait for the watermark.
 //	appendix   The part of a manifest that relates it to the output topics; see [Written].
+//	blob       A stored file, named together with its size and digest (record.Blob).
+//	handle     The entry of a manifest for the state of one operator in one subtask. It names blobs,
+//	           or has the state inline.
+//	document   One of the small JSON files above, with a version and a digest (document.go).
+//	collect    To remove old checkpoints, and the blobs that no remaining manifest needs (collect.go).
+//	sweep      To remove what a dead writer has left: temporary files, or a part of a savepoint.
+//	token      The last part of a pin's name. Files that are stored under it stay while the pin lives.
+//	query      The part of a pipeline that computes one output topic.
+//	head start The state that weir rebuild computes beside the running job (head_start.go).
+//	clock      The event times and the watermark that a position stores for its partition.
+//	cursor     The next offset that a sink copies from its topic to a destination, such as PostgreSQL.
+//	redrive    To write a dead letter to an input topic again, with weir dlq redrive.
+//
+// Calls of planted.Is and failpoint.Pass are hooks with which tests inject bugs and crashes.
 package checkpoint

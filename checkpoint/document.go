@@ -10,15 +10,20 @@ import (
 	"github.com/weirstream/weir/internal/formats/digest"
 )
 
-// documentVersion is the version of upgrade records, rollback requests and replay records.
+// This file stores the small JSON documents of a job, such as the request for a rollback. A
+// document is written in the oldest version that can hold its content, so that earlier releases can
+// read it whenever possible.
+
+// documentVersion is the first version of every kind of document. Only a repairRecord has later
+// ones.
 const documentVersion = 1
 
 // RepairRecordVersion adds horizons, kept outputs and rewrites to rebuild requests and outcomes.
 const RepairRecordVersion = 2
 
 // SelectiveRecordVersion adds the choice of queries and of stored tables to rebuild requests, their
-// outcomes and rollback requests. The next version must be 5, because jobs report 4 for another
-// ability.
+// outcomes and rollback requests. The next version must be 5: a job reports its abilities by these
+// numbers, and uses 4 for one that needs no new format.
 const SelectiveRecordVersion = 3
 
 // repairRecord is a document with several versions.
@@ -92,8 +97,8 @@ func decodeDocument(content []byte, d document) error {
 	return d.validate()
 }
 
-// ErrUnreadable means that an upgrade record, a rollback request or a replay record is damaged, or
-// has an unknown version.
+// ErrUnreadable means that a document, such as an upgrade record or a rollback request, is damaged
+// or has an unknown version.
 var ErrUnreadable = errors.New("cannot be read")
 
 func (c *Catalog) writeDocument(ctx context.Context, name string, d document) error {

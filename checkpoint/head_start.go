@@ -67,6 +67,8 @@ func (c *Catalog) ReleaseHeadStarts(ctx context.Context) (bool, error) {
 	return c.releaseHeadStarts(ctx, "")
 }
 
+// releaseHeadStarts removes the pins of head starts whose names end with suffix, and reports
+// whether there were any.
 func (c *Catalog) releaseHeadStarts(ctx context.Context, suffix string) (bool, error) {
 	names, err := c.store.List(ctx, c.headStartPins())
 	names = slices.DeleteFunc(names, func(name string) bool { return !strings.HasSuffix(name, suffix) })
@@ -77,8 +79,9 @@ func (c *Catalog) releaseHeadStarts(ctx context.Context, suffix string) (bool, e
 	return true, err
 }
 
-// Publish copies a checkpoint from the directory store at root, except for the files that an earlier call
-// has copied. It renames the files in m.
+// Publish copies the checkpoint m into the head start, from the local directory store at root in
+// which the replay has written it. It skips the files that an earlier call has copied, and stores
+// the manifest last. It changes the names of the files in m to their new ones.
 func (h HeadStart) Publish(ctx context.Context, m *Manifest, root string) error {
 	sources := map[string]string{}
 	m.eachBlob(func(b *record.Blob) {
@@ -108,6 +111,8 @@ func (h HeadStart) Publish(ctx context.Context, m *Manifest, root string) error 
 	return err
 }
 
+// eachBlob calls visit for each reference to a file in m, which visit may change. Unlike Blobs, it
+// visits a file as often as m refers to it.
 func (m *Manifest) eachBlob(visit func(*record.Blob)) {
 	for _, s := range m.States {
 		for i := range s.Blobs {

@@ -56,7 +56,8 @@ func (in FormerInput) IsIn(positions []record.Position) bool {
 }
 
 // IsLostAfter reports whether the query went on reading the topic after checkpoint n, which has the
-// given positions. A topic that a later edit has added and removed again does not count.
+// given positions. A replay from n would then lack those records. A topic that a later edit has
+// added and removed again does not count.
 func (in FormerInput) IsLostAfter(n record.CheckpointID, positions []record.Position) bool {
 	return in.Until > n && in.IsIn(positions)
 }
@@ -69,7 +70,8 @@ func (w *Written) Query(topic string) QueryHistory {
 	return w.History.Queries[topic]
 }
 
-// HasHistory is false for the checkpoints of plan versions 1 and 2. w may be nil.
+// HasHistory reports whether the checkpoint records a History. Those of earlier releases, with plan
+// versions 1 and 2, do not. w may be nil.
 func (w *Written) HasHistory() bool { return w != nil && w.History != nil }
 
 // ChangedAfter reports whether a query was edited or repaired at a later checkpoint than n. w may be nil.

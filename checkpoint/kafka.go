@@ -17,6 +17,8 @@ type (
 	KafkaError = kafkastore.Error
 )
 
+// openKafka opens the store in a topic for a job, and creates the topic if it is missing. In the
+// mode Deciding, each read proves that it is current.
 func openKafka(ctx context.Context, o KafkaOptions, logger *slog.Logger) (Store, error) {
 	s, err := kafkastore.New(o, kafkastore.Deciding)
 	if err != nil {

@@ -6,7 +6,9 @@ import (
 	"strings"
 )
 
-// LastReplay returns the latest of the records that RecordReplay has stored, or nil.
+// LastReplay returns how far the job had read at its latest rollback or rebuild, or nil if it has
+// had none. That is the Replay with the highest checkpoint number among those that RecordReplay has
+// stored.
 func (c *Catalog) LastReplay(ctx context.Context) (*Replay, error) {
 	folder := c.job + "/rollbacks"
 	names, err := c.store.List(ctx, folder)

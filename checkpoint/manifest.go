@@ -37,7 +37,8 @@ const ScopedManifestVersion = 9
 // SelectiveManifestVersion adds the kept outputs of a rollback, and the numbers of table rows.
 const SelectiveManifestVersion = 10
 
-// plainInFlight is the only format of in-flight files that ManifestVersion may name.
+// plainInFlight is the first format of in-flight files. Later formats store the stamps of records,
+// which give their place in event time, and need ClockedManifestVersion.
 const plainInFlight = 1
 
 // plainVersion is the oldest readable manifest version. Earlier ones had SHA-256 digests.
@@ -148,6 +149,7 @@ type Topic struct {
 	Partitions int            `json:"partitions"`
 }
 
+// envelope is a manifest on disk. Manifest stays raw, because Digest covers exactly those bytes.
 type envelope struct {
 	Version  int             `json:"version"`
 	Digest   string          `json:"blake3"`
@@ -158,6 +160,8 @@ type envelope struct {
 // fails with ErrTooLarge.
 func (m *Manifest) Encode() ([]byte, error) { return m.encode(maxManifest) }
 
+// encode does the work of Encode with a limit in bytes. It checks the size twice: that of the
+// inline state before it encodes anything, and that of the whole result.
 func (m *Manifest) encode(limit int64) ([]byte, error) {
 	if err := m.checkSize(m.inlineBytes(), limit); err != nil { // encoding it would take gigabytes
 		return nil, err
@@ -247,6 +251,8 @@ func (m *Manifest) Validate() error {
 	return errors.Join(f...)
 }
 
+// checkPositions requires each position to be complete, and each partition of a source to occur
+// once. The leader epoch -1 is valid, and means that it is unknown.
 func checkPositions(f *faults, positions []record.Position) {
 	type place struct {
 		source    string
@@ -264,6 +270,8 @@ func checkPositions(f *faults, positions []record.Position) {
 	}
 }
 
+// checkStates requires at most one complete handle for each operator in each subtask, with key
+// groups that the job has. Handles may share a file if they agree on its size and digest.
 func (m *Manifest) checkStates(f *faults) {
 	type owner struct {
 		subtask  int
@@ -299,6 +307,8 @@ func checkBlob(f *faults, b record.Blob, seen map[string]record.Blob) {
 	seen[b.Name] = b
 }
 
+// checkInFlight requires at most one file of in-flight records for each subtask. The file must not
+// be empty, and each of its channels must have records and name their receivers.
 func checkInFlight(f *faults, list []record.InFlight) {
 	seen := map[int]bool{}
 	for _, s := range list {

@@ -9,12 +9,14 @@ import (
 // changes. So an update stores the whole new list under a new name, and then removes the old one. A
 // crash in between leaves both, and a reader merges them.
 
-// notedList is the content of a note that is keyed by its own text. Its kind has several notes only
-// after a crash.
+// notedList is a list that is stored as one note (notes.go). The key of the note is its encoded
+// text, so each version of the list has its own file. A kind of notes has several lists only during
+// an update, or after a crash in one.
 type notedList[T comparable] []T
 
 func (notedList[T]) validate() error { return nil }
 
+// readList returns the elements of all lists in notes, each once.
 func readList[T comparable](ctx context.Context, notes Notes) ([]T, error) {
 	texts, err := notes.Texts(ctx)
 	return decodeLists[T](texts), err
@@ -31,7 +33,9 @@ func decodeLists[T comparable](texts []string) (all []T) {
 	return all
 }
 
-// updateList stores the new list before it removes the former one.
+// updateList replaces the lists in notes by one list, which update computes from their elements. It
+// stores the new list before it removes the former ones, and does nothing if that list is stored
+// already.
 func updateList[T comparable](ctx context.Context, notes Notes, update func([]T) []T) error {
 	texts, err := notes.Texts(ctx)
 	if err != nil {

@@ -39,8 +39,9 @@ type Pin struct {
 	// folder is the directory of the pin's files. token identifies the pin and the files that its
 	// owner writes.
 	folder, token string
-	file          string
-	until         time.Time
+	// file is the name of the pin's current file, and until is when that expires.
+	file  string
+	until time.Time
 }
 
 // Pin protects a checkpoint from collection until Release, or for some minutes after the last
@@ -100,6 +101,8 @@ func (p *Pin) extend(ctx context.Context, now time.Time) error {
 // Release removes the pin.
 func (p *Pin) Release(ctx context.Context) error { return p.store.Remove(ctx, p.file) }
 
+// pinForm matches the name of a pin's file. Its groups are the expiry in Unix seconds and the
+// token.
 var pinForm = regexp.MustCompile(`^([0-9]{1,12})-([a-z0-9]+)$`)
 
 // pins are those of a job.

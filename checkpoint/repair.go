@@ -11,6 +11,10 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
+// This file has the progress of a repair, which each manifest stores while the repair lasts. A
+// repair replays the input up to the cut, and then corrects the upsert topics. doc.go explains the
+// terms.
+
 // Phase is a part of a repair. An attempt runs one phase.
 type Phase string
 
@@ -34,7 +38,9 @@ type Repair struct {
 	Done bool `json:"done,omitempty"`
 	// Rebuilding is nil in a rollback and while the job pauses.
 	Rebuilding *Rebuilding `json:"rebuilding,omitempty"`
-	// Kept are the topics whose queries continue from KeptState. KeptSteps have their state.
+	// Kept are the output topics that the repair leaves alone. Their queries continue from the
+	// manifest that KeptState returns. KeptSteps names the steps that hold the state of those
+	// queries.
 	Kept      []string `json:"kept,omitempty"`
 	KeptSteps []string `json:"kept_steps,omitempty"`
 	// KeptFrom is the last manifest before a rollback with kept topics. It needs
@@ -68,7 +74,8 @@ type Repair struct {
 	Horizons map[string]Horizon `json:"horizons,omitempty"`
 }
 
-// RecordVersion returns the oldest version of the format that can hold r.
+// RecordVersion returns the oldest version of the format that can hold r. Each case lists the
+// fields that a version has added.
 func (r *Repair) RecordVersion() int {
 	switch {
 	case r.KeptFrom.Name != "" || len(r.JobRows) > 0 || r.Doubts.Table != "":
@@ -79,6 +86,8 @@ func (r *Repair) RecordVersion() int {
 	return documentVersion
 }
 
+// needsVersion2 reports whether r uses a field that RepairRecordVersion has added: kept queries,
+// doubts, horizons or a rewrite.
 func (r *Repair) needsVersion2() bool {
 	keeps := len(r.Kept)+len(r.KeptSteps) > 0
 	rewrites := func(c Correction) bool { return c.Rewrite || len(c.RewriteTo) > 0 }

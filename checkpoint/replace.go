@@ -11,6 +11,9 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
+// A store can lose a file that checkpoints still refer to. This file finds such files, and stores
+// them again from a copy that the caller has.
+
 // Missing returns those files of Upload or Put that the store no longer has. It checks no content.
 func (c *Catalog) Missing(ctx context.Context, blobs []record.Blob) ([]record.Blob, error) {
 	if len(blobs) == 0 {

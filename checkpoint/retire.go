@@ -7,6 +7,9 @@ import (
 	"time"
 )
 
+// This file lists and deletes the files of a job that is retired, which means removed permanently.
+// It tells the files that Weir has written from any others in the job's directory.
+
 // Files are the names below the directory of a job.
 type Files struct {
 	// Saved belong to savepoints, and Own are all others that a Catalog has written.
@@ -15,6 +18,8 @@ type Files struct {
 	Foreign []string
 }
 
+// ownFile matches the names that a Catalog writes below the job's directory, apart from savepoints
+// and the shared directory.
 var ownFile = regexp.MustCompile(`^(chk-[0-9]{10,}-[^/]+/[^/]+|notes/[^/]+/[0-9a-f]{64}|foreign-groups/[0-9a-f]{64}|` +
 	`(rollbacks|upgrades|bounded)/[^/]+\.json|(pins|revisions)/.+|views/[0-9]{13}-[^/]+)$`)
 
@@ -29,6 +34,7 @@ func (c *Catalog) Files(ctx context.Context) (f Files, _ error) {
 		switch {
 		case strings.HasPrefix(name, c.savepointsFolder()+"/"):
 			f.Saved = append(f.Saved, name)
+		// In the shared directory, Weir writes only below the name of a run or of a head start.
 		case isShared && (isRun || isHeadStart), ownFile.MatchString(strings.TrimPrefix(name, c.job+"/")):
 			f.Own = append(f.Own, name)
 		default:

@@ -24,6 +24,7 @@ func (c *Catalog) revisionMarkers(ctx context.Context) ([]string, error) {
 	return slices.DeleteFunc(names, func(name string) bool { return !revisionMarker.MatchString(name) }), nil
 }
 
+// newestRevision returns the revision in the name of the last of the sorted markers, or "".
 func newestRevision(markers []string) string {
 	if len(markers) == 0 {
 		return ""

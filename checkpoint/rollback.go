@@ -35,7 +35,9 @@ type Rollback struct {
 // KeptQueries are the queries that a rollback leaves alone.
 type KeptQueries struct {
 	Topics []string `json:"topics"`
-	// Required is true if their replay would need a consent that the user has not given.
+	// Required is true if replaying these queries has a risk to which the user has not consented.
+	// If they cannot be kept, the rollback is then refused. Otherwise it replays them too, with a
+	// warning.
 	Required bool `json:"required,omitempty"`
 }
 

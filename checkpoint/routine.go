@@ -12,9 +12,10 @@ const UpgradePrefix = "upgrade-"
 // converts its plan. A user's savepoint may have the same prefix.
 var upgradeName = regexp.MustCompile(`^` + UpgradePrefix + `(\d{8}-\d{6}-[a-z2-7]{4}|checkpoint-\d+-[0-9a-f]{8})$`)
 
-// IsRoutine reports whether Weir took a savepoint by itself and expects it to outlive its input. The
-// newest scheduled savepoint is not routine, because it is the job's backup. all has the names of
-// the job's savepoints.
+// IsRoutine reports whether a savepoint is one that Weir took by itself, on a schedule or before a
+// change. It is normal that Kafka eventually deletes the input from which such a savepoint would
+// resume. The newest scheduled savepoint is not routine, because it is the job's backup. The
+// parameter all has the names of the job's savepoints.
 func IsRoutine(name string, all []string) bool {
 	if IsScheduled(name) {
 		return slices.ContainsFunc(all, func(other string) bool { return IsScheduled(other) && other > name })

@@ -31,6 +31,8 @@ func RunInstance(run string) string {
 	return parts[2][:InstanceIDLength]
 }
 
+// runForm matches the name of a run. Its first group is the attempt. The second is the ID of the
+// instance followed by random characters.
 var runForm = regexp.MustCompile(`^([0-9]{6,18})\.([a-z0-9]+)$`)
 
 // CompareRuns orders runs by attempt and then by name, so that two competing instances agree on

@@ -12,6 +12,9 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
+// This file has the format of a savepoint. savepoints.go writes, reads and deletes savepoints in a
+// store.
+
 // SavepointVersion is the version of a savepoint without clocks. All released versions are read.
 const SavepointVersion = 2
 

@@ -19,6 +19,14 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
+// This file writes, reads and deletes savepoints, whose format is in savepoint.go. A savepoint is
+// stored as
+//
+//	<job>/savepoints/<name>/savepoint.json
+//	<job>/savepoints/<name>/<token of the writer's pin>/<file>
+//
+// The second store is the one that savepoints.store names for scheduled savepoints (scheduled.go).
+
 const (
 	savepointFolder = "savepoints"
 	savepointFile   = "savepoint.json"
@@ -149,6 +157,8 @@ func (c *Catalog) savepointsFolder() string { return c.job + "/" + savepointFold
 // Savepoint reads a savepoint of the job by its name; errors are those of ReadSavepoint.
 func (c *Catalog) Savepoint(ctx context.Context, name string) (*Saved, error) {
 	saved, err := c.ownSavepoint(ctx, name)
+	// A scheduled savepoint may be in the second store. It is a backup, so it must also be found if
+	// the Kafka topic of the first store is gone.
 	if (errors.Is(err, ErrNotFound) || lacksTopic(err)) && c.second != nil && IsScheduled(name) {
 		return c.secondCatalog().ownSavepoint(ctx, name)
 	}
@@ -185,6 +195,8 @@ func (c *Catalog) Savepoints(ctx context.Context) ([]string, error) {
 	return slices.Compact(names), nil
 }
 
+// savepointsAmong returns the names of the savepoints whose savepoint.json is among the listed
+// files.
 func (c *Catalog) savepointsAmong(files []string) (names []string) {
 	for _, file := range files {
 		folder, name := path.Split(file)
@@ -201,7 +213,8 @@ type SavepointWriter struct {
 	catalog *Catalog
 	pin     *Pin
 	name    string
-	files   []string
+	// files are the stored names that Abandon removes.
+	files []string
 	// tried is true once Publish has attempted its write, which may have succeeded despite an
 	// error.
 	tried bool

@@ -22,7 +22,8 @@ type Seek struct {
 	// Skipped and Repeated count the offsets by which partitions have moved forward and back.
 	Skipped  int64 `json:"skipped,omitempty"`
 	Repeated int64 `json:"repeated,omitempty"`
-	// Replaced counts the partitions that had no offset in their present topic.
+	// Replaced counts the partitions for which the job had no offset in the topic that the source
+	// reads after the request, as when that topic was recreated.
 	Replaced int `json:"replaced,omitempty"`
 }
 

@@ -31,8 +31,10 @@ func (m *Manifest) LastSettled() Settled {
 	return m.Written.Settled
 }
 
-// SettledTopics are upsert topics that reflect more input than the last settled checkpoint has read.
-// The job's unfinished work cannot reach them, or comes from later input.
+// SettledTopics names upsert topics that are further along than the job as a whole, with the
+// checkpoint that counts as settled for them. For example, records may wait in one query while
+// another query has written all its results. The unfinished work cannot reach these topics, or
+// comes from later input.
 type SettledTopics struct {
 	Topics []string `json:"topics"`
 	Settled

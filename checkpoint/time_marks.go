@@ -35,8 +35,8 @@ func (c *Catalog) UpdateTimeMarks(ctx context.Context, update func([]TimeMark) [
 	return updateList(ctx, c.Notes(timeMarkNotes), update)
 }
 
-// UnsortedRange describes records of a partition that were far behind its greatest event time.
-// Offset follows the last such record, and Next is not used.
+// UnsortedRange describes records of a partition that were far behind its greatest event time. In
+// the embedded TimeMark, Offset follows the last such record, and Next is not used.
 type UnsortedRange struct {
 	TimeMark
 	// First is the offset of the first such record, and Records is their number.

@@ -17,9 +17,13 @@ const viewFileLifetime = 7 * 24 * time.Hour
 // any time. It is stored as <job>/views/<Created in Unix milliseconds>-<Label>.
 type ViewFile struct {
 	Created time.Time
-	Label   string
+	// Label is chosen by the caller, and describes the snapshot. This package does not interpret
+	// it.
+	Label string
 }
 
+// viewFileName matches the name of a ViewFile. Its groups are Created in Unix milliseconds and
+// Label.
 var viewFileName = regexp.MustCompile(`^([0-9]{13})-([^/]+)$`)
 
 func (c *Catalog) viewsFolder() string { return c.job + "/views" }

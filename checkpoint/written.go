@@ -19,7 +19,8 @@ type Written struct {
 	Revision string `json:"revision"`
 	// Producers are the latest producer IDs of the job's transactions, oldest first.
 	Producers []int64 `json:"producers,omitempty"`
-	// SharedTables are the tables for which a join has a watermark that no checkpoint stores.
+	// SharedTables are the tables that a temporal join shares with another stream. The join has its
+	// own watermark for such a table, which no checkpoint stores. That is a risk for a replay.
 	SharedTables []string `json:"shared_tables,omitempty"`
 	// LostTopics names the sources that have read a topic which no longer exists.
 	LostTopics []string `json:"lost_topics,omitempty"`
@@ -100,6 +101,8 @@ type appendix struct {
 	Ahead map[int]int64 `json:"ahead,omitempty"`
 }
 
+// isAhead reports whether p has Clock.Ahead: the event time of last records that lie ahead of the
+// others in their partition, and have yet to raise the watermark.
 func isAhead(p record.Position) bool { return p.Clock.Ahead != 0 }
 
 // cutAhead returns a copy of positions without the field Clock.Ahead, which earlier releases do not
@@ -114,7 +117,9 @@ func cutAhead(positions []record.Position) ([]record.Position, map[int]int64) {
 	return plain, ahead
 }
 
-// packed returns m in the form that is stored.
+// packed returns m in the form that is stored. Written and Clock.Ahead move into further state
+// handles, in this order: the flag of inherited.go, the supplements of supplements.go, and the
+// appendix. m itself is unchanged.
 func (m *Manifest) packed() *Manifest {
 	positions, ahead := cutAhead(m.Positions)
 	if m.Written == nil && len(ahead) == 0 {
