@@ -24,28 +24,35 @@ import (
 type Cell struct {
 	accumulate.Field
 	// Variable is empty if the cell covers all records of the match.
-	Variable   string `json:"variable,omitempty"`
-	Positional bool   `json:"positional,omitempty"`
-	Offset     int    `json:"offset,omitempty"`
+	Variable string `json:"variable,omitempty"`
+	// Positional is true for first and last, which select one record. Offset is the distance of
+	// that record from the first or the last one: last(price, 1) reads the last record but one.
+	Positional bool `json:"positional,omitempty"`
+	Offset     int  `json:"offset,omitempty"`
 	// Tested is true if a condition reads the cell.
 	Tested bool `json:"tested,omitempty"`
 }
 
-// unknown is the content of a cell that an edit has added after its run had started.
+// unknown is the content of a cell that an edit has added after its run had started. A field of
+// select that reads such a cell is null, and a condition that reads it is false.
 const unknown = "\xff"
 
-// describe returns the call with the given text as its argument.
+// describe returns the text of the call that fills the cell, with the given argument. For the
+// variable failed and the argument ip, that may be last(failed.ip).
 func (c Cell) describe(argument string) string {
 	c.Argument = strings.Trim(c.Variable+"."+argument, ".")
 	if c.Offset > 0 {
 		c.Parameter = fmt.Sprint(c.Offset)
 	}
+	// The aggregates first and last are spelled first_value and last_value in this verb.
 	if name := c.Function + "_value"; !c.Positional && skipsNulls[name] != "" {
 		c.Function = name
 	}
 	return c.Field.String()
 }
 
+// same reports whether two cells store the same value, so that one can continue the other after an
+// edit.
 func (c Cell) same(other Cell) bool {
 	return c.Type == other.Type && c.describe("") == other.describe("") && c.SameCall(other.Field)
 }
@@ -82,7 +89,8 @@ func (c *cellCodec) fromOffset(list []byte) (rest []byte, reached bool) {
 // isFirst reports whether the cell is a position that counts from the first record.
 func (c *cellCodec) isFirst() bool { return c.aggregate == nil && !c.last }
 
-// final reports whether no further record changes the cell.
+// final reports whether no further record changes the cell. That is so for an unknown cell, and for
+// a cell of the function first once it has the record at its offset.
 func (c *cellCodec) final(cell []byte) bool {
 	if !c.isFirst() {
 		return string(cell) == unknown
@@ -111,7 +119,8 @@ func (c *cellCodec) appendAggregate(dst, cell []byte, value []row.Value) ([]byte
 	return append(dst[:start], added...), err
 }
 
-// merged returns a new cell with the records of earlier, and then those of later. isFirst must be false.
+// merged returns a new cell with the records of the cell earlier, followed by those of the cell
+// later. It must not be called for a cell of the function first.
 func (c *cellCodec) merged(earlier, later []byte) ([]byte, error) {
 	switch {
 	case len(earlier) == 0, len(later) == 0:
@@ -121,6 +130,7 @@ func (c *cellCodec) merged(earlier, later []byte) ([]byte, error) {
 		return slices.Clone(both), err
 	}
 
+	// A cell of the function last has the newest record first, and keeps offset+1 elements.
 	list := slices.Concat(later, earlier)
 	rest, _ := c.fromOffset(list)
 	if len(rest) > 0 {

@@ -13,7 +13,8 @@ import (
 // and if they have each value that a condition reads. This file decides that, and rearranges their
 // stored values, the cells.
 
-// Compare implements verb.Comparer.
+// Compare implements verb.Comparer. Unless it refuses the edit, it notes how the stored partial
+// matches are affected. If cells were added, removed or reordered, it also returns a migration.
 func (s *State) Compare(stored verb.State) (c verb.Comparison) {
 	was := stored.(*State)
 	c.Refusal = s.refusal(was)
@@ -89,6 +90,7 @@ func (s *State) moveCells(sources []int) verb.Migration {
 	}}
 }
 
+// moveCells puts the cells of r into their new order. A cell that was not stored becomes unknown.
 func (r *run) moveCells(sources []int) {
 	cells := make([][]byte, len(sources))
 	for i, source := range sources {

@@ -15,11 +15,12 @@ import (
 
 var errCorrupt = step.Fatal(errors.New("a partial match in the state is corrupt"))
 
-// complete stands in place of a step in a run that is a match, and that waits only for earlier
-// attempts.
+// complete is the value of run.step in a run that is a match. Such a run takes no more records. It
+// stays only until the earlier attempts are decided, because their matches could discard it.
 const complete = -1
 
-// parkedMark is the varint -1, with which no run begins.
+// parkedMark is the byte that announces entry.parked in a stored entry. It is the varint -1. No run
+// begins with it, because a run begins with the positive number of a record.
 const parkedMark = 1
 
 // run is one way in which records fit the beginning of the pattern.
@@ -98,7 +99,8 @@ func (e *entry) appendTo(dst []byte) []byte {
 	return dst
 }
 
-// decode sets e to views into stored, which is empty for a key without runs.
+// decode sets e to views into stored, which is empty for a key without runs. steps is the number of
+// steps in the pattern, and cells is the number of cells in each run.
 func (e *entry) decode(stored []byte, steps, cells int) error {
 	*e = (entry{timer: record.EndOfTime, runs: e.runs[:0], lists: e.lists[:0]})
 	if len(stored) == 0 {
@@ -119,6 +121,8 @@ func (e *entry) decode(stored []byte, steps, cells int) error {
 	return nil
 }
 
+// cutParked decodes e.parked from the start of src. ok is false if the bytes are corrupt, which
+// includes a description without any parked run, and one that no proxy follows.
 func (e *entry) cutParked(src []byte, steps, cells int) (rest []byte, ok bool) {
 	p := &e.parked
 	rest, ok = cutVarints(src, &p.head, &p.tail, &p.bytes)
@@ -131,6 +135,8 @@ func (e *entry) cutParked(src []byte, steps, cells int) (rest []byte, ok bool) {
 	return rest, ok && p.count() > 0 && len(rest) > 0
 }
 
+// cutRun decodes r from the start of src. ok is false if the bytes are cut short, or if they name a
+// step that the pattern does not have.
 func (e *entry) cutRun(r *run, src []byte, steps, cells int) (rest []byte, ok bool) {
 	var index, count int64
 	rest, ok = cutVarints(src, &r.first, &r.start, &r.resume, &index, &count)

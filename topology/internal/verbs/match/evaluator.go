@@ -32,23 +32,28 @@ type evaluator struct {
 	operands, columns []row.Value
 }
 
+// boundFormula is a formula that is ready to run in one subtask.
 type boundFormula struct {
 	*formula
 	runnable *expression.Program
 	frame    *expression.Frame
-	input    record.Record
-	// fits is the result of a condition without a scope for the record of turn.
+	// input holds the row of the operands, which frame reads if the formula has a scope.
+	input record.Record
+	// fits caches the result of a condition that reads only the current record, and so is the same
+	// for all runs. It is valid while turn equals evaluator.turn.
 	fits bool
 	turn int64
 }
 
+// boundReference is a reference that is ready to run in one subtask.
 type boundReference struct {
 	*reference
 	codec *cellCodec
 	// A positional reference has program, and an aggregate has arguments.
 	program   *expression.Program
 	arguments *accumulate.Arguments
-	// element or values is their result for the record of turn.
+	// element caches the result of program, as a row of one column, and values caches the result of
+	// arguments. The cache is valid while turn equals evaluator.turn.
 	element []byte
 	values  []row.Value
 	turn    int64
@@ -76,6 +81,8 @@ func newEvaluator(p *plan, ctx *verb.Context) (*evaluator, error) {
 	return e, nil
 }
 
+// bindFormulas prepares formulas for a subtask. A formula without a scope runs on the current
+// record, in the frame of the operator. Any other gets its own frame for the row of its operands.
 func bindFormulas(formulas []*formula, ctx *verb.Context) (bound []boundFormula) {
 	for _, f := range formulas {
 		if f.scope == nil {
@@ -112,7 +119,9 @@ func (e *evaluator) read(r *boundReference) (err error) {
 	return err
 }
 
-// extend returns a cell as it is once variable has taken the current record.
+// extend returns a cell as it is once variable has taken the current record. The cell stays the
+// same if variable is empty, as it is for a result, if r reads the records of another variable, or
+// if the cell can no longer change.
 func (e *evaluator) extend(r *boundReference, cell []byte, variable string) (_ []byte, err error) {
 	if variable == "" || !r.covers(variable) || r.codec.final(cell) {
 		return cell, nil

@@ -26,12 +26,14 @@ const maxOperands = 1000
 type formula struct {
 	name    string
 	program *expression.Program
-	// scope is nil for a condition that reads only the current record, and runs on that record.
+	// scope compiles and runs program on the row of the operands, which shape describes. scope is
+	// nil for a condition that reads only the current record, and runs on that record.
 	scope    *expression.Scope
 	shape    format.Shape
 	operands []operand
 }
 
+// operand is a reference as one formula uses it.
 type operand struct {
 	*reference
 	// current is true if the value is that of the record under test, which needs no cell.
@@ -41,7 +43,8 @@ type operand struct {
 // formulaCompiler compiles formulas, and adds what they read to a plan.
 type formulaCompiler struct {
 	*verb.Compiler
-	plan   *plan
+	plan *plan
+	// values has the references that the option match.values names.
 	values map[string]*reference
 }
 
@@ -65,7 +68,8 @@ func newFormulaCompiler(compiler *verb.Compiler, p *plan, values verb.Arg) *form
 // part is a piece of a formula that reads records. A part that is no call has no Name.
 type part struct {
 	expression.CallSite
-	// bare is true for a field without a variable.
+	// bare is true for a plain field such as amount, which has no variable before it and is not a
+	// name from match.values.
 	bare bool
 }
 
@@ -79,10 +83,13 @@ func (c *formulaCompiler) parts(text string) (parts []part) {
 		for len(calls) > 0 && calls[0].End <= site.Start {
 			calls = calls[1:]
 		}
+		// A name inside a call is compiled with that call.
 		if len(calls) > 0 && calls[0].Start < site.Start {
 			continue
 		}
-		// The formula reads the members of other fields itself, so that a check for null can guard them.
+		// The part includes the members after the name, as in failed.ip, if the name is a variable,
+		// a column that is known to hold an object, or an attribute of the record. The formula
+		// reads the members of other fields itself, so that a check for null can guard them.
 		end, qualified := site.Start+len(site.Name), c.variableOf(site) != ""
 		if _, known := c.In.Objects[site.Name]; qualified || known || expression.Attribute(site.Name) {
 			end = site.PathEnd
@@ -121,6 +128,8 @@ func (c *formulaCompiler) compile(a verb.Arg, variable string) *formula {
 	f.scope = expression.NewScope(f.shape)
 	f.program, err = f.scope.CompileRewritten(text, a.Text)
 	switch {
+	// Names inside sql("...") are not rewritten. This case catches one that match.values does not
+	// define, and an attribute of the record, which the row of the operands does not have.
 	case isSQL &&
 		(len(names) > len(f.operands) || err == nil && slices.ContainsFunc(f.program.Names(), expression.Attribute)):
 		c.Errorf(a, `here sql("...") reads only the names in values; add one such as price: last(price)`)
@@ -151,6 +160,8 @@ func (c *formulaCompiler) rewrite(f *formula, a verb.Arg, parts []part, variable
 				return "", false
 			}
 			name := notInNames.ReplaceAllString(written, "_")
+			// The generated name must not collide with an attribute of the record, with another
+			// operand, or with other text of the formula.
 			for expression.Attribute(name) || f.shape.Fields.Index(name) >= 0 ||
 				name != written && strings.Contains(a.Text, name) {
 				name += "_"
@@ -176,7 +187,9 @@ func (c *formulaCompiler) resolve(a verb.Arg, p part) *reference {
 	return c.position(a.Slice(p.Start, p.End), accumulate.Last, 0)
 }
 
-// operand gives r a cell, unless the condition of variable finds the value in the current record.
+// operand returns r as an operand of the condition of variable, or of a field of select if variable
+// is empty. It gives r a cell, with one exception: in the condition of up, last(up.price) and
+// last(price) are the price of the record under test, so nothing needs to be stored.
 func (c *formulaCompiler) operand(r *reference, variable string) operand {
 	if variable != "" && r.covers(variable) && r.Positional && r.column.Function == accumulate.Last && r.Offset == 0 {
 		return operand{reference: r, current: true}
@@ -194,7 +207,8 @@ func (f *formula) add(name string, o operand) {
 	f.shape.Types.Value = scalar.With(f.shape.Types.Value, o.column.StaticType(), name)
 }
 
-// origin describes a field of select. Checkpoints store the wording.
+// origin describes how a field of select is computed from the input, so that an edit can be
+// compared with it. Checkpoints store the wording.
 func (c *formulaCompiler) origin(f *formula) *verb.Origin {
 	origin := &verb.Origin{Type: f.program.StaticType(), Means: "match " + strings.TrimSpace(f.program.Source())}
 	origin.Recipe = &recipe.Recipe{Formula: f.program, Operands: map[string]*recipe.Recipe{}}

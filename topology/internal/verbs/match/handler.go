@@ -56,7 +56,10 @@ func (p *plan) operator(ctx *verb.Context) (verb.Operator, error) {
 // Ahead implements step.Ahead.
 func (h *handler) Ahead(records []record.Record) int { return h.table.Warm(records, h.ctx.Group) }
 
-// Record implements keyed.Handler.
+// Record implements keyed.Handler. It ignores a tombstone, and applies on_late to a record that is
+// due after its event time, unless the operator has order: arrival. It ends the attempts that are
+// out of time both before and after it offers r to the runs. An attempt whose deadline is c.Time
+// stays, because further records of that time may follow.
 func (h *handler) Record(c *keyed.Call, r *record.Record) error {
 	if r.Value == nil {
 		return nil
@@ -67,7 +70,9 @@ func (h *handler) Record(c *keyed.Call, r *record.Record) error {
 	if err := h.load(c); err != nil {
 		return err
 	}
-	if err := h.release(c, c.Time-1); err != nil { // timers are too late if within has been shortened
+	// Timers normally end these attempts. But after an edit has shortened within, the stored timers
+	// are set for the old, later deadlines.
+	if err := h.release(c, c.Time-1); err != nil {
 		return err
 	}
 
@@ -118,6 +123,8 @@ func (h *handler) load(c *keyed.Call) (err error) {
 }
 
 // store writes the entry, and makes sure that a timer fires by the deadline of its first attempt.
+// It deletes the entry of a key without runs. tookRecord is true if a run has taken a record in
+// this call; only then may the key start to park runs.
 func (h *handler) store(c *keyed.Call, tookRecord bool) error {
 	e := &h.entry
 	if err := h.parking.save(e, tookRecord); err != nil {
@@ -149,7 +156,7 @@ func (h *handler) store(c *keyed.Call, tookRecord bool) error {
 // deadline returns the last event time at which r can take a record.
 func (h *handler) deadline(r run) int64 { return min(r.start+h.within-1, record.MaxTime) }
 
-// expireParked removes the parked runs whose deadline is at or before the given time. Such a run
+// expireParked removes the parked runs whose deadline is at or before past. Such a run
 // may have a result, as a match or a timeout. Its cells must then be up to date, so expireParked
 // unparks all runs instead, and leaves the rest to release.
 func (h *handler) expireParked(past int64) error {
@@ -176,6 +183,8 @@ func (h *handler) release(c *keyed.Call, past int64) error {
 	}
 
 	runs := h.entry.runs
+	// A complete attempt behind an undecided one must wait, since a match of the earlier one could
+	// discard it.
 	for len(runs) > 0 && (runs[0].step == complete || h.deadline(runs[0]) <= past) {
 		var attempt []run
 		var err error

@@ -4,6 +4,12 @@
 // each way in which its records fit so far. A run stores no records: it has a cell for each value
 // that a later condition or the result reads. The first run to complete decides its attempt.
 // Attempts leave in the order of their starts, because a match discards those that it overlaps.
+//
+// An attempt here is unrelated to an attempt of the job. A step is one variable of the pattern with
+// its quantifier (steps.go). A formula is a condition or a field of select (formula.go), and a
+// reference is a call in it that reads the matched records, such as sum(amount) (reference.go). The
+// records that the runs of a key take are numbered from 1. Many runs that behave alike may be
+// parked in a second table, and one run, their proxy, then advances for them all (parking.go).
 package match
 
 import (
@@ -23,13 +29,14 @@ import (
 )
 
 const (
-	// maxKeyBytes limits the cells in the runs of one key.
+	// maxKeyBytes limits the total size of the cells in the runs of one key.
 	maxKeyBytes = 4 << 20
-	// forever is longer than the distance of any two times.
+	// forever, in milliseconds, is longer than the distance of any two times.
 	forever = 1 << 60
 )
 
-// judgedKeys may change as far as State.Compare allows. A change of any other key is refused.
+// judgedKeys are the options of match for which State.Compare judges whether stored state survives
+// an edit. A change of any other option is refused.
 var judgedKeys = []string{"pattern", "define", "within", "select", "contiguity", "skip", "timeout", "limit", "values"}
 
 // Verb returns the definition.
@@ -89,9 +96,14 @@ type plan struct {
 	// references are all that the formulas read. cells are those that runs store.
 	references, cells []*reference
 	skip              skip
-	thenBy            top.SortKey
-	within            int64
-	limit             int
+	// thenBy orders the records of one millisecond, and may be nil.
+	thenBy top.SortKey
+	// within is the time in which a match must end, in milliseconds.
+	within int64
+	// limit is the most runs that one key may have.
+	limit int
+	// relaxed is true if a run ignores a record that does not fit. timeouts is true if the attempts
+	// that run out of time go to a branch.
 	relaxed, timeouts bool
 	// arrival is true for order: arrival.
 	arrival bool
@@ -123,6 +135,7 @@ func compile(c *verb.Compiler) verb.Compiled {
 	return compiled
 }
 
+// compileOptions reads within, contiguity, timeout, limit, then_by, skip and order.
 func (p *plan) compileOptions(c *verb.Compiler, section verb.Arg) {
 	p.within, p.limit = forever, rowpattern.MaxPartial
 	p.relaxed, p.timeouts = section.Get("contiguity").Text == "relaxed", section.Get("timeout").Given()
@@ -143,6 +156,8 @@ func (p *plan) compileOptions(c *verb.Compiler, section verb.Arg) {
 	}
 }
 
+// compileSkip reads the option skip. to_first and to_last need a variable of the pattern, and the
+// other strategies must not have one.
 func (p *plan) compileSkip(c *verb.Compiler, a verb.Arg) {
 	strategy, variable, _ := strings.Cut(strings.TrimSpace(cmp.Or(a.Text, pastLast)), " ")
 	p.skip = skip{strategy, strings.TrimSpace(variable)}
@@ -160,6 +175,8 @@ func (p *plan) checkVariable(c *verb.Compiler, at verb.Arg, name string) {
 	}
 }
 
+// compileConditions compiles the option define, which must have a condition for each variable of
+// the pattern, and for no other name.
 func (p *plan) compileConditions(c *formulaCompiler, define verb.Arg) {
 	for _, a := range define.Items {
 		p.checkVariable(c.Compiler, a, a.Name)
@@ -178,6 +195,7 @@ func (p *plan) compileConditions(c *formulaCompiler, define verb.Arg) {
 	}
 }
 
+// compileFields compiles the option select, and describes the rows that it gives.
 func (p *plan) compileFields(c *formulaCompiler, fields verb.Arg) *verb.Output {
 	if len(fields.Items) == 0 {
 		c.Errorf(fields, "is empty, expected fields such as records: count()")

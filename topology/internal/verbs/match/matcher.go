@@ -36,8 +36,9 @@ type matcher struct {
 	identity   []byte
 }
 
-// advance gives r to the runs of e and to a new attempt that starts now. It returns the number of
-// attempts that it has discarded at the limits. Older attempts take precedence.
+// advance gives r to the runs of e and to a new attempt that starts with r. now is the event time
+// at which r counts. advance returns the number of attempts that it has discarded because the key
+// has too many runs or bytes. Older attempts take precedence.
 func (m *matcher) advance(e *entry, r *record.Record, now int64) (discarded int64, err error) {
 	m.eval.load(r)
 	m.number, m.taken, m.next, m.bytes = e.taken+1, false, m.next[:0], 0
@@ -65,8 +66,10 @@ func (m *matcher) advance(e *entry, r *record.Record, now int64) (discarded int6
 	return discarded, nil
 }
 
-// advanceParked advances the parked runs through their proxy, and returns the runs that have yet to
-// advance. It unparks the runs if the proxy completes, splits or reaches a limit.
+// advanceParked advances the parked runs through their proxy, which is e.runs[0], and returns the
+// runs that have yet to advance. If the proxy ends, so do the parked runs. If the proxy splits or
+// completes, or the key reaches its limit of runs or bytes, each run must be treated on its own.
+// The parked runs then return to e.runs, and none has advanced yet.
 func (m *matcher) advanceParked(e *entry) (rest []run, err error) {
 	m.parkedRuns = 0
 	if e.parked.count() == 0 {
@@ -157,8 +160,12 @@ func (m *matcher) advanceRun(r run) error {
 // mayEnd reports whether r is a match if it gets no further record.
 func (p *plan) mayEnd(r run) bool { return r.step == complete || p.steps[r.step].mayEnd(r.count) }
 
-// offer adds the ways in which r can take the record in a step that has count records, or in a later
-// step. The preferred way comes first.
+// offer adds the ways in which r can take the record in a step that has count records, or in a
+// later step. The preferred way comes first.
+//
+// A run may leave a step once that has its least number of records. A reluctant step prefers to
+// leave, so the later steps are tried before it. Any other step is tried first. If it is greedy and
+// has taken the record, the later steps are not tried at all.
 func (m *matcher) offer(r *run, index, count int) error {
 	s := &m.steps[index]
 	mayLeave := count >= s.Min && index+1 < len(m.steps)
@@ -188,6 +195,8 @@ func (m *matcher) take(r run, index, count int) (fits bool, err error) {
 	if s.mustEnd(r.count) {
 		r.step = complete
 	} else if s.Max == rowpattern.Unbounded {
+		// Further records do not change what the step accepts. With equal counts, isNew and
+		// parking.alike can recognize equivalent runs.
 		r.count = min(r.count, s.Min)
 	}
 	r.cells, err = m.eval.take(r.cells, s.Variable)

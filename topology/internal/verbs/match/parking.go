@@ -33,7 +33,8 @@ const (
 type parked struct {
 	// The runs have the numbers from head up to but not including tail. bytes is their size.
 	head, tail, bytes int64
-	// tested is the parking.tested under which the runs were alike.
+	// tested records which cells the conditions read when the runs were parked, in the form of
+	// parking.tested. The runs are known to be equal only in those cells.
 	tested []byte
 	// delta covers the records since the last run was parked.
 	delta run
@@ -49,11 +50,13 @@ type parking struct {
 	skip  skip
 	steps int
 	table verb.Table
-	// permitted is false if a cell cannot be merged cheaply.
+	// permitted is false if a cell is a list or a percentile, which cannot be merged cheaply. No
+	// key starts to park then.
 	permitted bool
 	// tested has a byte for each cell, which is 1 if a condition reads the cell.
 	tested []byte
-	empty  [][]byte
+	// empty has the cells of a run without records.
+	empty [][]byte
 
 	call *keyed.Call
 	// storedHead is the number of the first parked run at the start of the call.
@@ -80,7 +83,8 @@ func newParking(p *plan, eval *evaluator) (_ *parking, err error) {
 	return k, err
 }
 
-// begin starts a call. After an edit that changes the tested cells, the parked runs may differ.
+// begin starts a call for the key whose entry is e. If an edit has changed which cells the
+// conditions read, the parked runs may not be alike any more, so begin unparks them.
 func (k *parking) begin(c *keyed.Call, e *entry) error {
 	k.call, k.storedHead = c, e.parked.head
 	if e.parked.count() > 0 && !bytes.Equal(e.parked.tested, k.tested) {
@@ -119,6 +123,8 @@ func (k *parking) oldest(e *entry) (run, error) {
 func (k *parking) follow(delta, proxy *run, number int64, variable string) (err error) {
 	delta.resume = k.skip.resume(delta.resume, number, variable)
 	for i, r := range k.eval.cells {
+		// The delta does not need these cells: merged takes a cell of the function first from the
+		// proxy, and keeps a final one.
 		if r.codec.isFirst() || r.codec.final(proxy.cells[i]) {
 			continue
 		}
@@ -162,7 +168,9 @@ func (k *parking) unpark(e *entry) error {
 
 func (p *parked) discard() { *p = parked{head: p.tail, tail: p.tail} }
 
-// merged returns a copy of r after the records of delta. proxy was alike, and has taken those records.
+// merged returns a copy of r as it is after the records of delta. proxy was alike to r, and has
+// taken those records, so it supplies the step, the count and the cells of the function first that
+// r has not filled yet.
 func (k *parking) merged(r, delta, proxy run) (_ run, err error) {
 	cells := make([][]byte, len(r.cells))
 	for i, cell := range r.cells {
@@ -179,6 +187,8 @@ func (k *parking) merged(r, delta, proxy run) (_ run, err error) {
 	}
 
 	r.cells, r.step, r.count = cells, proxy.step, proxy.count
+	// A later record moves the point at which the search resumes. Only with to_first does a run
+	// keep the point that it already has.
 	if delta.resume != 0 && (r.resume == 0 || k.skip.strategy != toFirst) {
 		r.resume = delta.resume
 	}
@@ -186,6 +196,10 @@ func (k *parking) merged(r, delta, proxy run) (_ run, err error) {
 }
 
 // alike reports whether two runs accept the same records, and evaluate the same arguments for them.
+// They must be at the same point of the pattern, and not complete. The cells that a condition reads
+// must be equal. So must the unfilled cells of the function first, because merged copies those from
+// the proxy. A cell must be final in both runs or in neither, because the argument of a final cell
+// is not evaluated.
 func (k *parking) alike(a, b *run) bool {
 	if a.step == complete || a.step != b.step || a.count != b.count {
 		return false
@@ -219,6 +233,8 @@ func (k *parking) save(e *entry, tookRecord bool) error {
 	}
 
 	if e.parked.count() == 0 {
+		// A key without parked runs tries to start only with every parkEvery-th record that it
+		// takes, and only if enough of its runs are alike.
 		if !k.permitted || !tookRecord || e.taken%parkEvery != 0 || k.parkable(e.runs) < minParked {
 			return nil
 		}

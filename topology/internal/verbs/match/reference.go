@@ -32,7 +32,8 @@ func (r *reference) covers(variable string) bool { return r.Variable == "" || r.
 // this verb, the names first and last select a record by its position instead.
 var skipsNulls = map[string]string{"first_value": "first", "last_value": "last"}
 
-// isReference tells an aggregate from a function of the same name, such as max(a, b).
+// isReference reports whether a call reads the matched records. count, sum, min and max are also
+// ordinary functions: max(a) is a reference, but max(a, b) is not.
 func isReference(site expression.CallSite) bool {
 	_, known := accumulate.Parse(site.Name)
 	overloaded := slices.Contains([]string{"count", "sum", "min", "max"}, site.Name)
@@ -49,11 +50,14 @@ func (c *formulaCompiler) call(a verb.Arg, site expression.CallSite) *reference 
 	case accumulate.Field{Function: site.Name}.Distinct():
 		c.Errorf(a, "match has no %s; compute it from uniq(collect(...))", site.Name)
 		return nil
+	// count(failed) counts the records of a variable, and has no argument to evaluate.
 	case site.Name == "count" && slices.Contains(c.plan.variables, name):
 		return c.intern(Cell{Variable: name}, accumulate.Column{Function: accumulate.Count})
 	case site.Name == "first", site.Name == "last":
 		return c.positionCall(inner, site)
 	}
+	// Any other call is compiled as an ordinary aggregate, without its variable. Spaces replace the
+	// removed text, so that the positions in error messages stay right.
 	inner, variable := c.unqualify(inner)
 	call, head := a.Slice(site.Start, site.End), a.Text[site.Start:site.Open+1]
 	if name := skipsNulls[site.Name]; name != "" {
@@ -103,7 +107,9 @@ func (c *formulaCompiler) variableOf(site expression.NameSite) string {
 	return ""
 }
 
-// unqualify returns the variable of all names in a, and a with spaces in its place.
+// unqualify turns an argument such as up.price * up.units into one that runs on a single record. It
+// returns the argument with spaces in place of each "up.", and the variable up. The variable is
+// empty if the names have none.
 func (c *formulaCompiler) unqualify(a verb.Arg) (_ verb.Arg, variable string) {
 	text := []byte(a.Text)
 	for i, site := range expression.FindNames(a.Text) {

@@ -16,11 +16,13 @@ import (
 
 const partialTable, parkedTable = "partial", "parked"
 
-// State describes the state. The table "partial" has an entry for each key with runs, and "parked"
-// has one for each parked run, by key and number.
+// State describes the stored state. The table "partial" has an entry for each key with runs, and
+// "parked" has one for each parked run, by key and number.
 type State struct {
 	top.Resorter
 
+	// Form is the version of the stored bytes. Pattern and Skip have the text of those options, and
+	// Relaxed is true for contiguity: relaxed.
 	Form    int    `json:"form"`
 	Pattern string `json:"pattern"`
 	Skip    string `json:"skip"`
@@ -90,6 +92,8 @@ type shownRun struct {
 	Values   map[string]json.RawMessage `json:"values"`
 }
 
+// render shows the runs of one key for "weir state". Parked runs appear only as their number,
+// earlier_matches.
 func (s *State) render(stored verb.Entry, _ verb.GroupValues) (_ verb.Rendered, err error) {
 	var e entry
 	steps := s.steps()

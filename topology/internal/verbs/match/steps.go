@@ -59,6 +59,10 @@ type skip struct{ strategy, variable string }
 // resume returns the number of the earliest record that may start another match if this run becomes
 // one, or 0 if the run has no such record yet. It is called when variable has taken the record with
 // the given number. before is the previous result.
+//
+// With past_last, the search resumes after the last record of the match. With to_last, it resumes
+// at the last record of the chosen variable, and with to_first at its first one. With to_next, the
+// result stays 0, so the match discards no later attempt.
 func (s skip) resume(before, number int64, variable string) int64 {
 	switch {
 	case s.strategy == pastLast:

@@ -2,6 +2,9 @@
 //
 // The planner puts a Tagger after each input, which begins each key with the input's tag. The verb
 // then numbers the rows of streams, and the stage after it stores all rows.
+//
+// A record of a stream has no identity, so its key is made of its origin, the input record that it
+// comes from, and a number that tells the records of one origin apart. See Tagger for the keys.
 package merge
 
 import (
@@ -66,6 +69,7 @@ func compile(c *verb.Compiler) verb.Compiled {
 // in a stream, which is the input record that a row comes from. Several records have one origin
 // downstream of flat_map or a join.
 type State struct {
+	// Form is the version of the stored bytes.
 	Form int `json:"form"`
 	// Tags has the tag of each input.
 	Tags []string `json:"tags"`
@@ -75,7 +79,8 @@ type State struct {
 	Streams bool `json:"streams,omitempty"`
 }
 
-// BindInputs implements dag.Merger.
+// BindInputs implements dag.Merger. It checks that there are at least two inputs, each with a tag,
+// and that the operator has no key. tables tells for each input whether it is a table.
 func (s *State) BindInputs(operator verb.Arg, tables []bool, hasKey bool, errorf func(verb.Arg, string, ...any)) {
 	switch n := len(tables); {
 	case n < 2:
@@ -119,14 +124,17 @@ func render(e verb.Entry, _ verb.GroupValues) (verb.Rendered, error) {
 	return verb.Rendered{JSON: fmt.Appendf(nil, `{"rows":%d}`, rows)}, nil
 }
 
-// numberer completes the keys of the rows of streams.
+// numberer completes the keys of the rows of streams. The Tagger ends each such key with the number
+// 1, so the key of a call stands for one origin. The numberer replaces that 1 by the number of rows
+// that the origin has had, including this one.
 type numberer struct {
 	table verb.Table
 	ttl   expiry.TTL
 	buf   []byte
 }
 
-// Record implements keyed.Handler.
+// Record implements keyed.Handler. A row of a table passes unchanged. With a TTL, the first row of
+// an origin sets the timer that makes all its rows final.
 func (n *numberer) Record(c *keyed.Call, r *record.Record) error {
 	if _, ofStream := cutNumber(c.Key); !ofStream {
 		c.Forward()
@@ -167,6 +175,7 @@ func (n *numberer) numbered(c *keyed.Call, r record.Record, number uint64) recor
 // Timer implements keyed.Handler. It makes the rows of an origin final, the last one first.
 func (n *numberer) Timer(c *keyed.Call, _ []byte) error {
 	rows, err := n.count(c)
+	// Without a TTL, the timer is left from before an edit.
 	if err != nil || !n.ttl.Expires() {
 		return step.Fatal(err)
 	}

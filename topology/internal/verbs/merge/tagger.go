@@ -31,11 +31,15 @@ type Tagger struct {
 // firstNumber ends the key of a record of a stream. No result of change.AppendKey ends with a digit.
 const firstNumber = "1]"
 
+// cutNumber returns a key of the Tagger without its ending firstNumber. found is false for the key
+// of a table's row.
 func cutNumber(key []byte) (prefix []byte, found bool) {
 	return bytes.CutSuffix(key, []byte(firstNumber))
 }
 
-// Apply implements step.Func.
+// Apply implements step.Func. A change of a table becomes its new row, or a tombstone if it deletes
+// the row. A final change, which says that the row can no longer change, keeps that meaning through
+// keyed.FinalSide. A tombstone of a stream is dropped.
 func (t *Tagger) Apply(b *record.Batch, r *record.Record) (keep bool, err error) {
 	t.key = append(lazyjson.AppendQuoted(append(t.key[:0], '['), []byte(t.Tag)), ',')
 	switch {

@@ -11,7 +11,8 @@ import (
 
 // When a record leaves a sliding frame, a sum can subtract its value, but max cannot. Reading the
 // whole frame for each record would be slow. This file stores the aggregates of aligned blocks of
-// 2, 4, 8 and more values, and puts a result together from a few of them.
+// 2, 4, 8 and more values, and puts a result together from a few of them. An accumulator is the
+// intermediate state of an aggregate; see package accumulate.
 
 // blocks tracks an aggregate that cannot retract, such as max, over a sliding frame.
 //
@@ -47,7 +48,8 @@ func highestLevel(n, size int64) int {
 	return min(bits.TrailingZeros64(uint64(n)), bits.Len64(uint64(size))-1)
 }
 
-// merge returns the accumulator of the items from n on. It uses the blocks up to a level.
+// merge returns the accumulator of the items from number n to the end of the frame. It uses no
+// block of a level above highest.
 func (b *blocks) merge(c *keyed.Call, n int64, highest int) (acc []byte, err error) {
 	for acc = b.accumulators.Empty(); n < b.end && err == nil; {
 		level := min(highestLevel(n, b.end-n), highest)

@@ -43,6 +43,7 @@ func (c Call) String() string { return c.spelled(time.Duration.String) }
 // use.
 func (c Call) inMessage() string { return c.spelled(duration.Format) }
 
+// spelled returns the text of the call with its frame. spell formats the duration of a range.
 func (c Call) spelled(spell func(time.Duration) string) string {
 	switch text := c.Field.String(); {
 	case c.Default != "":
@@ -64,13 +65,15 @@ func (c Call) isRank() bool {
 	return c.Function == rowNumber || c.Function == rank || c.Function == denseRank
 }
 
+// isAggregate reports whether c is neither a rank nor lag or lead. Only those two have an Offset.
 func (c Call) isAggregate() bool { return c.Offset == 0 && !c.isRank() }
 
 // call is a compiled Call.
 type call struct {
 	Call
 	// column has the argument, and for an aggregate the function.
-	column   accumulate.Column
+	column accumulate.Column
+	// fallback is the compiled Default of lag or lead, or nil.
 	fallback *expression.Program
 }
 
@@ -95,7 +98,9 @@ func (c call) same(d call) bool {
 // isCall tells the verb's calls from other functions, which include max(a, b).
 func isCall(site expression.CallSite) bool {
 	if f, known := accumulate.Parse(site.Name); known {
-		return site.Commas == 0 || f > accumulate.Last // expr has no namesakes of the later ones
+		// Expressions have ordinary functions with the names of some aggregates, but of none that
+		// package accumulate lists after Last. Those aggregates may have a second argument.
+		return site.Commas == 0 || f > accumulate.Last
 	}
 	return slices.Contains([]string{lag, lead, rowNumber, rank, denseRank}, site.Name)
 }
@@ -104,7 +109,9 @@ func isCall(site expression.CallSite) bool {
 func (c compiler) call(arg verb.Arg, site expression.CallSite) (compiled call, ok bool) {
 	compiled.Name, compiled.Function = arg.Name, site.Name
 	isNested := func(inner expression.CallSite) bool {
-		_, aggregate := accumulate.Parse(inner.Name) // it may be the function of lists
+		// An inner name such as sum is allowed, because it may be the ordinary function over a
+		// list.
+		_, aggregate := accumulate.Parse(inner.Name)
 		return isCall(inner) && !aggregate
 	}
 	switch inner := expression.FindCalls(site.Arguments(arg.Text), isNested); {
@@ -127,7 +134,9 @@ func (c compiler) call(arg verb.Arg, site expression.CallSite) (compiled call, o
 	return compiled, ok
 }
 
-// neighbour compiles the arguments of lag or lead.
+// neighbour compiles the arguments of lag or lead, and reports false if the call is unusable. parts
+// has the start and the end of each argument in arg.Text: the value, then optionally the offset and
+// the default.
 func (c compiler) neighbour(into *call, arg verb.Arg, parts [][2]int) bool {
 	part := func(i int) verb.Arg {
 		a := arg.Slice(parts[i][0], parts[i][1])
@@ -169,12 +178,14 @@ func converts(from, to row.Type) bool {
 
 var frameSuffix = regexp.MustCompile(`^\s*\.(rows|range)\(\s*["']?([^()]*?)["']?\s*\)`)
 
-// frame reads the frame that rest may begin with, and returns its length.
+// frame reads a suffix such as .rows(3) or .range("1h") at the start of rest. It returns the length
+// of that suffix, or 0 if there is none.
 func (c compiler) frame(into *Call, rest verb.Arg) int {
 	found := frameSuffix.FindStringSubmatch(rest.Text)
 	if found == nil {
 		return 0
 	}
+	// found[1] is "rows" or "range", and found[2] is the argument without quotes.
 	rest.Text, into.Range = found[2], found[1] == "range"
 	switch {
 	case !into.isAggregate():
@@ -182,6 +193,7 @@ func (c compiler) frame(into *Call, rest verb.Arg) int {
 	case !into.Range:
 		into.Size = c.Int(rest, 1, maxRows)
 	case rest.Text != "":
+		// The size also counts the millisecond of the current record.
 		into.Size = c.Duration(rest, 0).Milliseconds() + 1
 	}
 	return len(found[0])

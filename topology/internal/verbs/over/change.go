@@ -22,7 +22,8 @@ func (s *State) Reshaped(inputs []*keyed.Reshaping) verb.State {
 	return &reshaped
 }
 
-// Reshape implements keyed.Reshaper.
+// Reshape implements keyed.Reshaper. It converts the input rows in the queue and those of the
+// waiting records. An entry whose record has gone to on_error has no row.
 func (s *State) Reshape(inputs []*keyed.Reshaping) verb.Migration {
 	rewrite := inputs[0].Records(false)
 	return rewrite.Migration(func(e verb.Entry) ([]byte, error) {
@@ -49,6 +50,7 @@ func (s *State) Compare(stored verb.State) (c verb.Comparison) {
 		return verb.Comparison{Refusal: verb.UnknownFormat}
 	case was.Timed != s.Timed:
 		return verb.Comparison{Refusal: "its input has gained or lost event time, so the stored times have another meaning"}
+	// The TTL is new or shorter, and the stored keys still have their old timers, or none.
 	case s.TTL > 0 && (was.TTL == 0 || s.TTL < was.TTL):
 		c.Notes = append(c.Notes, "a stored key is removed by the shorter ttl only after its next record")
 	}
@@ -75,8 +77,10 @@ func (s *State) Compare(stored verb.State) (c verb.Comparison) {
 	return c
 }
 
-// source returns the index of the stored call that c continues, or -1. A sliding frame continues
-// one of the same size, or else the largest.
+// source returns the index of the stored call that c continues, or -1. The two must agree in
+// function, argument, type, offset and kind of frame: rows or range, and sliding or without a
+// start. Among those, a call with the same size and default is preferred, and then the one with the
+// largest frame.
 func (c Call) source(stored []Call) int {
 	best := -1
 	for i, was := range stored {
@@ -135,6 +139,7 @@ func (s *State) migration(sources []int) verb.Migration {
 			w.results = rearranged(w.results, sources)
 			return w.append(nil), true, err
 		}
+		// Only the tables of calls that do not continue are dropped.
 		return e.Value, e.Table == queue || e.Table == timers || renamed[e.Table] != nil, nil
 	}}
 }

@@ -18,7 +18,8 @@ import (
 //
 // An item is a value in the stored list of the frame; see list.go.
 
-// countsLevel begins the suffix of the key under which a value has its number of items.
+// countsLevel is the level (see list) of the entries that count how many items have each value. The
+// id of the value follows it in the key, in place of a number.
 const countsLevel = 0xff
 
 // distinct tracks count_distinct. Its value is the result as a varint. The payload of an item
@@ -26,9 +27,12 @@ const countsLevel = 0xff
 // has one item for each different argument, so that expiry can find their counts.
 type distinct struct {
 	*frame
-	slides   bool
+	// slides is true if old records leave the frame.
+	slides bool
+	// spelling turns an argument into the bytes by which values count as equal.
 	spelling *accumulate.Arguments
-	id       []byte
+	// id stands for the current argument; see identify.
+	id []byte
 	// total is set for a sum or a variance. The stored result is then its accumulator, and each
 	// item holds the whole argument.
 	total *running
@@ -50,6 +54,8 @@ func (d *distinct) identify(v row.Value) (err error) {
 	return nil
 }
 
+// add counts an argument that is not null, and appends it to the frame. A frame that does not slide
+// never loses a value, so it ignores one that it already has.
 func (d *distinct) add(c *keyed.Call, at place, v row.Value) error {
 	if v.IsNull() {
 		return nil
@@ -73,7 +79,8 @@ func (d *distinct) countKey(c *keyed.Call, id []byte) []byte {
 	return d.key
 }
 
-// count adds 1 or -1 to the number of items with an id.
+// count adds 1 or -1 to the number of items with an id. The result of the call changes only if the
+// id is new, or if its last item has left.
 func (d *distinct) count(c *keyed.Call, id []byte, change int64) error {
 	const size = 8
 	key := d.countKey(c, id)
@@ -94,7 +101,8 @@ func (d *distinct) count(c *keyed.Call, id []byte, change int64) error {
 	return nil
 }
 
-// update changes the value for the first or the last item with an id.
+// update changes the result when the first item with an id enters (change is 1), or the last one
+// leaves (change is -1).
 func (d *distinct) update(id []byte, change int64) error {
 	if d.total == nil {
 		d.value = binary.AppendVarint(d.value[:0], d.counter()+change)

@@ -24,7 +24,7 @@ type evaluator struct {
 	ctx *verb.Context
 	// aggregates evaluates the arguments of the calls that are aggregates.
 	aggregates *accumulate.Arguments
-	// arguments and results have a value for each call, and own has one for each read.
+	// arguments and results have a value for each call. own has the value of each read.
 	arguments, results, own []row.Value
 	// frames and inputs belong to the formulas. A result may be a view into its input.
 	frames []*expression.Frame
@@ -55,7 +55,8 @@ func newEvaluator(p *plan, ctx *verb.Context) *evaluator {
 	return e
 }
 
-// evaluate runs all expressions that read r. It sets the results to the defaults of the calls.
+// evaluate runs all expressions that read r. It sets the results to the defaults of the calls. Only
+// lag and lead can have a default, and the other results start as null.
 func (e *evaluator) evaluate(r *record.Record) error {
 	values, err := e.aggregates.Eval(r) // this also loads the frame
 	if err != nil {
@@ -73,7 +74,9 @@ func (e *evaluator) evaluate(r *record.Record) error {
 			e.results[i], err = e.eval(c.fallback, c.column.Argument.Type())
 		}
 		if err == nil {
-			err = requireFinite(e.arguments[i]) // the row of another record would fail otherwise
+			// The argument also counts in the rows of other records, which would fail in place of
+			// this one.
+			err = requireFinite(e.arguments[i])
 		}
 		if err != nil {
 			return columnerror.Wrap(c.Name, err)
@@ -82,6 +85,8 @@ func (e *evaluator) evaluate(r *record.Record) error {
 	return e.readOwn()
 }
 
+// requireFinite returns an error for NaN and for an infinite float. It exempts a float that keeps
+// the text it was read from.
 func requireFinite(v row.Value) error {
 	if v.Kind() == row.IsFloat && !v.HasLiteral() && (math.IsNaN(v.Float()) || math.IsInf(v.Float(), 0)) {
 		return fmt.Errorf("%v is not a finite number", v.Float())
@@ -120,6 +125,8 @@ func (e *evaluator) emit(c *keyed.Call, results []row.Value) (err error) {
 	return err
 }
 
+// field computes field i from the results of the calls and the reads in e.own. A field without a
+// formula is its only operand.
 func (e *evaluator) field(i int, results []row.Value) (_ row.Value, err error) {
 	f, input := &e.fields[i], &e.inputs[i]
 	e.operands = e.operands[:0]

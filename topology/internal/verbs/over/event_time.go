@@ -7,6 +7,9 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// An edit may give the input event time or take it away. These methods tell the restore what that
+// means for the stored state.
+
 // HasEventTime reports whether the state is that of an input with event time.
 func (s *State) HasEventTime() bool { return s.Timed }
 
@@ -25,6 +28,8 @@ func (s *State) WithEventTime(timed bool) verb.State {
 }
 
 // RestartTTL returns the migration after which each key counts as used at the given time or later.
+// The migration is zero without a TTL. It is also zero if a frame is a range with a duration,
+// because the results then depend on the stored times themselves.
 func (s *State) RestartTTL(at time.Time) verb.Migration {
 	if s.TTL == 0 || s.hasTimeFrame() {
 		return verb.Migration{}

@@ -41,16 +41,21 @@ func (h *handler) expire(c *keyed.Call) (err error) {
 		}
 	}
 
+	// The key is still in use. A key with head.rows == 0 skips this check and those below: its
+	// removal may already have begun in an earlier call.
 	if h.head.rows > 0 && end > c.Time {
 		h.head.timer = record.EndOfTime
 		return h.save(c, h.schedule(c))
 	}
-	if next := c.GroupEnd(end); h.head.rows > 0 && h.ahead == 0 && next > c.Time { // no row waits for the end
+	// The TTL has ended, but package keyed may ask to keep the state longer. That is not done if
+	// there is a lead, because the waiting records get their rows only when the key is removed.
+	if next := c.GroupEnd(end); h.head.rows > 0 && h.ahead == 0 && next > c.Time {
 		h.head.timer = next
 		return h.save(c, c.SetTimer(next, nil))
 	}
 	if h.rangeIsOpen() && c.Time < record.MaxTime {
-		h.head.timer = c.Time + max(c.Time-h.head.time, h.ttl) // each wait doubles the age of the key
+		// Each wait doubles the age of the key, so that few timers fire in vain.
+		h.head.timer = c.Time + max(c.Time-h.head.time, h.ttl)
 		return h.save(c, c.SetTimer(h.head.timer, nil))
 	}
 	if err := h.forget(c); err != nil {
@@ -71,7 +76,8 @@ func (h *handler) rangeIsOpen() bool {
 	return min(h.newestRange, h.ctx.Now().UnixMilli())-2*h.ttl < h.head.rangeTime
 }
 
-// forget emits the waiting rows of the current key, and removes all its entries but the head.
+// forget emits the waiting rows of the current key, and removes all its entries but the head. It
+// may return errYield, and then continues in the repeated call.
 func (h *handler) forget(c *keyed.Call) error {
 	h.head.rows = 0
 	if err := h.release(c, true, 0); err != nil {

@@ -38,8 +38,10 @@ type operand struct {
 	// index refers to plan.calls if isCall is true, and otherwise to plan.reads.
 	index  int
 	isCall bool
-	from   []verb.Expression
-	means  string
+	// from has the expressions that the operand evaluates. means describes it in terms of the
+	// sources' fields. Both go into the verb.Origin of the column, by which edits are compared.
+	from  []verb.Expression
+	means string
 }
 
 // read is an expression without calls, in the field called name.
@@ -62,6 +64,7 @@ func (c compiler) field(arg verb.Arg) (verb.Column, bool) {
 	}
 	first := f.operands[0]
 	column := verb.Column{Name: arg.Name, Type: first.Type, Origin: &verb.Origin{Type: first.Static, Means: first.means}}
+	// The field needs a formula if there is any text around its first operand.
 	if strings.TrimSpace(arg.Text[:first.Start]+arg.Text[first.End:]) != "" {
 		means, err := f.compileFormula(arg.Text)
 		if err != nil {
@@ -87,6 +90,7 @@ func (c compiler) operands(arg verb.Arg) (list []operand) {
 		}
 		list = append(list, o)
 	}
+	// reads has the start and the end of each read. Names inside a call belong to that call.
 	reads := [][2]int{{0, len(arg.Text)}}
 	if list != nil {
 		reads = slices.DeleteFunc(expression.FindReads(arg.Text), func(at [2]int) bool {
@@ -126,6 +130,7 @@ func (c compiler) callOperand(arg verb.Arg, site expression.CallSite) (o operand
 	}
 	site.End += c.frame(&compiled.Call, arg.Slice(site.End, len(arg.Text)))
 	o.CallSite, o.isCall, o.Type, o.Static = site, true, compiled.column.Type(), compiled.column.StaticType()
+	// lag and lead have the type of their argument.
 	if value := compiled.column.Argument; compiled.Offset > 0 {
 		o.Type, o.Static = value.Type(), value.StaticType()
 	}
@@ -145,7 +150,8 @@ func (c compiler) callOperand(arg verb.Arg, site expression.CallSite) (o operand
 	return o, true
 }
 
-// compileFormula compiles the text around the operands, and returns its meaning.
+// compileFormula compiles the text around the operands. means is the text of the field with each
+// operand replaced by its description, operand.means.
 func (f *field) compileFormula(text string) (means string, err error) {
 	var sites []expression.AggregateCall
 	source, from := "", 0

@@ -41,12 +41,14 @@ type handler struct {
 	trackers []tracker
 	waiting  waitingRoom
 	timers   expiry.Timers
-	steps    int
-	buf      []byte
-	// newestRange is the greatest head.rangeTime of this attempt.
+	// steps is the work that the current keyed.Call may still do; see stepsPerCall.
+	steps int
+	buf   []byte
+	// newestRange is the greatest head.rangeTime of any key since the operator was started.
 	newestRange int64
 }
 
+// newOperator opens the tables, and gives each call its frame and its tracker.
 func (p *plan) newOperator(ctx *verb.Context) (_ verb.Operator, err error) {
 	n := len(p.calls)
 	h := &handler{evaluator: newEvaluator(p, ctx), items: make([]frame, n), trackers: make([]tracker, n)}
@@ -75,7 +77,8 @@ func (p *plan) newOperator(ctx *verb.Context) (_ verb.Operator, err error) {
 // Ahead implements step.Ahead.
 func (h *handler) Ahead(records []record.Record) int { return h.heads.Warm(records, h.ctx.Group) }
 
-// load begins a call.
+// load begins a keyed.Call: it reads the head of the key, and renews the allowance of steps. found
+// is false for a new key, which gets an empty head.
 func (h *handler) load(c *keyed.Call) (found bool, err error) {
 	h.steps = stepsPerCall + len(h.calls)
 	stored, found, err := h.heads.Get(c.Group, c.Key)
@@ -91,6 +94,7 @@ func (h *handler) load(c *keyed.Call) (found bool, err error) {
 // match the other tables.
 func (h *handler) save(c *keyed.Call, outcome error) error {
 	if errors.Is(outcome, errYield) {
+		// The cursor has no meaning, but must not be empty.
 		c.Resume([]byte{1})
 		outcome = nil
 	}
@@ -110,7 +114,8 @@ func (h *handler) ExpiresAt(c *keyed.Call, _ uint8) (int64, error) {
 	return h.timers.LastLive(h.head.time, found), err
 }
 
-// Record implements keyed.Handler.
+// Record implements keyed.Handler. It ignores a tombstone. In the order of event time, a record
+// that is due after its own time is late.
 func (h *handler) Record(c *keyed.Call, r *record.Record) error {
 	switch {
 	case r.Value == nil:
@@ -141,7 +146,8 @@ func (h *handler) process(c *keyed.Call, r *record.Record) (err error) {
 	if err := h.prepare(c, now); err != nil {
 		return err
 	}
-	if h.head.waiting != waited { // the rows of other records have used the evaluator
+	// prepare has emitted waiting records, whose rows have overwritten the values in the evaluator.
+	if h.head.waiting != waited {
 		if err := h.evaluate(r); err != nil {
 			return err
 		}
@@ -149,6 +155,8 @@ func (h *handler) process(c *keyed.Call, r *record.Record) (err error) {
 	if err := h.add(c, now); err != nil {
 		return err
 	}
+	// The ranges are known at once if no peer follows r. If earlier peers are still unsettled,
+	// their timer settles r as well.
 	settled := !h.awaitsPeers
 	if h.awaitsPeers && h.head.settled == h.head.waiting.end {
 		if settled, err = c.LastOfStep(); err != nil {
@@ -178,7 +186,9 @@ func (h *handler) prepare(c *keyed.Call, now int64) error {
 	if h.head.rows == 0 || h.hasExpired(c, now) {
 		return h.forget(c)
 	}
-	// Timers have done this, unless the pipeline has changed since.
+	// Timers normally release the waiting rows, but an edit may have changed what they wait for.
+	// The previous records get no further peer if this one has a later time, or if peers do not
+	// count.
 	if err := h.release(c, now > h.head.time || !h.awaitsPeers, h.ahead); err != nil {
 		return err
 	}
@@ -240,7 +250,8 @@ func (h *handler) evict(c *keyed.Call, i int, through int64) error {
 	return nil
 }
 
-// add gives the evaluated arguments to the calls.
+// add gives the evaluated arguments to the calls, and updates the head and its timer. now is the
+// time at which the record counts. A call without a tracker is a lead.
 func (h *handler) add(c *keyed.Call, now int64) (err error) {
 	for i, t := range h.trackers {
 		if t == nil {
@@ -259,7 +270,8 @@ func (h *handler) add(c *keyed.Call, now int64) (err error) {
 	return h.schedule(c)
 }
 
-// collect sets the results of the calls with a range, or of the others.
+// collect sets the results of the calls whose frame is a range if ranges is true, and otherwise
+// those of the other calls. It skips lead, whose result comes from supplyLead.
 func (h *handler) collect(c *keyed.Call, ranges bool, results []row.Value) error {
 	for i, t := range h.trackers {
 		if t != nil && h.calls[i].Range == ranges {
@@ -271,7 +283,9 @@ func (h *handler) collect(c *keyed.Call, ranges bool, results []row.Value) error
 	return nil
 }
 
-// Timer implements keyed.Handler.
+// Timer implements keyed.Handler. A timer with peersTag settles the waiting records. Any other is
+// an expiry timer, and is ignored unless it is the one that the head names, because timers cannot
+// be removed.
 func (h *handler) Timer(c *keyed.Call, tag []byte) error {
 	switch found, err := h.load(c); {
 	case err != nil || !found:

@@ -5,6 +5,12 @@
 // The head has a track for each call, with that call's running value. A call whose frame slides
 // must later remove old values, so it also keeps them as numbered items in a table of its own. A
 // record whose results depend on later records, as with lead, waits in a further table.
+//
+// A read is an expression over the current record alone. A field of the result combines calls and
+// reads (field.go). A range is a frame that is measured in time, and it includes the peers of a
+// record, which are the other records of its key with the same time. A record is settled once it
+// has the results of its ranges (waiting.go). A *keyed.Call is something else than a call: it is
+// one invocation of the handler, for a record or a timer.
 package over
 
 import (
@@ -101,7 +107,10 @@ func compile(c *verb.Compiler) verb.Compiled {
 	}
 }
 
-// measure derives from the calls how long records wait, and how long a key is needed.
+// measure derives from the calls how long records wait, and how long a key is needed. If every
+// frame is a range with a duration, the key is useless after the longest of them, which becomes the
+// TTL. Otherwise a TTL that the user has set is raised to that duration, so that it never cuts a
+// range short.
 func (p *plan) measure() {
 	longest, onlyDurations := int64(0), true
 	for _, c := range p.calls {

@@ -32,6 +32,7 @@ func frameTable(i int) string { return "frame" + strconv.Itoa(i) }
 type State struct {
 	top.Resorter
 
+	// Form is the version of the stored bytes.
 	Form int `json:"form"`
 	// Timed is true if the times are event times, and false if they are Kafka timestamps.
 	Timed bool `json:"timed"`
@@ -44,7 +45,7 @@ type State struct {
 	Input keyed.Values `json:"input"`
 }
 
-// Waiting tells whether records wait for the watermark.
+// Waiting tells whether records wait for the watermark. With a lead, they always do.
 func (s *State) Waiting() ordering.Waiting {
 	if slices.ContainsFunc(s.Calls, func(c Call) bool { return c.Function == lead }) {
 		return ordering.Always
@@ -77,6 +78,8 @@ func (s *State) waiter(stored []byte) (*waiter, error) {
 	return w, w.decode(stored)
 }
 
+// renderHead shows a key for "weir state": its number of records, and for each call the number of
+// its items and its running value. A key that is being removed shows nothing.
 func (s *State) renderHead(e verb.Entry, _ verb.GroupValues) (verb.Rendered, error) {
 	h, err := s.head(e.Value)
 	if err != nil || h.rows == 0 {
@@ -117,9 +120,11 @@ func (c Call) appendTracked(dst []byte, t *track) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
+	// The braces of the object are cut off, which leaves its member "result".
 	return append(append(dst, ','), object[1:len(object)-1]...), nil
 }
 
+// renderWaiter shows a waiting record, or nothing if it has gone to on_error.
 func (s *State) renderWaiter(e verb.Entry, _ verb.GroupValues) (verb.Rendered, error) {
 	w, err := s.waiter(e.Value)
 	if err != nil || len(w.stored) == 0 {

@@ -20,24 +20,28 @@ type extent struct{ first, end int64 }
 
 func (x extent) len() int64 { return x.end - x.first }
 
-// head is the value of a key in headTable. It is stored as the varints of numbers, and for each track
-// as its two varints and its value with the length in front. rangeTime follows, if byKafkaTime is true.
+// head is the value of a key in headTable. It is stored as varints, in the order of the method
+// numbers. Each track follows, as the two varints of its extent and its value with the length in
+// front. rangeTime comes last, and only if byKafkaTime is true.
 type head struct {
 	// rows counts the records. It is 0 while the state of an expired key is being removed.
 	rows int64
 	// time is the greatest time of a record, and timer is that of the only expiry timer that counts.
 	time, timer int64
-	// rangeTime is the position of the last record in a range. It follows the visible timestamps.
+	// rangeTime is the time by which ranges have placed the last record; see handler.rangeTime.
 	rangeTime int64
 	// byKafkaTime is true if that record has shown a Kafka timestamp in place of its event time.
 	byKafkaTime bool
-	// waiting has the records without a row. Those before settled have the results of their ranges.
+	// waiting has the numbers of the records in waitingTable, whose rows are not emitted yet. Those
+	// with a number below settled have the results of their ranges.
 	waiting extent
 	settled int64
 	tracks  []track
 }
 
-// track is the part of a head that belongs to one call. The zero value is that of a new key.
+// track is the part of a head that belongs to one call. The zero value is that of a new key. extent
+// has the numbers of the call's items, and value is the running value, whose form the tracker of
+// the call defines.
 type track struct {
 	extent
 	value []byte

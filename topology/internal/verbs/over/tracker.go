@@ -55,6 +55,7 @@ func newTracker(ctx *verb.Context, c *call, f *frame) (tracker, error) {
 	}
 	a.RunIn(ctx)
 	retractable := []accumulate.Function{accumulate.Count, accumulate.Sum, accumulate.Avg}
+	// A frame without a start never loses a value. Deviations and variances can retract one, too.
 	if c.Size == 0 || c.column.Function.Deviates() || slices.Contains(retractable, c.column.Function) {
 		return &running{frame: f, accumulators: a, slides: c.Size > 0}, nil
 	}
@@ -78,6 +79,8 @@ func (r *ranking) add(_ *keyed.Call, at place, _ row.Value) error {
 	d := decoder{rest: r.value} // an empty value gives zeros
 	last, rows := d.number(), d.number()+1
 	switch {
+	// A tied record keeps the previous rank. last is 0 if an edit has just added the call, so there
+	// is no rank to keep.
 	case at.tied && last > 0 && r.function != rowNumber:
 	case r.function == denseRank:
 		last++
@@ -106,6 +109,8 @@ type lagging struct {
 // add makes v the last argument, and sets l.left to the argument from offset records earlier.
 func (l *lagging) add(c *keyed.Call, _ place, v row.Value) error {
 	l.left, l.value = l.value, appendValue(l.left[:0], v)
+	// With offset 1, the previous argument is the result and no item is needed. The first record of
+	// a key has no previous argument.
 	if l.offset == 1 || len(l.left) == 0 {
 		return nil
 	}

@@ -32,8 +32,10 @@ func (w *waitingRoom) store(c *keyed.Call, n int64) error {
 	return w.put(c, 0, n, w.encoded)
 }
 
-// wait stores r with the results so far. settled is true if they include the ranges, and cause is
-// their error.
+// wait stores r with the results so far. settled is true if they include the ranges. cause is the
+// error of those results, or nil. With an error, r goes to on_error, and an entry without the
+// record keeps its place for lead. The first unsettled record sets the timer that follows its
+// peers.
 func (h *handler) wait(c *keyed.Call, r *record.Record, settled bool, cause error) error {
 	w := &h.waiting
 	copy(w.results, h.results)
@@ -62,7 +64,9 @@ func (h *handler) wait(c *keyed.Call, r *record.Record, settled bool, cause erro
 	return nil
 }
 
-// supplyLead gives the argument of call i to the record that waits for it.
+// supplyLead gives the argument of call i to the record that waits for it. Call i is a lead, so
+// that is the record Offset places before the current one. The first records of a key have no such
+// predecessor.
 func (h *handler) supplyLead(c *keyed.Call, i int) error {
 	n := h.head.waiting.end - h.calls[i].Offset
 	if n < h.head.waiting.first {
@@ -83,7 +87,8 @@ func (h *handler) isReady(ahead int64) bool {
 
 // release emits the rows that are ready. closed is true if the key gets no further record of its
 // last time, so that the remaining records can be settled. It returns errYield if the call has done
-// its share of work.
+// its share of work. ahead is the number of records that must follow a row. It is 0 when the key is
+// removed.
 func (h *handler) release(c *keyed.Call, closed bool, ahead int64) (err error) {
 	for err == nil && (h.isReady(ahead) || closed && h.head.settled < h.head.waiting.end) {
 		switch {

@@ -17,6 +17,8 @@ import (
 // the key, calls the function, applies its effects and saves the key.
 //
 // With the option retry, a key is held while one of its events waits for another try; see retry.go.
+// A wake-up is a call of Timer, which tells the handler to look at the timers of a key. It can be
+// stored like a record, to wait among the events of a held key.
 
 // handler runs a function with state and timers.
 type handler struct {
@@ -46,8 +48,10 @@ func newKeyed(v invoker, state *managed.State, policy *retry.Policy) (_ verb.Ope
 // Ahead implements step.Ahead.
 func (h *handler) Ahead(records []record.Record) int { return h.store.Ahead(records) }
 
-// Record implements keyed.Handler.
+// Record implements keyed.Handler. If the key is or becomes held, r waits among the events of that
+// key. If the whole operator pauses, r is repeated afterwards.
 func (h *handler) Record(c *keyed.Call, r *record.Record) error {
+	// Identifying the event needs the origin of r, which Detach stores in the record.
 	if h.events.Numbered() {
 		c.Detach(r)
 	}
@@ -131,7 +135,9 @@ func (h *handler) fire(c *keyed.Call, k *retry.Key, name string, at int64) error
 	return step.Fatal(step.Refuse(h.ctx.Reject, &cause, fmt.Errorf("timer %q: %w", name, err)))
 }
 
-// handle invokes the function for h.event, and applies all its effects or none.
+// handle invokes the function for h.event, and applies all its effects or none. The results derive
+// from cause, which is the record of the event, or a blank record for a timer. k is nil unless the
+// key is held.
 func (h *handler) handle(c *keyed.Call, k *retry.Key, cause *record.Record) error {
 	h.store.Describe(&h.event)
 	h.event.Tries = k.Tries()

@@ -1,4 +1,9 @@
 // Package process defines the verb process, which runs a Go function of the program.
+//
+// An event is a record or a timer for which the function is invoked. Its effects are the results,
+// the new state and the changes to timers; package managed stores the last two. A function can ask
+// to get its event again in two ways. invoke.ErrRetry pauses the whole operator. With the option
+// retry, invoke.ErrRetryKey holds only the key of the event (retry.go).
 package process
 
 import (
@@ -49,6 +54,8 @@ func find(c *verb.Compiler, functions []invoke.Function) invoke.Function {
 	return invoke.Function{}
 }
 
+// compile returns an operator with state and timers if the pipeline gives it a key, and otherwise a
+// stateless one.
 func compile(c *verb.Compiler, f invoke.Function) verb.Compiled {
 	in, branches := managed.InputOf(c), c.Args.Get("branches").Items
 	compiled, state := managed.Compile(c, "process "+f.Name)
@@ -80,9 +87,11 @@ type invoker struct {
 	branches managed.Branches
 	event    invoke.Event
 	effects  invoke.Effects
-	// held is nil unless the operator has the option retry.
+	// held has the keys whose events wait for a retry. It is nil unless the operator has the option
+	// retry.
 	held *retry.Keys
-	// retries is true if the last invocation has asked for a retry.
+	// retries is true if the operator has paused since the last invocation began. The next
+	// invocation then tells whether the outage is over.
 	retries bool
 }
 
@@ -99,6 +108,8 @@ func (v *invoker) invoke() (err error) {
 	switch err := v.function(&v.event, &v.effects); {
 	case err == nil:
 		return v.branches.Check(v.effects.Results)
+	// A retry pauses the operator, unless it holds only its key, which handler.handle arranges.
+	// Without a Retrier nothing can wait, so the request counts as an ordinary error.
 	case errors.Is(err, invoke.ErrRetry) && v.ctx.Retrier != nil && !v.holdsKey(err):
 		return v.pause(err)
 	default:

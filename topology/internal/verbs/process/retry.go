@@ -30,8 +30,9 @@ type retrying struct {
 	handler *handler
 }
 
-// ProcessPart implements topology.Parted. A full operator pauses its step, and the subtask does not
-// advance a paused step. So the tries that make room happen here.
+// ProcessPart implements topology.Parted. Once retry.max_waiting is reached, the operator pauses
+// its step, and the subtask does not call Advance for a paused step. So the tries that make room
+// happen here. If there were any, b has their results, and all input records are returned as rest.
 func (o *retrying) ProcessPart(b *record.Batch, bytes int) (rest []record.Record, err error) {
 	if o.handler.held.Full() {
 		rest, b.Records = b.Records, nil
@@ -50,7 +51,8 @@ func (o *retrying) Advance(w record.Watermark, b *record.Batch) (verb.Progress, 
 		return p, err
 	}
 
-	// The timers that released events set count only from the next call on, so this comes first.
+	// The watermark must not pass the waiting events. It is computed before release, because a
+	// released event may set a timer, which only the next call of Advance takes into account.
 	p.Watermark = o.handler.held.HoldBack(p.Watermark)
 	events, err := o.release(b)
 	p.Fired += events
@@ -66,7 +68,8 @@ func (o *retrying) Barrier(n record.CheckpointID, b *record.Batch) (more bool, e
 	return o.Operator.Barrier(n, b)
 }
 
-// release tries some events whose pause is over, and returns their number.
+// release tries some events whose pause is over, and returns their number. It stops when the
+// results are enough for one part, or if the function pauses the whole operator.
 func (o *retrying) release(b *record.Batch) (events int, err error) {
 	h := o.handler
 	err = o.Later(b, func(c *keyed.Call) error {
@@ -121,6 +124,8 @@ func (h *handler) tryTimer(c *keyed.Call, k *retry.Key, timer managed.DueTimer) 
 	return h.store.Save()
 }
 
+// tryRecord invokes the function for a waiting record. Unless the record must wait again, it counts
+// as handled, and on_error applies if it has failed.
 func (h *handler) tryRecord(c *keyed.Call, k *retry.Key, r *record.Record) error {
 	c.ForRecord(r, 0)
 	err := h.handleRecord(c, k, r)

@@ -44,6 +44,7 @@ func (s *stateless) ProcessPart(b *record.Batch, bytes int) (rest []record.Recor
 		}
 	}
 	clear(in[:done])
+	// The remaining records are a view into in, so in cannot become the next buffer for results.
 	if done < len(in) {
 		b.Records, s.out = out, nil
 		return in[done:], nil
@@ -52,6 +53,8 @@ func (s *stateless) ProcessPart(b *record.Batch, bytes int) (rest []record.Recor
 	return nil, nil
 }
 
+// handle validates r and invokes the function, which leaves its results in s.effects. A function
+// that sets state or a timer stops the job, because the operator has no key.
 func (s *stateless) handle(b *record.Batch, r *record.Record) error {
 	if err := s.validator.Validate(r); err != nil {
 		return err

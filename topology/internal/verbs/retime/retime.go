@@ -63,10 +63,12 @@ func compile(c *verb.Compiler) verb.Compiled {
 	}
 }
 
+// operator changes the time of each record, and holds the watermark back.
 type operator struct {
 	verb.Operator
-	frame          *expression.Frame
-	from           *expression.Program
+	frame *expression.Frame
+	from  *expression.Program
+	// earlier and later tell how far a record may move in each direction, in milliseconds.
 	earlier, later int64
 }
 
@@ -83,6 +85,8 @@ func (o *operator) move(_ *record.Batch, r *record.Record) (keep bool, err error
 	}
 
 	due := max(t, r.Due()-o.earlier)
+	// A stamp carries the due time and the origin. A record without one is due at its timestamp, so
+	// it needs a stamp only if it has moved further back than earlier.
 	if r.Stamp != nil {
 		r.Stamp = &record.Stamp{Due: due, Origin: r.Stamp.Origin}
 	} else if due > t {
@@ -92,6 +96,8 @@ func (o *operator) move(_ *record.Batch, r *record.Record) (keep bool, err error
 	return true, nil
 }
 
+// timeOf evaluates retime.from. It returns an error for a time that is further ahead than
+// retime.later allows.
 func (o *operator) timeOf(r *record.Record) (int64, error) {
 	o.frame.Load(r)
 	v, err := o.from.Eval(o.frame)
@@ -107,11 +113,15 @@ func (o *operator) timeOf(r *record.Record) (int64, error) {
 	return t, err
 }
 
-// Advance implements verb.Timed. The watermarks that mark the start and the end of an input stay.
+// Advance implements verb.Timed. It moves the watermark back by retime.earlier. Three values are
+// markers and stay: record.Beginning, Beginning+1, at which a recomputation holds the watermark,
+// and record.EndOfTime.
 func (o *operator) Advance(w record.Watermark, _ *record.Batch) (verb.Progress, error) {
 	if w.Time > record.Beginning+1 && w.Time < record.EndOfTime {
 		w.Time -= o.earlier
 	}
+	// The front tells operators with a TTL how far Kafka has been read; see package keyed. It must
+	// show that results can still come for the earlier time.
 	w.Front = w.Front.Pending(w.Time)
 	return verb.Progress{Watermark: w}, nil
 }

@@ -7,6 +7,11 @@
 //
 // A row of the input becomes final when it can no longer change, as after a TTL upstream. It stays
 // in the result of its group, but will never be taken back. final.go uses that to free state.
+//
+// A change has the old and the new row of a key of the input; see package change. A group is what
+// the aggregate stores for one of its own keys. Its accumulator has the intermediate state of all
+// fields; see package accumulate. A weight is 1 for a row that is added, and -1 for one that is
+// retracted.
 package retract
 
 import (
@@ -109,9 +114,10 @@ func check(c *verb.Compiler, results accumulate.Results) {
 	}
 }
 
-// State describes the state. The table "groups" has a group for each key, and the table "counted" has
-// a btree for each key and each counted field.
+// State describes the state. The table "groups" has a group for each key. The table "counted" has
+// the btrees of each key: those of its counted fields and those of its edges.
 type State struct {
+	// Form is the version of the stored bytes.
 	Form int `json:"form"`
 	// Timed is true if changes wait for the watermark.
 	Timed  bool              `json:"timed,omitempty"`
@@ -160,7 +166,8 @@ func (s *State) render(e verb.Entry, _ verb.GroupValues) (verb.Rendered, error) 
 	return verb.Rendered{JSON: text}, err
 }
 
-// Compare implements verb.Comparer.
+// Compare implements verb.Comparer. It refuses a change of the aggregates, because an old row must
+// later be retracted from the same accumulators to which it was added.
 func (s *State) Compare(stored verb.State) verb.Comparison {
 	was, ok := stored.(*State)
 	switch {
@@ -241,5 +248,5 @@ func (s *State) Requote(replace func(string) string) {
 	s.Fields.Requote(replace)
 }
 
-// ListColumnsAs takes the list of formulas from a state with the same columns.
+// ListColumnsAs copies Formulas from other, which must describe the same columns.
 func (s *State) ListColumnsAs(other verb.State) { s.Formulas = other.(*State).Formulas }

@@ -24,19 +24,25 @@ import (
 // The accumulator has the number of keys for the distinct functions, and otherwise that of values.
 // sum_distinct and the distinct variances have the tree of count_distinct, and their own accumulators.
 type counted struct {
-	column    int
-	function  accumulate.Function
-	percent   float64
-	limit     int64
+	// column is the index of the field among the aggregates.
+	column   int
+	function accumulate.Function
+	// percent is the parameter of a percentile, and limit is the most elements of a sorted list.
+	percent float64
+	limit   int64
+	// name tells the tree of this field from the other trees of a group.
 	name      []byte
 	tree      *btree.Tree
 	arguments *accumulate.Arguments
 	notices   *notice.Counters
+	// bookmarks speeds up percentile_cont; see percentile.go.
 	bookmarks bookmarks
 	// key and value are scratch memory. value also holds the text of the last result.
 	key, value []byte
 }
 
+// The function percentile counts its values in bins, each of which covers a small range. The key of
+// a bin has binSize bytes. binBias flips its sign bit, so that negative bins sort first.
 const binSize, binBias = 4, 1 << 31
 
 func isCounted(f accumulate.Function) bool {
@@ -55,6 +61,8 @@ func newCounted(i int, column accumulate.Column, tree *btree.Tree, h *handler) *
 	return f
 }
 
+// keepsValues reports whether each entry of the tree has its value in the form of appendValue,
+// after the number of rows.
 func (f *counted) keepsValues() bool {
 	return f.function == accumulate.Min || f.function == accumulate.Max || f.function == accumulate.PercentileCont
 }
@@ -63,6 +71,8 @@ func (f *counted) isDistinct() bool {
 	return f.function.Distinct() || f.function == accumulate.CollectDistinct
 }
 
+// appendKey appends the key of v in the tree, for any function but a sorted list. The bits are
+// inverted for max, so that the result is the first entry, as it is for min.
 func (f *counted) appendKey(dst []byte, v row.Value) ([]byte, error) {
 	switch {
 	case f.function.Distinct():
@@ -130,7 +140,9 @@ func (f *counted) add(c *keyed.Call, v row.Value, weight int64) (added int64, er
 	return added, f.tree.PutAt(&at, f.value)
 }
 
-// result returns the result for the count in the accumulator. It is valid until the next call.
+// result returns the value of the field, which is valid until the next call. count is the number
+// that the accumulator has for the field. min and max are the first entry of the tree. percentile
+// scans the tree up to the bin that has the wanted rank.
 func (f *counted) result(c *keyed.Call, count int64) (result row.Value, err error) {
 	if f.function == accumulate.CountDistinct {
 		return row.OfInt(count), nil

@@ -22,9 +22,11 @@ import (
 //	index   value as in line     place, number of rows that can still change (varint)
 //	index   empty                the key of the final value in line
 type edge struct {
-	column              int
-	last                bool
-	tree                *btree.Tree
+	// column is the index of the field among the aggregates. last is false for the function first.
+	column int
+	last   bool
+	tree   *btree.Tree
+	// lineName and indexName tell the two trees of this field from the other trees of a group.
 	lineName, indexName []byte
 	// before and after are the values of the current change as the trees have them, or empty for null.
 	before, after []byte
@@ -32,6 +34,9 @@ type edge struct {
 	buf []byte
 }
 
+// A place has placeSize bytes, and the first value of a line gets middlePlace. finalSuffix is a
+// byte after the place of a final value. It keeps that entry apart from the one for the rows with
+// the same value that can still change.
 const placeSize, middlePlace, finalSuffix = 8, 1 << 63, 1
 
 func isEdge(f accumulate.Function) bool { return f == accumulate.First || f == accumulate.Last }
@@ -150,6 +155,8 @@ func (f *edge) newPlace(c *keyed.Call) (place []byte, err error) {
 	return binary.BigEndian.AppendUint64(nil, binary.BigEndian.Uint64(neighbor.Key)+1), nil
 }
 
+// remove counts one row less with a value. The value leaves the line with its last row. A null or
+// absent value is ignored.
 func (f *edge) remove(c *keyed.Call, value []byte) error {
 	place, rows, err := f.find(c, value)
 	switch {
@@ -165,7 +172,10 @@ func (f *edge) remove(c *keyed.Call, value []byte) error {
 	return f.index(c).Delete(value)
 }
 
-// keepBest handles a value that has become final. Only the foremost of those can ever be the result.
+// keepBest handles a row with the value v that has become final. A final value never leaves the
+// line, so only the foremost final value can ever be the result. keepBest takes the row out of
+// those that can change. It stores the value as the final one, unless the stored final value stands
+// at the same place or before it.
 func (f *edge) keepBest(c *keyed.Call, v row.Value) error {
 	value := appendValue(nil, v)
 	place, rows, err := f.find(c, value)

@@ -2,6 +2,9 @@ package retract
 
 import "github.com/weirstream/weir/topology/verb"
 
+// An edit may give the input event time or take it away. These methods tell the restore what that
+// means for the stored state.
+
 // HasEventTime reports whether the state is that of an input with event time.
 func (s *State) HasEventTime() bool { return s.Timed }
 

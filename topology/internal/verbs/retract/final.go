@@ -26,6 +26,7 @@ func (h *handler) makeFinal(c *keyed.Call, r *record.Record, value []byte) error
 	}
 
 	values, rejected := h.evaluate(r, value)
+	// A row that cannot be evaluated was rejected when it was new, so it is not in the group.
 	if rejected == nil && h.group.final < h.group.rows {
 		if err := h.countFinal(c, values); err != nil {
 			return err
@@ -38,6 +39,9 @@ func (h *handler) makeFinal(c *keyed.Call, r *record.Record, value []byte) error
 	return h.save(c)
 }
 
+// countFinal counts one more final row, whose arguments are values, and drops the values that can
+// never be a result. If all rows are then final, the group may have outlived its TTL already, so
+// its expiry is checked again.
 func (h *handler) countFinal(c *keyed.Call, values []row.Value) error {
 	if lacks, err := h.lacksRow(c, values); err != nil || lacks {
 		return err
@@ -61,9 +65,9 @@ func (h *handler) countFinal(c *keyed.Call, values []row.Value) error {
 	return h.keys.Recheck(c)
 }
 
-// endStep emits a result that is still owed when a final change comes. Of the changes of a key with
-// one due time, only the last emits a result. If that is a final change, it must emit the result of
-// those before it, unless the row has stayed the same.
+// endStep emits a result that earlier changes have left to a final change. Of the changes of a key
+// with one due time, only the last emits a result. If that is a final change, it must emit the
+// result of those before it, unless the row has stayed the same.
 func (h *handler) endStep(c *keyed.Call, r *record.Record) error {
 	last, err := c.LastOfStep()
 	if err != nil || !last {
@@ -116,15 +120,18 @@ func (h *handler) expire(c *keyed.Call) error {
 	return h.groups.Delete(c.Group, c.Key)
 }
 
-// bestTrees plus a column names a second tree of min or max. Its only entry has an empty key, and
-// as its value the key of the best final value in the first tree.
+// bestTrees plus the index of a column names the second tree of a field. For min and max, the only
+// entry of that tree has an empty key, and as its value the key of the best final value in the
+// first tree. For first and last, the second tree is the index; see edge.
 const bestTrees = 1 << 30
 
 func (f *counted) bestTree(c *keyed.Call) *btree.Tree {
 	return f.tree.SelectKey(c.Group, c.Key, binary.AppendUvarint(nil, uint64(bestTrees+f.column)))
 }
 
-// keepBest handles a value that has become final. min and max need only the best of those.
+// keepBest handles a row with the value v that has become final. min and max need only the best
+// final value, so the worse of v and the best one so far loses its row in the tree. Other functions
+// keep all values.
 func (f *counted) keepBest(c *keyed.Call, v row.Value) error {
 	if f.function != accumulate.Min && f.function != accumulate.Max || v.IsNull() {
 		return nil
@@ -175,9 +182,10 @@ func (f *counted) drop(c *keyed.Call) error {
 	return f.bestTree(c).DeleteRange(nil, nil)
 }
 
-// KeepsAllValues returns the functions that need the value of every final row.
+// KeepsAllValues returns the functions that need the value of every final row, so that their state
+// grows for as long as the group lives. With final_at there are none, because every group ends.
 func (s *State) KeepsAllValues() (functions []string) {
-	if s.HasDeadline() { // every group ends
+	if s.HasDeadline() {
 		return nil
 	}
 

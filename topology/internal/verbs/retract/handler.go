@@ -21,17 +21,20 @@ import (
 // A change whose new row is rejected still retracts its old row and has a result. The handler therefore
 // applies on_error itself, and returns only fatal errors.
 type handler struct {
-	ctx          *verb.Context
-	groups       verb.Table
+	ctx    *verb.Context
+	groups verb.Table
+	// keys tracks when each group expires. It is nil if groups never do.
 	keys         *expiry.Keys
 	arguments    *accumulate.Arguments
 	accumulators *accumulate.Accumulators
 	formulas     *accumulate.Evaluator
 	counted      []*counted
-	// folded are the sums and variances of different values.
+	// folded are the sums and variances of distinct values. Their trees only tell whether a value
+	// is new or gone, and their results come from the accumulator.
 	folded []*counted
 	edges  []*edge
-	// open is nil if each change has a result.
+	// open has the groups whose results wait for the barrier (open.go). It is nil if each change
+	// has a result.
 	open *openGroups
 	// group is that of the current call, and stored is the memory that it was read into.
 	group  group
@@ -42,6 +45,9 @@ type handler struct {
 	buf     []byte
 }
 
+// newHandler opens the tables, and sorts the fields by how they retract. A field whose result comes
+// from a tree gets the accumulator of count_distinct, which is only a number that Add and Retract
+// leave alone.
 func newHandler(ctx *verb.Context, columns accumulate.Columns, ttl expiry.TTL) (h *handler, err error) {
 	h = &handler{ctx: ctx, arguments: columns.Bind(ctx), results: make([]row.Value, len(columns))}
 	if h.groups, err = ctx.Table(groupsTable); err != nil {
@@ -113,7 +119,9 @@ func (h *handler) change(c *keyed.Call, r *record.Record, before, after []byte) 
 		return err
 	}
 	existed := h.group.rows > 0
-	if existed { // its result is replaced
+	// The result of the group is replaced, so an error of the old result is cancelled. Errors of a
+	// table's rows count only at the checkpoint; see package failing.
+	if existed {
 		h.ctx.Failing.Retract(r, failing.ID{Key: c.Key})
 	}
 	if err := h.apply(c, r, before, -1); err != nil {
@@ -196,6 +204,7 @@ func (h *handler) apply(c *keyed.Call, r *record.Record, value []byte, weight in
 		}
 		count := h.accumulators.Count(g.accumulator, field.column) + added
 		h.accumulators.SetCount(g.accumulator, field.column, count)
+		// The list has more values than its limit, so the result leaves one out.
 		if field.function.Sorts() && added > 0 && count > field.limit {
 			h.ctx.Notices.Add(notice.CollectCut, 1)
 		}
@@ -222,6 +231,8 @@ func (h *handler) fold(c *keyed.Call, values []row.Value, weight int64) (err err
 	return err
 }
 
+// evaluate returns the arguments of the aggregates for value, which is one row of the change r. It
+// also fails for a row whose final_at cannot be computed.
 func (h *handler) evaluate(r *record.Record, value []byte) (values []row.Value, err error) {
 	defer step.Recover(&err)
 	h.row = *r
@@ -245,6 +256,8 @@ func (h *handler) emit(c *keyed.Call, r *record.Record) (err error) {
 	return err
 }
 
+// result encodes the row of the current group, in the memory of the batch. The results from the
+// trees replace those of the accumulator, and the formulas are then computed from them all.
 func (h *handler) result(c *keyed.Call) (_ []byte, err error) {
 	if err := h.accumulators.Results(h.group.accumulator, h.results); err != nil {
 		return nil, err

@@ -10,8 +10,9 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
-// list returns the result of collect_sorted or collect_distinct. The tree also has the values beyond
-// the limit, which move up when others are retracted.
+// list returns the result of collect_sorted or collect_distinct. The tree also has the values
+// beyond the limit, which move up when others are retracted. The list is also cut once its text has
+// reached accumulate.ListBytes.
 func (f *counted) list(c *keyed.Call) (row.Value, error) {
 	f.value = append(f.value[:0], '[')
 	room := f.limit

@@ -17,7 +17,8 @@ import (
 type openGroup struct {
 	// group has no result.
 	group
-	// cause is the last change. Its key and its value are in memory.
+	// cause is a copy of the last change. The bytes of its key, value and headers are in the field
+	// memory.
 	cause  record.Record
 	memory []byte
 	// closed is true once the group is stored again.
@@ -98,6 +99,7 @@ func (all *openGroups) takes(g *openGroup, isFirst bool) bool {
 	switch {
 	case all == nil:
 		return false
+	// No group opens while the memory is full, or for a first row that must be emitted at once.
 	case g == nil:
 		return !all.isFull() && (!isFirst || !all.passesFirst)
 	}
@@ -141,7 +143,8 @@ func (all *openGroups) next() *openGroup {
 		}
 	}
 
-	if len(all.list) > 0 { // a barrier asks twice
+	// The list is already empty when the same barrier asks for the second time.
+	if len(all.list) > 0 {
 		clear(all.list[len(all.list):cap(all.list)])
 		all.list, all.bytes, all.flushed = all.list[:0], 0, 0
 		all.index.Reset()

@@ -15,8 +15,9 @@ import (
 // by about one value, so this file remembers where the last search has ended, and continues from
 // there.
 
-// A group keeps its bookmark from minBookmarked values on. One takes about bookmarkBytes beside the
-// key of its group, and all those of a field at most bookmarksBytes.
+// A group keeps a bookmark if it has at least minBookmarked values. A bookmark takes about
+// bookmarkBytes, plus the key of its group. All bookmarks of a field are dropped once they exceed
+// bookmarksBytes.
 const minBookmarked, bookmarkBytes, bookmarksBytes = 32, 128, 4 << 20
 
 // bookmark is the place in the tree of percentile_cont where the last search has found its result.
@@ -27,11 +28,12 @@ type bookmark struct {
 	below int64
 }
 
-// bookmarks is a cache in memory.
+// bookmarks caches the bookmark of each large group for one field. It is not part of the state.
 type bookmarks struct {
 	byGroup map[string]*bookmark
 	bytes   int
-	// passing serves the small groups.
+	// passing is the bookmark of every small group. It returns to the start of the tree for each
+	// search.
 	passing bookmark
 }
 
@@ -77,7 +79,9 @@ func (b *bookmark) rewind(tree *btree.Tree, below int64) error {
 	return nil
 }
 
-// interpolate returns the result of percentile_cont for count values.
+// interpolate returns the result of percentile_cont for count values. It moves the bookmark back
+// until no needed value is below it, and scans from there. The bookmark ends at the entry with the
+// first needed value.
 func (f *counted) interpolate(c *keyed.Call, count int64) (row.Value, error) {
 	if count <= 0 {
 		return row.Value{}, nil

@@ -5,6 +5,8 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// An edit may change the columns of the input. These methods convert the stored input rows.
+
 // Reshaped implements keyed.Reshaper. The state does not describe the input.
 func (s *State) Reshaped([]*keyed.Reshaping) verb.State { return s }
 

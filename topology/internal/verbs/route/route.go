@@ -1,4 +1,5 @@
-// Package route defines the verb route.
+// Package route defines the verb route, which sends each record to the first branch whose condition
+// is true. A record without such a branch goes to the operator's main output.
 package route
 
 import (
@@ -22,6 +23,9 @@ func Verb() verb.Verb {
 	}
 }
 
+// compile also lists the outputs that need a reader, so that no record is lost unnoticed. Those are
+// the branches whose names do not begin with an underscore, and the main output unless a condition
+// is the literal true.
 func compile(c *verb.Compiler) verb.Compiled {
 	arg := c.Args.Get("route")
 	if len(arg.Items) == 0 {
@@ -32,6 +36,7 @@ func compile(c *verb.Compiler) verb.Compiled {
 		Traits: verb.Traits{Results: verb.OneAtMost, Idempotent: true, RejectsCleanly: true, PassesRecords: true},
 	}
 	var conditions []verb.Expression
+	// takesAll is the name of the branch whose condition is the literal true.
 	takesAll := ""
 	for _, a := range arg.Items {
 		if takesAll != "" {
@@ -72,7 +77,8 @@ func condition(c *verb.Compiler, a verb.Arg) verb.Expression {
 	return e
 }
 
-// router marks each record with its branch.
+// router marks each record with its branch. It sets record.Record.Side to the number of the branch,
+// from 1. Side 0 is the main output.
 type router struct {
 	frame      *expression.Frame
 	branches   []verb.Arg

@@ -16,11 +16,14 @@ import (
 // handler stores the rows of each key's open session, and emits them when that session ends.
 type handler struct {
 	settings
-	ctx     *verb.Context
+	ctx *verb.Context
+	// open has the open session of each key, and waiting has the rows of that session.
 	open    verb.Table
 	waiting *btree.Tree
 
-	results     window.Bounder
+	// results adds the bounds of the session to a row.
+	results window.Bounder
+	// number and buf are scratch memory.
 	number, buf []byte
 }
 
@@ -39,7 +42,7 @@ func (s settings) newOperator(ctx *verb.Context) (verb.Operator, error) {
 	return keyed.New(ctx, keyed.Options{Ordered: true}, h)
 }
 
-// load returns the open session of the call's key, or an empty one that starts now.
+// load returns the open session of the call's key, or an empty one that starts at c.Time.
 func (h *handler) load(c *keyed.Call) (session, error) {
 	stored, found, err := h.open.Get(c.Group, c.Key)
 	if err != nil || !found {
@@ -61,7 +64,9 @@ func (h *handler) Record(c *keyed.Call, r *record.Record) error {
 	}
 
 	t := min(r.Timestamp, c.Time)
-	if t+h.gap < s.start { // its own session has closed, and does not reach the open one
+	// t is before c.Time if r was behind the watermark. Such a record still joins the session if it
+	// is at most a gap before its start. Otherwise its own session has closed, and it is late.
+	if t+h.gap < s.start {
 		return step.Fatal(h.ctx.Late(r, &eventtime.LateError{Time: r.Timestamp, Watermark: c.Time}))
 	}
 
@@ -115,6 +120,7 @@ func (h *handler) Timer(c *keyed.Call, _ []byte) error {
 	return nil
 }
 
+// emit emits a stored row with the bounds of its session. The end of the session is its event time.
 func (h *handler) emit(c *keyed.Call, s session, stored []byte) error {
 	// The headers of the result refer to these bytes, and the tree reuses its own.
 	r, err := keyed.ReadRecord(format.Copy(c.Batch, stored), h.ctx.Sources)

@@ -32,9 +32,11 @@ func Verb() verb.Verb {
 
 // settings describe a compiled operator.
 type settings struct {
+	// input has the columns of the input rows.
 	input row.Schema
 	// gap is in milliseconds.
-	gap   int64
+	gap int64
+	// limit bounds the rows and the bytes of one session.
 	limit window.SessionLimit
 }
 

@@ -22,6 +22,7 @@ var errCorrupt = step.Fatal(errors.New("a stored session is corrupt"))
 
 // State describes the state.
 type State struct {
+	// Form is the version of the stored bytes.
 	Form int `json:"form"`
 	// Input describes the stored rows.
 	Input keyed.Values `json:"input"`
@@ -57,9 +58,12 @@ func (*State) Reshape(inputs []*keyed.Reshaping) verb.Migration {
 	})
 }
 
-// session is stored as its four fields, with eight bytes each.
+// session is the open session of a key. It is stored as its four fields, with eight bytes each.
 type session struct {
-	start, end  int64
+	// start is the time of the earliest row, and end is that of the latest plus the gap, in epoch
+	// milliseconds.
+	start, end int64
+	// rows and bytes count the stored rows, for the limit of a session.
 	rows, bytes uint64
 }
 

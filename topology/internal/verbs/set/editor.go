@@ -11,7 +11,7 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// editor is the step.Func of one subtask.
+// editor applies the edits of set and drop to each record. It is the step.Func of one subtask.
 type editor struct {
 	frame *expression.Frame
 	edits []verb.Edit
@@ -47,7 +47,7 @@ func (e *editor) Apply(b *record.Batch, r *record.Record) (keep bool, err error)
 	return true, nil
 }
 
-// evaluate fills e.values.
+// evaluate computes the new value of each field that is set. All expressions see r as it came in.
 func (e *editor) evaluate(r *record.Record) error {
 	e.frame.Load(r)
 	e.frame.Observe()

@@ -1,4 +1,5 @@
-// Package set defines the verb set and its option drop.
+// Package set defines the verb set and its option drop. They change, add and remove single fields
+// of a JSON value or a row, and keep the rest of it.
 package set
 
 import (
@@ -24,8 +25,10 @@ func Verb() verb.Verb {
 	}
 }
 
+// compile turns each entry of set and drop into a verb.Edit. The edit of a drop has no value.
 func compile(c *verb.Compiler) verb.Compiled {
 	set, drop := c.Args.Get("set"), c.Args.Get("drop")
+	// own is the option at which errors about the whole operator are reported.
 	own := set
 	if !set.Given() {
 		own = drop

@@ -5,7 +5,7 @@ import "github.com/weirstream/weir/topology/internal/runtime/keyed"
 // If an edit adds a reader that needs the results as a stored table, the restore builds that table
 // from the lists of the top. This works only for packed lists, which have one entry for each key.
 
-// KeysTable implements stage.RowHolder.
+// KeysTable implements stage.RowHolder. It returns "" unless the lists are packed.
 func (s *State) KeysTable() string {
 	if !s.Packed {
 		return ""

@@ -14,15 +14,16 @@ import (
 
 // A top 10 over a table of a million rows must store them all, but most changes concern rows far
 // below the tenth, and change no result. Once a list has had many such changes, it is busy, and
-// further ones wait in memory. The changes of one row cancel out there. Only the others become
-// JSON, and reach the tree in the order of their keys. They are stored before the list needs them,
-// and at each barrier.
+// further ones are deferred: they wait in memory. The insertion and the deletion of one row cancel
+// out there. Only the remaining changes become JSON, and reach the tree in the order of their keys.
+// They are stored before the list needs them, and at each barrier.
 const (
 	// These are the bounds of retracting.deferredLimit.
 	leastDeferredBytes, maxDeferredBytes = 256 << 10, 4 << 20
 	// A row counts deferredRowBytes, its rank and its value.
 	deferredRowBytes = 64
-	// busyChanges is the number of changes below a cached list that go to its tree at once.
+	// busyChanges is the number of changes below a list that go to its tree at once, before the
+	// list counts as busy. limits.go tells where a list ends.
 	busyChanges = 16
 )
 
@@ -65,7 +66,8 @@ type deferred struct {
 	index *keyindex.Index
 	// memory has the ranks and the values of rows.
 	memory []byte
-	// best is at most the least key in the tree that one of them has.
+	// best is a lower bound for the keys that these rows have in the tree. While it lies below the
+	// list, the list can be read without them.
 	best []byte
 }
 
@@ -84,7 +86,8 @@ func newDeferred() *deferred {
 func (d *deferred) rank(r deferredRow) []byte  { return d.memory[r.start:r.rankEnd] }
 func (d *deferred) value(r deferredRow) []byte { return d.memory[r.rankEnd:r.end] }
 
-// add notes a change, and returns the bytes that this takes. key has at least the rank.
+// add notes a change of the row with the given value, and returns the bytes that this takes. key is
+// the row's key in the tree, or only its rank, which is the first rankSize bytes.
 func (d *deferred) add(key []byte, rankSize int, value []byte, c recount) (size int) {
 	i, place := d.index.Find(value)
 	if i >= 0 {
@@ -155,7 +158,8 @@ func (t *treeChanges) store(tree *btree.Tree) error {
 
 	rows, keys := t.rows[:0], t.keys[:0]
 	for _, r := range t.rows {
-		if last := len(rows) - 1; last >= 0 && bytes.Equal(keys[last], r.key) { // two values can have one text
+		// Two different input values can have the same JSON text, and so the same key.
+		if last := len(rows) - 1; last >= 0 && bytes.Equal(keys[last], r.key) {
 			rows[last].recount = rows[last].plus(r.recount)
 		} else {
 			rows, keys = append(rows, r), append(keys, r.key)
@@ -168,7 +172,8 @@ func (t *treeChanges) store(tree *btree.Tree) error {
 	})
 }
 
-// countBelow changes the number of rows that equal the current row, which lies below the list.
+// countBelow changes the number of rows that equal the current row, which lies below the list. The
+// change goes to the tree at once until the list is busy, and is deferred from then on.
 func (h *retracting) countBelow(c recount) error {
 	l := h.limit
 	if !l.isBusy() {
@@ -184,7 +189,8 @@ func (h *retracting) countBelow(c recount) error {
 	return nil
 }
 
-// storeDeferred completes the tree of a list. It may select that tree.
+// storeDeferred writes the deferred changes of a list to its tree. If there are any, h.tree is left
+// with that tree selected.
 func (h *retracting) storeDeferred(l *limit) error {
 	d := l.deferred
 	if d == nil {

@@ -8,7 +8,8 @@ import (
 // This file is a fast path for encoding the rank of a row. It gives positive integers the same
 // bytes as appendInt in rank.go, without a loop over their digits.
 
-// wordLimit is the least number with more digits than a word has bytes.
+// wordLimit is the least number with nine digits. The digits of a smaller one fit into a uint64,
+// one in each byte.
 const wordLimit = 100_000_000
 
 // appendPositive appends one value of a rank that is an integer from 1 to below wordLimit squared,

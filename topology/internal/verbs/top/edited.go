@@ -29,7 +29,9 @@ func (s *State) EditsAsAggregate() bool {
 // startTag is the tag of the timer that starts a first TTL for a key that gets no further record.
 const startTag = "s"
 
-// startsTTL reports whether an edit gives a first TTL to the stored lists.
+// startsTTL reports whether an edit gives a first TTL to the stored lists, and the restore starts
+// it for them all. It does so only for packed lists of one row. The TTL of any other list begins
+// with the next record of its key.
 func (s *State) startsTTL(was *State) bool {
 	return s.Packed && !s.Several && s.HasTTL() && !was.Expires
 }
@@ -106,6 +108,7 @@ func (s *State) WithTimers(described verb.State, stored keyed.Entries, groups in
 	}
 }
 
+// hasSlots reports whether e stores the slots of a list, in a packed entry or in slotsTable.
 func (s *State) hasSlots(e verb.Entry) bool {
 	if s.Packed && e.Table == listsTable {
 		_, slots, _ := cutEntry(e.Value)

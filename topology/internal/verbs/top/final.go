@@ -20,7 +20,9 @@ import (
 // of which only those are kept that would fill the list on their own.
 const finalTable = "final"
 
-// publishFinal declares the current list final, or each of its positions.
+// publishFinal declares the results of the current list final: each slot if the list has several
+// rows with their own keys, each position with top.output: changes, and otherwise the one result of
+// the key.
 func (k *ranking) publishFinal(c *keyed.Call) (err error) {
 	if k.several {
 		err = k.loadSlots(c, &k.list)
@@ -45,12 +47,16 @@ func (k *ranking) publishFinal(c *keyed.Call) (err error) {
 	return nil
 }
 
-// makeFinal notes that a row will never be taken back.
+// makeFinal notes that a row will never be taken back. It adds the row to the key's tree in
+// finalTable, drops the final rows that are outranked, and checks again whether the key can expire.
+// A row that cannot be ranked was rejected when it was new, and is ignored.
 func (h *retracting) makeFinal(c *keyed.Call, r *record.Record, value []byte) error {
 	ranked := h.read(r, value) == nil
 	if !ranked || h.finals == nil {
 		return nil
 	}
+	// A row with NaN or an infinite number is counted in rejectedTree only for its retraction,
+	// which cannot come any more.
 	if h.values.CheckFinite(value) != nil {
 		_, err := h.countRejected(c, recount{removed: 1})
 		return err
@@ -115,7 +121,8 @@ func (h *retracting) ExpiresAt(c *keyed.Call, _ uint8) (int64, error) {
 	})
 }
 
-// Timer implements keyed.Handler.
+// Timer implements keyed.Handler. A timer with renumberTag moves the rows from their slots to their
+// positions, after an edit. Any other is the timer for the expiry of the key.
 func (h *retracting) Timer(c *keyed.Call, tag []byte) error {
 	if err := h.selectList(c); err != nil {
 		return err
@@ -138,7 +145,8 @@ func (h *retracting) Timer(c *keyed.Call, tag []byte) error {
 	return step.Fatal(err)
 }
 
-// expire removes the list of the key, unless one of its rows can still change.
+// expire removes the list of the key, unless one of its rows can still change. A row can change if
+// the main tree has more rows than the tree of final rows.
 func (h *retracting) expire(c *keyed.Call) error {
 	final, err := countRows(h.finals.SelectKey(c.Group, c.Key, nil), math.MaxUint64)
 	if err != nil || final == 0 {

@@ -17,7 +17,7 @@ import (
 // the last row. This file converts their stored state into packed lists. "Former" refers to those
 // steps and their readers.
 
-// Packer converts that state into the entries for State.Packed.
+// Packer converts the state of those former steps into the entries for State.Packed.
 type Packer struct {
 	codec   *packed.Codec
 	objects *packed.Objects
@@ -110,6 +110,9 @@ type treePacker struct {
 	rows []btree.Entry
 }
 
+// add takes the next stored entry. It collects the rows of a tree's node, and first completes the
+// previous list if the node belongs to another key. Entries of other tables pass unchanged, except
+// for the cells.
 func (t *treePacker) add(e verb.Entry) error {
 	if e.Table == listsTable { // a packed list needs no cell
 		return nil
@@ -129,6 +132,7 @@ func (t *treePacker) add(e verb.Entry) error {
 	return err
 }
 
+// flush passes the best n of the collected rows to visit, as one packed list.
 func (t *treePacker) flush() error {
 	if t.rows == nil {
 		return nil
@@ -147,6 +151,8 @@ func (t *treePacker) flush() error {
 	return t.visit(t.list)
 }
 
+// candidateOf converts an entry of a tree. Its key consists of the rank, the due time, the escaped
+// origin with its terminator, and a sequence number, which a packed list does not need.
 func (t *treePacker) candidateOf(e btree.Entry) (c candidate, err error) {
 	const timeSize, terminatorSize, sequenceSize = 8, 2, 8
 	start, end := rankSize(e.Key, t.terms)+timeSize, len(e.Key)-terminatorSize-sequenceSize
@@ -159,7 +165,8 @@ func (t *treePacker) candidateOf(e btree.Entry) (c candidate, err error) {
 	return c, err
 }
 
-// MostRows returns a number of rows that no list of a top with trees over a stream has exceeded.
+// MostRows returns a number of rows that no list of a top with trees over a stream has exceeded. It
+// goes by the number of rows that were ever put into each tree.
 func MostRows(stored keyed.Entries) (most int, err error) {
 	err = stored(func(e verb.Entry) error {
 		if e.Table == listsTable && len(e.Value) == cellSize {

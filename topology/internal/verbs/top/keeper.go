@@ -43,7 +43,8 @@ func newKeeper(r *ranking, table verb.Table) *keeper {
 // Ahead implements step.Ahead.
 func (h *keeper) Ahead(records []record.Record) int { return h.table.Warm(records, h.ctx.Group) }
 
-// Timer implements keyed.Handler for renumberTag and stage.ResendTag.
+// Timer implements keyed.Handler for the timers that an edit sets. For renumberTag, load does all
+// the work. For stage.ResendTag, the rows of the list are emitted again.
 func (h *keeper) Timer(c *keyed.Call, tag []byte) error {
 	entry, err := h.load(c)
 	if err == nil && len(entry) > 0 && string(tag) == stage.ResendTag {
@@ -81,6 +82,8 @@ func (h *keeper) Read(c *keyed.Call, r *record.Record) error {
 
 func (h *keeper) apply(c *keyed.Call, r *record.Record) error { return step.Fatal(h.offer(c, r)) }
 
+// expire removes the list of the key. If its results become final, it first declares that for each
+// slot.
 func (h *keeper) expire(c *keyed.Call) error {
 	if h.final {
 		entry, _, err := h.table.Get(c.Group, c.Key)
@@ -89,7 +92,9 @@ func (h *keeper) expire(c *keyed.Call) error {
 		}
 
 		count, _, _ := cutEntry(entry)
-		for i := range max(count, 1) { // a converted last row may have left only its timer
+		// A key that was converted from a former last-row aggregate (former.go) may have a timer
+		// but no list. Its row must become final too.
+		for i := range max(count, 1) {
 			h.writer.sendFinal(c, i+1)
 		}
 	}
@@ -103,6 +108,8 @@ func (h *keeper) offer(c *keyed.Call, r *record.Record) error {
 	if err != nil {
 		return err
 	}
+	// The list is full, so either this row or the worst one is discarded. top.latest replaces its
+	// row by design, which is not counted.
 	if !h.latest && (l == nil || l.count == h.n) {
 		h.ctx.Notices.Add(notice.TopCut, 1)
 	}
@@ -149,6 +156,7 @@ func (h *keeper) openList(c *keyed.Call) (*openList, error) {
 // load returns the entry of the key. It first renumbers the rows if an edit has asked for positions.
 func (h *keeper) load(c *keyed.Call) ([]byte, error) {
 	entry, _, err := h.table.Get(c.Group, c.Key)
+	// Only an entry with stored slots needs renumbering, and only if rows are keyed by position.
 	if err != nil || h.keepsSlots || len(entry) == 0 || entry[0]&slottedFlag == 0 {
 		return entry, err
 	}

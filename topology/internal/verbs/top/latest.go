@@ -29,7 +29,9 @@ func latestProperty() verb.Property {
 	}
 }
 
-// compileWithLatest compiles an operator that may have top.latest.
+// compileWithLatest compiles an operator that may have top.latest. compile handles one without it,
+// and top.latest over a stream with output: rows. The rest must be a plain top-1 over a table,
+// which package latest runs.
 func compileWithLatest(c *verb.Compiler) verb.Compiled {
 	own := c.Args.Get(name)
 	if !own.Get(latestKey).Given() || own.Get("output").Text == rowsOutput && !c.In.Table {
@@ -38,7 +40,11 @@ func compileWithLatest(c *verb.Compiler) verb.Compiled {
 
 	s := compileSettings(c)
 	unique := own.Get(latestKey).Text == latest.Unique
+	// The description leaves top.latest out, so that it equals the one in the checkpoints of those
+	// jobs.
 	own.Items = slices.DeleteFunc(slices.Clone(own.Items), func(a verb.Arg) bool { return a.Name == latestKey })
+	// isOther finds an option of top besides n, by and output: rows. The operator must not have any
+	// option beside top either, such as ttl or window.
 	isOther := func(a verb.Arg) bool { return a.Name != "n" && a.Name != "by" && (a.Name != "output" || !s.asRows) }
 	if !c.In.Table || s.n != 1 || slices.ContainsFunc(own.Items, isOther) || len(c.Args.Items) != 1 {
 		c.Errorf(c.Args.Get(name).Get(latestKey),
@@ -64,7 +70,9 @@ func compileWithLatest(c *verb.Compiler) verb.Compiled {
 	}
 }
 
-// CarryFinal converts a final row that top.latest has stored, and returns the result that it gives.
+// CarryFinal converts a final row that top.latest has stored to the columns of an edited input. It
+// also returns the result that the row gives: the row itself with output: rows, and otherwise a
+// list of that row.
 func (s *State) CarryFinal(in *keyed.Reshaping, stored []byte) (converted, result []byte, err error) {
 	if in.Changes() {
 		if stored, err = in.AppendObject(nil, stored); err != nil {

@@ -21,9 +21,10 @@ type limits [cachedLimits]limit
 
 // limit is the end of one list.
 type limit struct {
+	// list is the record key of the list, cut to maxLimitBytes, and group is its key group.
 	list  []byte
 	group record.KeyGroup
-	// used is the operator's count of uses when this limit was last used.
+	// used is the value of retracting.calls when this entry was last used, and 0 if it never was.
 	used uint64
 	// last is a key in the tree after which no row is in the list. It is empty if that is unknown.
 	last []byte
@@ -32,7 +33,9 @@ type limit struct {
 	changesBelow int
 }
 
-// of returns the entry for a list. That is its own, or else the less recently used one of two.
+// of returns the entry for the list with the given key. The hash of the key selects two entries.
+// The result is the one that belongs to the list, or else the less recently used one, which the
+// caller must then claim.
 func (all *limits) of(list []byte) *limit {
 	hash := xxhash.Sum64(list)
 	first, second := &all[hash%cachedLimits], &all[hash>>32%cachedLimits]
@@ -42,7 +45,8 @@ func (all *limits) of(list []byte) *limit {
 	return first
 }
 
-// isFor is false for a list whose key is too long for the cache.
+// isFor reports whether the entry belongs to a list. It is false for a list whose key is too long
+// for the cache.
 func (l *limit) isFor(list []byte) bool { return l.used > 0 && bytes.Equal(l.list, list) }
 
 // claim gives an entry without deferred changes to another list.
@@ -57,6 +61,7 @@ func (l *limit) isBusy() bool { return l.changesBelow >= busyChanges }
 
 func (l *limit) forget() { l.last = l.last[:0] }
 
+// set notes the key in the tree at which the list ends, unless that is too long for the cache.
 func (l *limit) set(last []byte) {
 	if len(l.list)+len(last) < maxLimitBytes {
 		l.last = append(l.last[:0], last...)

@@ -15,7 +15,9 @@ const listedBytes = 256 << 10
 
 // omittedRows has what is needed to read such rows.
 type omittedRows struct {
-	// counted is true if the tree is that of a table. retracted is then the row that has left it last.
+	// counted is true if the tree is that of a table, whose entries also have a number of equal
+	// rows. retracted is then the row that has left the tree last, which the previous list may
+	// still have.
 	counted   bool
 	retracted btree.Entry
 	// before and after are scratch memory.
@@ -27,7 +29,10 @@ func (o *omittedRows) noteRetracted(key, text []byte) {
 	o.retracted.Value = append(o.retracted.Value[:0], text...)
 }
 
-// rowsOfSlot returns row i of was and row j of is. It may return nil for both if they are equal.
+// rowsOfSlot returns the whole text of row i in the old listing (was), and of row j in the new one
+// (is). A row beyond the end is nil. If a listing may omit texts, two rows with the same key in the
+// tree are compared without reading them: both results are nil, unless the results show the place
+// and that has changed.
 func (k *ranking) rowsOfSlot(was *listing, i int, is *listing, j int) (before, after []byte, err error) {
 	before, after = was.row(i), is.row(j)
 	if !k.byBytes {
@@ -49,6 +54,7 @@ func (k *ranking) rowsOfSlot(was *listing, i int, is *listing, j int) (before, a
 // wholeRow returns the text of row i, and reads it from the tree if the listing omits it. The tree
 // of the list must be selected.
 func (k *ranking) wholeRow(l *listing, i int, scratch *[]byte) ([]byte, error) {
+	// nil means that there is no such row. An omitted text is empty, but not nil.
 	if text := l.row(i); text == nil || len(text) > 0 {
 		return text, nil
 	}

@@ -37,6 +37,7 @@ type openLists struct {
 type openList struct {
 	key   []byte
 	group record.KeyGroup
+	// count is the number of rows in the list, decoded or not.
 	count int
 	slots slotting
 	// members has the indexes of the worst rows, worst first. unread has the other rows as stored.
@@ -59,6 +60,7 @@ func newOpenLists(codec *packed.Codec) *openLists {
 	return o
 }
 
+// keep returns a copy of b that is valid until store.
 func (o *openLists) keep(b []byte) []byte {
 	o.memory = append(o.memory, b...)
 	return o.memory[len(o.memory)-len(b):]
@@ -159,7 +161,8 @@ func (o *openLists) pack(row int) (_ []byte, err error) {
 	return r.row, nil
 }
 
-// appendRow appends a row as the table has it.
+// appendRow appends a row as it is after packing and unpacking, so that a result equals the old row
+// of a later change. A new row is copied from its record if packing would not alter it.
 func (o *openLists) appendRow(dst []byte, row int) ([]byte, error) {
 	if from := o.rows[row].from; from != nil && o.codec.Restores(from.Value) {
 		return append(dst, from.Value...), nil

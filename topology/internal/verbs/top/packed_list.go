@@ -38,6 +38,7 @@ func appendHead(dst []byte, count int, slots *slotting) []byte {
 	if !slots.differs() {
 		return append(dst, byte(count))
 	}
+	// The slotting has a time of 8 bytes, and one byte for each slot.
 	var encoded [8 + maxPackedRows]byte
 	return sized.Append(append(dst, byte(count)|slottedFlag), slots.append(encoded[:0]))
 }
@@ -63,7 +64,8 @@ func (c *candidate) read(list []byte) (rest []byte, err error) {
 	return rest, nil
 }
 
-// beats reports whether c is the better row. A row without a rank, which top.latest makes, beats all.
+// beats reports whether c is the better row. The smaller rank wins, and between equal ranks the
+// smaller origin. A row without a rank, which top.latest makes, beats all.
 func (c *candidate) beats(other *candidate) bool {
 	order := bytes.Compare(c.rank, other.rank)
 	return order < 0 || len(c.rank) == 0 || order == 0 && bytes.Compare(c.origin, other.origin) < 0

@@ -45,8 +45,10 @@ type places struct {
 // restart begins another list.
 func (p *places) restart() { p.rows, p.size, p.place, p.rank = 0, 0, 0, p.rank[:0] }
 
-// admits reports whether the next row, whose key in the tree is given, belongs to the list. It admits
-// one row beyond the bound, so that the stored rows show an overflow.
+// admits reports whether the next row belongs to the list, and counts it if so. key is its key in
+// the tree, and text is the row. A row with the rank of the previous one shares its place if ties
+// are shared. admits accepts one row beyond the bound on rows or bytes, so that the stored rows
+// show an overflow.
 func (p *places) admits(key, text []byte) bool {
 	if !p.shared {
 		p.place = p.rows + 1
@@ -84,6 +86,8 @@ func rankSize(key []byte, terms []term) int {
 	const exponentSize = 8
 	rest := key
 	for i := 0; i < len(terms) && len(rest) > 0; i++ {
+		// zero is the byte that ends a number, and two of them end a text. It is inverted with the
+		// rest of a descending term, and once more in a negative number.
 		var zero byte
 		if terms[i].descending {
 			zero = ^zero

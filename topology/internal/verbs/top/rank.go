@@ -21,11 +21,15 @@ import (
 // ranking ranks rows and makes the result. Every kind of top operator has one.
 type ranking struct {
 	settings
-	ctx      *verb.Context
+	ctx *verb.Context
+	// programs and watches have an element for each term. A watch tells the user if its term ranks
+	// numbers as text, where "9" comes after "10".
 	programs []*expression.Program
 	watches  []textrank.Watch
-	values   *keyed.Writer
-	tree     *btree.Tree
+	// values turns input rows into JSON.
+	values *keyed.Writer
+	// tree accesses rowsTable, one selected list at a time. It is nil if the lists are packed.
+	tree *btree.Tree
 	// list is the next result. If the results are differences, previous is the list before the record.
 	list, previous listing
 	// writer is for top.output: rows. slots is nil unless the state has slotsTable.
@@ -79,6 +83,7 @@ func (k *ranking) appendRank(dst []byte, r *record.Record) ([]byte, error) {
 			k.watches[i].Observe(v.Text(), p.Source(), k.ctx.Notices)
 		}
 	}
+	// With ties, a list that is bounded by its number of rows can have maxRows, whatever n is.
 	if size, limit := len(r.Value)+len(dst)-start, maxListBytes/maxRows; k.shared && !k.byBytes && size > limit {
 		return nil, fmt.Errorf("the row and the values that rank it have %d bytes, and the limit with ties is %d; "+
 			"remove fields", size, limit)
@@ -90,7 +95,8 @@ func (k *ranking) appendRank(dst []byte, r *record.Record) ([]byte, error) {
 	return dst, nil
 }
 
-// rowLimit returns the most bytes of a row. A packed list of one row is no larger than its record.
+// rowLimit returns the most bytes of a row. A packed list of one row is no larger than its record,
+// so that row may have all the bytes of a list.
 func (k *ranking) rowLimit() int {
 	if k.tree == nil && k.n == 1 {
 		return maxListBytes
@@ -155,6 +161,7 @@ func appendNumber(dst, text []byte) []byte {
 	text, negative := bytes.CutPrefix(text, []byte{'-'})
 	var exponent int64
 	if e := bytes.IndexAny(text, "eE"); e >= 0 {
+		// 62 bits leave room to add the number of digits without an overflow.
 		exponent, _ = strconv.ParseInt(string(text[e+1:]), 10, 62) // the nearest limit if it is out of range
 		text = text[:e]
 	}

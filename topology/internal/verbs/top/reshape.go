@@ -9,8 +9,9 @@ import (
 // An edit may add, remove or convert fields of a top's input. The stored lists hold rows with the
 // old fields. This file rewrites them to the new ones.
 
-// Reshaped implements keyed.Reshaper. Over a table, the text of a row is part of its key in the tree,
-// so a converted row could not be retracted.
+// Reshaped implements keyed.Reshaper. It returns nil over a table, whose rows cannot be converted.
+// There, the text of a row is part of its key in the tree, so a converted row could not be
+// retracted.
 func (s *State) Reshaped(inputs []*keyed.Reshaping) verb.State {
 	if s.Table {
 		return nil
@@ -33,6 +34,8 @@ func (s *State) Reshape(inputs []*keyed.Reshaping) verb.Migration {
 	})
 }
 
+// reshapePacked unpacks each row of the packed lists, converts it, and packs it with the new
+// columns. It also converts the buffered records.
 func (s *State) reshapePacked(in *keyed.Reshaping) verb.Migration {
 	from, to := codecOf(s.Input), codecOf(in.To)
 	convert := func(stored []byte) ([]byte, error) {

@@ -29,8 +29,8 @@ type listing struct {
 	text []byte
 	// ends has the offset after each row.
 	ends []int
-	// keys and keyEnds are the same for the keys of the rows in their tree. Only slots, moves and
-	// omitted rows need them.
+	// keys has the keys of the rows in their tree, and keyEnds has the offset after each. They are
+	// filled only if they are needed: to assign slots, to mark moves, or to read omitted rows.
 	keys    []byte
 	keyEnds []int
 	slots   slotting
@@ -81,7 +81,9 @@ func (k *ranking) beginList() {
 	k.restart()
 }
 
-// addToList appends a row to the next result, and reports whether the row belongs there.
+// addToList appends a row to the next result, and reports whether the row belongs there. The one
+// row that shows an overflow belongs there, but is not appended. A list that is bounded by bytes
+// omits the texts beyond listedBytes; see omitted.go.
 func (k *ranking) addToList(key, text []byte) bool {
 	if admitted := k.admits(key, text); !admitted || k.overflows() {
 		return admitted
@@ -115,6 +117,7 @@ func (k *ranking) appendWithPlace(dst, text []byte, place int) []byte {
 	if !isObject {
 		return dst
 	}
+	// members is just "{" for an empty object, which needs no comma.
 	if len(bytes.TrimSpace(members)) > 1 {
 		dst = append(dst, ',')
 	}
@@ -164,6 +167,8 @@ func (k *ranking) publish(c *keyed.Call, r *record.Record, emit func(value []byt
 	return err
 }
 
+// publishChanges emits a result for each position whose row differs from the previous list. The
+// element is null if the position is no longer filled.
 func (k *ranking) publishChanges(c *keyed.Call, emit func(value []byte)) error {
 	for i := range max(len(k.list.ends), len(k.previous.ends)) {
 		if text := k.list.row(i); !bytes.Equal(text, k.previous.row(i)) {

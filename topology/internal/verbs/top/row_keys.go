@@ -27,7 +27,7 @@ const (
 	TextAndPosition RowKeys = "text"
 )
 
-// of returns the key of a row.
+// of returns the key of the row in a slot, given the key of its list.
 func (k RowKeys) of(list []byte, slot int) (_ []byte, err error) {
 	switch k {
 	case SameKeys:
@@ -44,7 +44,8 @@ func (k RowKeys) of(list []byte, slot int) (_ []byte, err error) {
 	return RowKey(list, slot), err
 }
 
-// listOf returns the key of the only list that can have a row with the given key, which may be any text.
+// listOf reverses the method of: it returns the key of the only list that can have a row with the
+// given key. key may be any text, also one that no row can have.
 func (k RowKeys) listOf(key []byte) []byte {
 	end := bytes.LastIndexByte(key, ',')
 	switch {
@@ -58,7 +59,8 @@ func (k RowKeys) listOf(key []byte) []byte {
 		return key[1:end]
 	}
 
-	// No row has a malformed key, so any list serves for it.
+	// What remains is TextAndPosition. No row has a malformed key, so any list serves for such a
+	// key, and errors are ignored.
 	first, _ := lazyjson.Value(key[1:end])
 	text, _ := row.FromJSON(first)
 	return text.Text()

@@ -61,11 +61,13 @@ func (k *ranking) checkKey(key []byte) error {
 
 // rowWriter emits the results of top.output: rows.
 type rowWriter struct {
+	// objects turns the JSON text of a row back into a row.
 	objects *packed.Objects
 	// numbered is true if a key ends with a slot. withOld is true if the verb emits whole changes,
 	// because the table of its results stores no rows.
 	numbered, withOld bool
-	// These are scratch memory. were and are have the indexes of rows by slot.
+	// These are scratch memory. were and are have the index of the row in each slot, for the old
+	// and the new list.
 	were, are     []int
 	before, after []byte
 }
@@ -117,8 +119,9 @@ func (w *rowWriter) sendObjects(c *keyed.Call, slot int, before, after []byte, e
 	return nil
 }
 
-// sendDifferences emits the slots whose rows differ between two lists. moves reports whether the change
-// that replaces row i of was gets the mark of a move.
+// sendDifferences emits the slots whose rows differ between the old list (was) and the new one
+// (is). moves reports whether row i of the old list continues under another key. The change that
+// replaces such a row is marked with change.MarkMoved.
 func (k *ranking) sendDifferences(c *keyed.Call, was, is *listing, moves func(i int) bool, emit func([]byte)) error {
 	w := &k.writer
 	size := max(was.slots.highest(len(was.ends)), is.slots.highest(len(is.ends)))
@@ -173,7 +176,9 @@ func (k *ranking) publishRows(c *keyed.Call, emit func([]byte)) error {
 	return k.sendDifferences(c, &k.previous, &k.list, k.marksMove, emit)
 }
 
-// marksMove reports whether the readers must learn that row i of the previous list is still in the list.
+// marksMove reports whether the readers must learn that row i of the previous list is still in the
+// list. With slots, a row that stays keeps its key, so nothing moves. The row that the current
+// change updates is looked up by its new key in the tree.
 func (k *ranking) marksMove(i int) bool {
 	if !k.ctx.MarksMoves || k.keepsSlots {
 		return false

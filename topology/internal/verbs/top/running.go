@@ -18,6 +18,7 @@ import (
 type running struct {
 	lists
 	cells verb.Table
+	// short serves the fast path in short.go.
 	short btree.Short
 }
 
@@ -54,12 +55,14 @@ func (h *running) apply(c *keyed.Call, r *record.Record) error {
 	if err == nil && listed {
 		err = h.publish(c, r, func(value []byte) { c.Emit(value, c.Time) })
 	}
+	// The rows that were cut stay in the tree until here, because publish may have to read them.
 	return cmp.Or(h.removeCut(), err)
 }
 
 // enterLong is the general way to offer a row that has passed the cutoff to its list; short.go has
 // the fast one. It reports whether the row is in the next result.
 func (h *running) enterLong(p *window.Pane, cell []byte) (listed bool, err error) {
+	// The results are differences, so the list is also read before it changes.
 	if h.diffs() {
 		if _, err := h.readList(p); err != nil {
 			return false, err
@@ -82,6 +85,8 @@ func (h *running) readList(p *window.Pane) (listed bool, err error) {
 	return listed, err
 }
 
+// expire removes the tree, the slots and the cell of the key. If its results become final, it first
+// declares that.
 func (h *running) expire(c *keyed.Call) error {
 	p := &window.Pane{Group: c.Group, Key: c.Key}
 	if h.final {

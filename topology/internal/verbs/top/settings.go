@@ -15,7 +15,7 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// settings are the compiled keys of an operator. Each subtask has its own copy.
+// settings are the compiled options of an operator. Each subtask has its own copy.
 type settings struct {
 	places
 	// placeField is the name of the field that gets a row's place (the option top.place_as), as a
@@ -25,8 +25,8 @@ type settings struct {
 	changes bool
 	// asRows is true for top.output: rows. several is then true if a list can have more than one
 	// row, and keepsSlots if a row keeps its key when its position changes. latest is true for
-	// top.latest. The state of lists that close has none of them, because it does not depend on the
-	// form of the results.
+	// top.latest over a stream. If the lists close, State records none of these, because the stored
+	// rows do not depend on the form of the results.
 	asRows, several, keepsSlots, latest bool
 	// until is nil without top.until.
 	until *verb.Expression
@@ -65,6 +65,7 @@ func compileTerm(c *verb.Compiler, a verb.Arg) term {
 	return t
 }
 
+// compileSettings reads and checks the options of top, and those for the expiry of its keys.
 func compileSettings(c *verb.Compiler) (s settings) {
 	arg := c.Args.Get(name)
 	s.n = int(c.Int(arg.Get("n"), 1, maxRows))
@@ -85,6 +86,8 @@ func compileSettings(c *verb.Compiler) (s settings) {
 		s.until = &until
 	}
 	s.ttl = expiry.Compile(c)
+	// Over a table, the results of an expired key become final without the option final, except
+	// with top.output: changes.
 	s.final = expiry.Final(c, s.ttl.Expires()) || s.ttl.Expires() && c.In.Table && !s.changes
 	s.checkCombinations(c)
 	s.compileRows(c)
@@ -107,7 +110,10 @@ func (s *settings) compileRows(c *verb.Compiler) {
 	s.asRows = arg.Get("output").Text == rowsOutput
 	s.several = s.asRows && (s.n > 1 || s.shared)
 	closes := s.until != nil || c.Args.Get(window.Option).Given()
+	// A list that closes is emitted once, so its rows have no earlier keys to keep.
 	s.keepsSlots = s.several && !closes && rowKey.Text != positionKeys
+	// Here a change emits only some rows of a list with ties, and never the whole list. The list
+	// may therefore exceed maxRows, and is bounded by its bytes.
 	s.byBytes = s.asRows && !closes && s.shared
 	s.latest = s.asRows && !c.In.Table && arg.Get(latestKey).Given()
 
@@ -121,11 +127,14 @@ func (s *settings) compileRows(c *verb.Compiler) {
 	}
 }
 
+// checkRows reports what top.output: rows cannot be used with. closes is true if the operator has a
+// window or top.until.
 func (s *settings) checkRows(c *verb.Compiler, closes bool) {
 	arg := c.Args.Get(name)
 	switch output, place := arg.Get("output"), arg.Get("place_as"); {
 	case c.In.Format != format.Row:
 		c.Errorf(output, "rows needs an input with named fields; put a map before this operator")
+	// The key is known to be a scalar, so no slot can be appended to it.
 	case s.several && scalar.Storage(c.In.Types.Key) != row.Any:
 		c.Errorf(output, "%v", errKeyIsNoList)
 	case s.latest && (s.several || place.Given() || closes):

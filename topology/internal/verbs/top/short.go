@@ -11,7 +11,7 @@ import (
 // This file is a fast path for a short list whose tree is a single leaf. It inserts the row and
 // reads the new list in that leaf, without the general operations of the tree.
 
-// shortRows is the greatest n for which a list is kept in one entry.
+// shortRows is the greatest n for which the fast path is tried.
 const shortRows = 64
 
 // enterShort offers the current row, which has passed the list's cutoff, to such a list without
@@ -19,6 +19,7 @@ const shortRows = 64
 // entered. done is false for any other list, and nothing has changed then.
 func (h *running) enterShort(p *window.Pane, cell []byte) (done, listed bool, err error) {
 	count, added := binary.BigEndian.Uint64(cell), binary.BigEndian.Uint64(cell[addedAt:])
+	// A list has more than n rows if an edit has lowered n. The general path cuts it.
 	if h.shared || h.n > shortRows || count > uint64(h.n) {
 		return false, false, nil
 	}
@@ -52,8 +53,9 @@ func (h *running) enterShort(p *window.Pane, cell []byte) (done, listed bool, er
 	return true, true, step.Fatal(err)
 }
 
-// reserve returns the number of further rows for which a list gets memory when it reaches count rows.
-// A list of ten rows thus moves twice while it fills.
+// reserve returns the number of further rows for which a list gets memory when it reaches count
+// rows. A list of ten rows thus moves twice while it fills. The counts 2 and 5 give it room for 4
+// and then for 10 rows.
 func (h *running) reserve(count int) int {
 	if count != 2 && count != 5 {
 		return 0

@@ -68,7 +68,9 @@ func (s *slotting) extend(rows int) {
 	}
 }
 
-// insert returns the slot of a new row with index i, in a list without free slots that has at most n rows.
+// insert adds a row at index i, and returns its slot. The list had the given number of rows, no
+// free slot among them, and may have n. The row takes the next unused slot, or in a full list that
+// of the last row, which leaves.
 func (s *slotting) insert(i, rows, n int) (slot int) {
 	s.extend(min(rows+1, n))
 	slot = s.order[len(s.order)-1]
@@ -93,6 +95,7 @@ func (s *slotting) read(stored []byte, rows int) error {
 	return nil
 }
 
+// decode sets s to a stored slotting. Unlike read, it does not check the number of rows.
 func (s *slotting) decode(stored []byte) error {
 	const timeSize = 8
 	s.reset()
@@ -116,13 +119,17 @@ func (s *slotting) decode(stored []byte) error {
 
 // assigner gives slots to the rows of a changed list.
 type assigner struct {
-	// updated has the keys in the tree of the old and the new row of an update. The two share a slot.
+	// updated has the keys in the tree of the old row (0) and the new row (1) of the current
+	// change. The new row inherits the slot of the old one.
 	updated [2][]byte
 	// taken is scratch memory.
 	taken []bool
 }
 
-// assign sets the slots of a key's new list (is), given its previous list (was).
+// assign sets the slots of a key's new list (is), given its previous list (was). It makes three
+// passes. A row that is in both lists keeps its slot. The new row of an update then takes the slot
+// that its old row has vacated. Each remaining row takes the lowest free slot. In between, 0 stands
+// for a row without a slot.
 func (a *assigner) assign(was, is *listing) {
 	highest := max(was.slots.highest(len(was.ends)), len(is.ends))
 	a.taken = append(a.taken[:0], make([]bool, highest+1)...)
@@ -185,7 +192,9 @@ func (k *ranking) loadSlots(c *keyed.Call, l *listing) error {
 	return nil
 }
 
-// storeSlots replaces the slots of the previous list by those of the current one.
+// storeSlots replaces the slots of the previous list by those of the current one. The slots of a
+// list with more than maxRows are stored even if they are its positions, because loadSlots learns
+// from them how many rows were emitted.
 func (k *ranking) storeSlots(c *keyed.Call) error {
 	switch {
 	case k.list.slots.differs(), len(k.list.ends) > maxRows:

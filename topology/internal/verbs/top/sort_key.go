@@ -35,7 +35,8 @@ func (k SortKey) Append(dst []byte, ctx *verb.Context) ([]byte, error) {
 // maxRecordKey limits the sort key of a buffered record, in bytes.
 const maxRecordKey = 4 << 10
 
-// OfRecords returns k as keyed.Options.SortKey. It returns nil if k is nil.
+// OfRecords returns k as keyed.Options.SortKey. It returns nil if k is nil. A tombstone has an
+// empty sort key.
 func (k SortKey) OfRecords(ctx *verb.Context) func(dst []byte, r *record.Record) ([]byte, error) {
 	if k == nil {
 		return nil

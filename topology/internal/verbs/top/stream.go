@@ -40,10 +40,12 @@ func renderCell(dst, cell []byte) ([]byte, error) {
 // lists keeps the best rows of the panes of a stream. It implements window.Contents.
 type lists struct {
 	*ranking
-	// slack is the number of rows beyond n that a tree may have before it is cut back to n.
+	// slack is the number of rows beyond n that a tree may have before it is cut back to n. It is n
+	// for a list that closes, and 0 for one that emits each change.
 	slack int
-	// call, key and value are those of the last Read, after which key is only the rank. admitted tells
-	// whether enter stored the row.
+	// call, key and value are those of the last Read. key is the row's key in the tree, which is
+	// built in stages: Read gives it the rank, passes adds the due time and the origin, and enter
+	// adds a sequence number. admitted tells whether enter stored the row.
 	call       *keyed.Call
 	key, value []byte
 	admitted   bool
@@ -121,7 +123,9 @@ func (l *lists) enter(p *window.Pane, cell []byte) error {
 	return err
 }
 
-// insert adds the row to a tree with count rows, and returns the new number of rows.
+// insert adds the row to a tree with count rows, and returns the new number of rows. A full list
+// without slack and ties first loses its worst row, which may be the new one. Any other list takes
+// the row, and is cut if it then has more than n plus slack rows.
 func (l *lists) insert(tree *btree.Tree, count uint64, cutoff []byte) (_ uint64, err error) {
 	if l.slack == 0 && count == uint64(l.n) && !l.shared {
 		l.admitted, err = l.displace(tree, cutoff)
@@ -140,7 +144,8 @@ func (l *lists) insert(tree *btree.Tree, count uint64, cutoff []byte) (_ uint64,
 }
 
 // displace removes the last row of a full list if the new row is better, and reports whether it is.
-// The row that loses becomes the cutoff. A list thus never grows beyond n rows, which may split it.
+// The row that loses becomes the cutoff. A list thus never has more than n rows, not even for a
+// moment, which could split a node of its tree.
 func (l *lists) displace(tree *btree.Tree, cutoff []byte) (better bool, err error) {
 	last, err := tree.LastKey()
 	switch {

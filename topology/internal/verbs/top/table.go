@@ -78,9 +78,10 @@ type tableOperator struct {
 // Recomputable reports whether the current rows of a table determine the state.
 func (s *State) Recomputable() bool { return s.Table && s.Window == nil && !s.Changes }
 
-// rejectedTree names a second tree of a key. It counts the current rows that were rejected for an
-// infinite number or NaN, so that their retraction does not remove a row with null in that place.
-// The first tree has no name, and none of its node numbers begins with this byte and has a second one.
+// rejectedTree is the byte that names a second tree of a key. That tree counts the current rows
+// that were rejected for an infinite number or NaN, so that their retraction does not remove a row
+// with null in that place. The main tree has no name. Its nodes cannot be mistaken for those of the
+// second tree, because no node number of several bytes begins with this byte.
 const rejectedTree = 0
 
 // inRejectedTree reports whether a key of the table "rows" is that of a node of a rejectedTree.
@@ -102,8 +103,10 @@ func appendIdentity(dst, text []byte) []byte {
 	return append(append(dst, text[:identityBytes]...), sum[:]...)
 }
 
-// Record implements keyed.Handler. An old row that cannot be ranked was rejected when it was new. If
-// the new row is rejected, the old one is still taken back.
+// Record implements keyed.Handler. It retracts the old row of the change, inserts the new one, and
+// emits a result if either lies within the list. An old row that cannot be ranked was rejected when
+// it was new, so only its pending error is cancelled; see package failing. If the new row is
+// rejected, the old one is still taken back.
 func (h *retracting) Record(c *keyed.Call, r *record.Record) error {
 	before, after, err := change.Rows(r.Value)
 	if err != nil {
@@ -221,6 +224,9 @@ func (h *retracting) readChanged(r *record.Record, value []byte) error {
 		return err
 	}
 
+	// The change will be deferred if the list is busy and the row lies below it. That is not
+	// certain once the old row of the same change has touched the list, because the end of the list
+	// may move.
 	deferred := len(h.first) == 0 && h.limit.isBusy() && h.limit.excludes(h.key)
 	if deferred && h.values.Schema().Columns != nil && h.values.CheckFinite(value) == nil {
 		return nil
@@ -228,6 +234,8 @@ func (h *retracting) readChanged(r *record.Record, value []byte) error {
 	return h.identify()
 }
 
+// readRank makes a row of r the current one, and sets h.key to its rank alone. It also fails for a
+// row whose final_at cannot be computed.
 func (h *retracting) readRank(r *record.Record, value []byte) (err error) {
 	h.current = *r
 	h.current.Value = value
@@ -261,7 +269,9 @@ func (h *retracting) count(delta recount) error {
 	return err
 }
 
-// touch notes that the current row may change the list. It reads the previous list before the first such row.
+// touch notes in h.first that the current row may change the list, unless the row is known to lie
+// below it. If the results are differences, touch reads the previous list before the first such row
+// of a change. That also finds the end of the list, so the row is checked again.
 func (h *retracting) touch() (err error) {
 	if h.limit.excludes(h.key) {
 		return nil
@@ -284,7 +294,9 @@ func (h *retracting) add(tree *btree.Tree, c recount) (found bool, err error) {
 	return found, err
 }
 
-// readList lists the best rows, and reports whether the current change is below all of them.
+// readList lists the best rows, and reports whether the current change is below all of them. If the
+// list now reaches down to rows whose changes are deferred, it stores those changes and reads the
+// list again.
 func (h *retracting) readList() (below bool, err error) {
 	h.beginList()
 	below, err = h.scanList()
@@ -309,6 +321,7 @@ func (h *retracting) scanList() (below bool, err error) {
 		for count > 0 && h.addToList(e.Key, text) {
 			count--
 		}
+		// The list ends here if it has refused a row, or if it has n rows and no tie can follow.
 		full := count > 0 || !h.shared && h.rows == h.n
 		if full {
 			below = bytes.Compare(e.Key, h.first) < 0

@@ -5,13 +5,28 @@
 // that sort best first. A list is stored in one of two forms: as a B+ tree ordered by rank, or
 // packed into a single entry of the state. There are four handlers:
 //
-//	keeper a stream with packed lists, for top.output: rows without ties
-//	running any other stream without a window
-//	lists the contents of a window, or of a list with top.until
-//	retracting a table, where a row can be taken back and a worse one moves up
+//	keeper      a stream with packed lists, for top.output: rows without ties
+//	running     any other stream without a window
+//	lists       the contents of a window, or of a list with top.until
+//	retracting  a table, where a row can be taken back and a worse one moves up
 //
 // With top.output: rows, each ranked row is a result with its own key. That key ends with a number,
-// the row's slot; see slots.go. ../../compile/doc.go defines the other terms.
+// the row's slot; see slots.go.
+//
+// # Terms
+//
+//	position  The index of a row in its list, from 1.
+//	place     The number that top.ties gives a row. Tied rows share a place, but not a position.
+//	term      One expression of top.by, or its encoded value within a rank.
+//	text      A row as JSON, which is how trees store it.
+//	listing   The copy of a list in memory, from which results are made (result.go).
+//	cell      A small entry beside the tree of a stream's list, with its size and cutoff (stream.go).
+//	cutoff    The start of the best key that a list has discarded. Worse rows are refused at once.
+//	close     A list with a window or top.until closes: it is emitted once, and then removed.
+//	change    A record of a table, with the old and the new row; see package change.
+//	move      A change whose old row stays in the list, under the key of another position.
+//
+// ../../compile/doc.go defines the other terms.
 package top
 
 import (
@@ -35,7 +50,8 @@ import (
 )
 
 const (
-	name    = "top"
+	name = "top"
+	// maxRows is the greatest n. It also limits a list with ties, unless places.byBytes is set.
 	maxRows = 1000
 	// A row may have maxRowBytes, and n rows may have maxListBytes. Both count the input value and
 	// the results of by.
@@ -101,6 +117,8 @@ func Verb() verb.Verb {
 // appendIdentity of a row to the result of latest.AppendCounted; see also rejectedTree.
 // With Packed, there are no trees; see packed_list.go.
 type State struct {
+	// Form is the version of the stored bytes. Window is nil unless the lists close, by a window or
+	// by top.until.
 	Form   int             `json:"form"`
 	Window *window.Options `json:"window,omitempty"`
 	// Table is true if the input is a table, and Timed is true if it has event time.
@@ -109,12 +127,13 @@ type State struct {
 	// Input describes the input rows.
 	Input keyed.Values `json:"input"`
 	expiry.KeysState
-	// Changes is true if the results depend on the previous list.
+	// Changes is true for top.output: changes, whose results depend on the previous list.
 	Changes bool `json:"changes,omitempty"`
 	// FinalRows is true if rows of the input can become final; see finalTable.
 	FinalRows bool `json:"final_rows,omitempty"`
-	// Rows is true for top.output: rows without Window. The other fields need it. Several is true if a list
-	// can have more than one row, and Slots if those keep their keys; see slots.go.
+	// Rows is true for top.output: rows without Window. The fields below it are set only with Rows.
+	// Several is true if a list can have more than one row. Slots is true if those rows keep their
+	// keys when their positions change; see slots.go.
 	Rows    bool `json:"rows,omitempty"`
 	Several bool `json:"several,omitempty"`
 	Slots   bool `json:"slots,omitempty"`
@@ -127,7 +146,8 @@ type State struct {
 }
 
 // EmitRows makes s describe top.output: rows. ties is true if rows can share a place, and places if
-// the results have a column for it.
+// the results have a column for it. A list is packed only over a stream, without ties and places,
+// and if it is short.
 func (s *State) EmitRows(n int, ties, places bool) {
 	s.Rows, s.Changes = true, false
 	s.Several = n > 1 || ties
@@ -154,7 +174,8 @@ func (s *State) Sorting() (sorts, inStep bool) {
 	return s.Timed, !s.Latest && !s.Several // those results get other times or keys
 }
 
-// Tables implements verb.State.
+// Tables implements verb.State. Which tables exist depends on the handler. listsTable has the
+// packed lists, or else the cells of a stream without a window.
 func (s *State) Tables() []verb.TableSpec {
 	rows := verb.TableSpec{Name: rowsTable, Keys: verb.CompositeKeys, Unchecked: true, Shown: btree.Shown(rowsTable),
 		Render: func(e verb.Entry, _ verb.GroupValues) (verb.Rendered, error) {
@@ -180,7 +201,9 @@ func (s *State) Tables() []verb.TableSpec {
 	if s.Several && !s.Packed {
 		tables = append(tables, verb.TableSpec{Name: slotsTable, Unchecked: true, Hidden: true})
 	}
-	if s.Table { // the description does not show top.latest
+	// An operator with top.latest over a table needs these tables, and its State looks like that of
+	// any other top over a table.
+	if s.Table {
 		tables = append(tables, latest.SavedTables()...)
 	}
 	return append(tables, s.ExpiryTables()...)
@@ -189,7 +212,8 @@ func (s *State) Tables() []verb.TableSpec {
 // Closes reports whether the operator has windows or keys that close with the watermark.
 func (s *State) Closes() bool { return s.Window != nil || s.HasDeadline() && !s.Table }
 
-// renderRows appends the rows in a node of a tree, and returns nil for an inner node.
+// renderRows appends the rows in a node of a tree for "weir state", and returns nil for an inner
+// node. Over a table, an entry stands for a number of equal rows, which are shown one by one.
 func (s *State) renderRows(dst, node []byte) ([]byte, error) {
 	entries, err := btree.Leaf(node)
 	if err != nil || len(entries) == 0 {
@@ -235,6 +259,7 @@ func (s *State) order() pace.Order {
 	return pace.AnyBetweenExpiries
 }
 
+// compile compiles a top, except for the cases of top.latest that compileWithLatest handles itself.
 func compile(c *verb.Compiler) verb.Compiled {
 	s := compileSettings(c)
 	state := &State{
@@ -257,6 +282,7 @@ func compile(c *verb.Compiler) verb.Compiled {
 	} else if state.Table {
 		ordering.RefuseForTable(c)
 	}
+	// With output: rows, the option order may leave the order of the records to the readers.
 	onDemand := s.asRows && ordering.OnDemand(c.Args.Items)
 	arrival := !onDemand && ordering.OnArrival(c)
 	compiled := verb.Compiled{
@@ -296,6 +322,8 @@ func (s *settings) output(c *verb.Compiler) *verb.Output {
 	return &verb.Output{Format: format.Row, Columns: columns}
 }
 
+// operator chooses among the handlers that the package comment lists. The handler of a stream is
+// wrapped in expiring if its keys expire. arrival is true for order: arrival.
 func (s *State) operator(ctx *verb.Context, r *ranking, arrival bool) (verb.Operator, error) {
 	switch {
 	case r.until != nil:

@@ -14,7 +14,9 @@ import (
 // This file compares the stored state of a top with an edited pipeline, and removes the lists of
 // keys that expire by ttl or final_at.
 
-// Compare implements verb.Comparer. Weir names the keys of window that have changed.
+// Compare implements verb.Comparer. It does not say which options of window have changed, because
+// the caller reports those. If the lists fit, it tells what happens to their TTL and to their
+// slots.
 func (s *State) Compare(stored verb.State) (c verb.Comparison) {
 	was, ok := stored.(*State)
 	if !ok {
@@ -54,7 +56,9 @@ func (s *State) difference(was *State) string {
 		return "it has changed between the latest row and the best one"
 	case was.Changes != s.Changes, was.Rows != s.Rows, was.Several != s.Several, was.Packed != s.Packed:
 		return "its results have another form"
-	case was.Form != s.Form && reflect.DeepEqual(was.Window, s.Window): // other windows may lack form 2
+	// Form depends on the window, so another Form is an unknown format only if the windows are
+	// equal.
+	case was.Form != s.Form && reflect.DeepEqual(was.Window, s.Window):
 		return verb.UnknownFormat
 	}
 	return ""
@@ -83,7 +87,9 @@ func (h *expiring) Ahead(records []record.Record) int {
 	return h.keys.Ahead(records[:h.streamHandler.Ahead(records)])
 }
 
-// Record implements keyed.Handler.
+// Record implements keyed.Handler. It applies on_late to a record that is due after its final_at.
+// It ranks the row before it renews the key, so that a rejected record changes no state. If the key
+// has expired but its timer has not fired yet, the old list is removed first.
 func (h *expiring) Record(c *keyed.Call, r *record.Record) error {
 	if r.Value == nil {
 		return nil

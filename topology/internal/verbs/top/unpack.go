@@ -17,11 +17,14 @@ import (
 // another form: as the stored table of a reader, or as the trees of a top that is not packed. This
 // file makes both from the packed lists.
 
-// Unpacker turns packed lists into the entries of a stage Rows, or into trees. It belongs to one goroutine.
+// Unpacker turns packed lists into the stored rows of a table, as package stage keeps them, or into
+// trees. It belongs to one goroutine.
 type Unpacker struct {
 	unpack func(dst, packed []byte) ([]byte, error)
-	// keys is empty for trees.
-	keys   RowKeys
+	// keys tells how the key of a row follows from that of its list. It is empty if the Unpacker
+	// makes trees.
+	keys RowKeys
+	// groups is the number of key groups.
 	groups int
 }
 
@@ -53,7 +56,8 @@ func (u *Unpacker) ListOf(key []byte) []byte {
 	return u.keys.listOf(key)
 }
 
-// Entries returns all unpacked entries, given the stored ones of the top.
+// Entries returns all unpacked entries, given the stored ones of the top. For trees, each list also
+// gives its cell, and the other entries pass unchanged. For a table, only its rows are returned.
 func (u *Unpacker) Entries(stored keyed.Entries) keyed.Entries {
 	return func(visit func(verb.Entry) error) error {
 		return stored(func(e verb.Entry) (err error) {

@@ -19,7 +19,8 @@ const updateBytes = 64
 // update is a change that the keeper has yet to emit. It concerns one slot of a list, which is the
 // number that ends the key of a result.
 type update struct {
-	// cause is nil once another update stands for this one.
+	// cause is the input record that has led to the update. It is nil once another update stands
+	// for this one.
 	cause *record.Record
 	slot  int
 	// before and after are indexes into openLists.rows. before may be none.
@@ -28,8 +29,10 @@ type update struct {
 	previous int
 }
 
-// addUpdates notes that a row takes the position first of l. The result estimates the bytes of the
-// updates and of their records.
+// addUpdates notes that a new row enters l at the position that the parameter first gives. With
+// slots, that is one update, of an unused slot or of the slot of the row that leaves. With
+// positions, each row from there on moves down, so each of those positions has an update. The
+// result estimates the bytes of the updates and of their records.
 func (h *keeper) addUpdates(l *openList, cause *record.Record, row, first int) (size int) {
 	last := min(l.count+1, h.n)
 	if h.keepsSlots {
@@ -102,14 +105,17 @@ func (h *keeper) merge(u *update) error {
 	return nil
 }
 
-// emitUpdates emits the updates as changes of the table.
+// emitUpdates emits the updates as changes of the table. If a list can have several rows, it skips
+// an update that leaves its row the same.
 func (h *keeper) emitUpdates(c *keyed.Call) (err error) {
 	emit := func(value []byte) { c.Emit(value, c.Time) }
 	if h.latest {
 		emit = c.Pass
 	}
 
-	formatted := none // the row in h.before
+	// formatted is the row that h.before has. When rows move down, the old row of one update is the
+	// new row of the next, and need not be unpacked twice.
+	formatted := none
 	for i := range h.updates {
 		u := &h.updates[i]
 		if u.cause == nil {
@@ -124,6 +130,7 @@ func (h *keeper) emitUpdates(c *keyed.Call) (err error) {
 
 		var before []byte
 		formatted = none
+		// The old row is needed only for the comparison below, and for results that carry it.
 		if u.before != none && (h.several || h.ctx.OldRows) {
 			if h.before, err = h.open.appendRow(h.before[:0], u.before); err != nil {
 				return err
@@ -138,7 +145,9 @@ func (h *keeper) emitUpdates(c *keyed.Call) (err error) {
 	return nil
 }
 
-// send emits an update to the row in h.after. Only the row at position n leaves its list.
+// send emits an update to the row in h.after. If the readers ask for it, send marks the change as a
+// move: the old row continues at the next position, unless it was at position n and leaves the
+// list.
 func (h *keeper) send(c *keyed.Call, u *update, before []byte, emit func([]byte)) {
 	c.ReturnTo(u.cause)
 	h.writer.send(c, u.slot, before, h.after, emit)

@@ -45,14 +45,15 @@ func (s *State) SharesPartials() bool {
 	})
 }
 
-// folder implements combine.Folder. A partial result is an accumulator, like the cell of a pane. Its
-// record is one of those in it, so it has a time in the pane and is not late.
+// folder implements combine.Folder: it adds records to a partial result. A partial result is an
+// accumulator, like the cell of a pane. It travels in one of the records that it replaces, so it
+// has a time in the pane and is not late.
 type folder struct {
 	window.Panes
 	sources      []string
 	arguments    *accumulate.Arguments
 	accumulators *accumulate.Accumulators
-	// record and values are those of the last Read. order is position as a function value.
+	// record and values are those of the last Read. order is the method position, bound once.
 	record *record.Record
 	values []row.Value
 	order  func() []byte
@@ -73,7 +74,8 @@ func newCombiner(ctx *verb.Context, columns accumulate.Columns, s *State) (_ ver
 	return combine.New(f, ctx.Validator()), nil
 }
 
-// position returns the same bytes as contents.position.
+// position returns bytes that sort the records by due time and origin, for functions such as first.
+// They are the same bytes that contents.position gives without pre-aggregation.
 func (f *folder) position() []byte {
 	f.buf = f.record.AppendOrigin(record.AppendTime(f.buf[:0], f.record.Due()), f.sources)
 	return f.buf
@@ -98,6 +100,7 @@ func (f *folder) AddTo(partial []byte) ([]byte, error) {
 		partial = append(partial, f.accumulators.Empty()...)
 	}
 	acc, err := f.accumulators.Add(partial, f.values, f.order)
+	// An accumulator that keeps its length has changed in place.
 	if len(acc) != len(partial) {
 		partial = append(partial[:0], acc...)
 	}

@@ -27,7 +27,7 @@ type contents struct {
 	accumulators *accumulate.Accumulators
 	formulas     *accumulate.Evaluator
 	distinct     []*distinct
-	// call and values are those of the last Read. order is position as a function value.
+	// call and values are those of the last Read. order is the method position, bound once.
 	call   *keyed.Call
 	values []row.Value
 	order  func() []byte
@@ -42,7 +42,8 @@ type contents struct {
 	buf             []byte
 }
 
-// leadingColumns is the number of columns before the aggregates.
+// leadingColumns is the number of columns before the aggregates: the start and the end of the
+// window.
 const leadingColumns = 2
 
 func newContents(ctx *verb.Context, columns accumulate.Columns, s *State) (*contents, error) {
@@ -85,7 +86,8 @@ func (w *contents) Read(c *keyed.Call, r *record.Record) (err error) {
 	return err
 }
 
-// Add implements window.Contents.
+// Add implements window.Contents. It returns nil if the cell has changed in place, which it does if
+// it keeps its length.
 func (w *contents) Add(p *window.Pane, cell []byte) ([]byte, error) {
 	if w.isPartial {
 		return w.addPartial(cell)
@@ -172,7 +174,8 @@ func (w *contents) Move(to *window.Pane, cell []byte, from *window.Pane, fromCel
 		}
 	}
 	if len(acc) == len(cell) {
-		copy(cell, acc) // the length may have changed twice
+		// acc may be other memory than cell, if its length has changed and then changed back.
+		copy(cell, acc)
 		return nil, nil
 	}
 	return acc, nil
@@ -187,7 +190,8 @@ func (w *contents) MergeCells(dst, src []byte) ([]byte, error) {
 	return dst, err
 }
 
-// Merge implements window.Contents.
+// Merge implements window.Contents. The first pane of a result also notes the size and the total of
+// each union.
 func (w *contents) Merge(p *window.Pane, cell []byte) (err error) {
 	if len(w.merged) > 0 {
 		w.merged, err = w.MergeCells(w.merged, cell)
@@ -202,7 +206,9 @@ func (w *contents) Merge(p *window.Pane, cell []byte) (err error) {
 	return nil
 }
 
-// Result implements window.Contents.
+// Result implements window.Contents. It encodes the row of the merged panes, with null in the
+// columns that nothing reads. A value may be in several of those panes, so a distinct field with a
+// union takes its result from there.
 func (w *contents) Result(c *keyed.Call, start, end int64) (value []byte, err error) {
 	acc := w.merged
 	w.merged = acc[:0]

@@ -34,7 +34,8 @@ func (w counts) Add(_ *window.Pane, cell []byte) ([]byte, error) {
 	return nil, addCount(cell, 1)
 }
 
-// Merge implements window.Contents.
+// Merge implements window.Contents. The general code handles the first pane of a result, and a cell
+// of the wrong size.
 func (w counts) Merge(p *window.Pane, cell []byte) error {
 	if len(w.merged) == 0 || len(cell) != countSize {
 		return w.contents.Merge(p, cell)

@@ -36,16 +36,19 @@ var errCorrupt = step.Fatal(errors.New("a window of an aggregate in the state is
 // distinct keeps the values of one count_distinct field, or those of another aggregate of distinct
 // values, such as a sum.
 //
-// Each pane has a tree of its values, without payload. Counts of panes cannot be added, so hopping
+// Each pane has a tree whose keys are its values. Only for a sum or a variance does an entry also
+// have a payload, the number itself; see total.go. Counts of panes cannot be added, so hopping
 // windows also keep the union of each key's sealed panes. That tree maps a value to the last window
 // in which it counts (varint), and sizeKey to the number of values (varint). A value thus costs the
 // same whatever the number of its windows is.
 type distinct struct {
+	// column is the index of the field among the aggregates.
 	column int
 	// union is nil unless results are merged from several panes.
 	panes, union *btree.Tree
 	// inResult is the size of the union when the current result was begun.
-	inResult  int64
+	inResult int64
+	// name and key are scratch memory.
 	name, key []byte
 	// total is nil for count_distinct.
 	total *total
@@ -102,7 +105,8 @@ func (d *distinct) inUnion(key []byte) (n int64, found bool, err error) {
 	return n, true, nil
 }
 
-// resize changes the stored size of the union, and stores its total.
+// resize changes the stored size of the union by delta, and stores its total. An empty union keeps
+// neither entry.
 func (d *distinct) resize(delta int64) error {
 	key := []byte{sizeKey}
 	size, _, err := d.inUnion(key)
@@ -118,7 +122,8 @@ func (d *distinct) resize(delta int64) error {
 	return d.union.Put(btree.Entry{Key: key, Value: binary.AppendVarint(nil, size+delta)})
 }
 
-// seal adds the values of a pane to the union.
+// seal adds the values of a pane to the union. Each value then counts at least up to p.Last, the
+// last window of the pane. A value that already counts that long stays as it is.
 func (d *distinct) seal(p *window.Pane) error {
 	d.choose(p)
 	if err := d.total.load(d.union); err != nil {

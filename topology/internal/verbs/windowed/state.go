@@ -17,6 +17,7 @@ import (
 // State describes the state of a windowed aggregate. The cell of a pane is an accumulator of Fields.
 // Each count_distinct field has further tables; see distinct.
 type State struct {
+	// Form is the version of the stored bytes. It depends on the window; see window.Options.Form.
 	Form   int               `json:"form"`
 	Window window.Options    `json:"window"`
 	Fields accumulate.Fields `json:"fields"`
@@ -70,18 +71,22 @@ func (*State) Reshape(inputs []*keyed.Reshaping) verb.Migration {
 	return inputs[0].Records(false).Migration(nil)
 }
 
-// Compare implements verb.Comparer. Weir names the keys of window that have changed.
+// Compare implements verb.Comparer. It does not say which options of window have changed, because
+// the caller reports those.
 func (s *State) Compare(stored verb.State) verb.Comparison {
 	c, _ := s.CompareTypes(stored, true)
 	return c
 }
 
-// CompareTypes tells whether the stored state fits s, and also reports whether a stored value may
-// not fit its new type. If mayCheck is false, such a field is incompatible.
+// CompareTypes tells whether the stored state fits s. checks is true if a field gets a type that
+// some stored values may not fit, so that the migration must check each of them. If mayCheck is
+// false, such a field is incompatible.
 func (s *State) CompareTypes(stored verb.State, mayCheck bool) (c verb.Comparison, checks bool) {
 	was, ok := stored.(*State)
 	switch {
-	case !ok, was.Form != s.Form && was.Window == s.Window: // other windows may lack form 2
+	// Form depends on the window, so another Form is an unknown format only if the windows are
+	// equal.
+	case !ok, was.Form != s.Form && was.Window == s.Window:
 		return verb.Comparison{Refusal: verb.UnknownFormat}, false
 	case was.Window.Spec != s.Window.Spec:
 		return verb.Comparison{Refusal: "its open windows do not fit the new definition"}, false
@@ -90,6 +95,8 @@ func (s *State) CompareTypes(stored verb.State, mayCheck bool) (c verb.Compariso
 	}
 	sources, changes := compareFields(was.Fields, s.Fields, mayCheck)
 	c.Fields = changes
+	// The accumulators must be rewritten if a field is added, removed, moved, renamed or of another
+	// type.
 	moved := len(was.Fields) != len(sources)
 	for i, source := range sources {
 		checks = checks || source >= 0 && fit(was.Fields[source], s.Fields[i]) == aggregate.Checked
@@ -108,7 +115,8 @@ func (s *State) emit() string {
 	return onClose
 }
 
-// compareFields returns, for each field of now, the index of the stored field that it continues or -1.
+// compareFields matches the stored fields (before) with the new ones (now). sources has, for each
+// new field, the index of the stored field that it continues, or -1.
 func compareFields(before, now accumulate.Fields, mayCheck bool) (sources []int, changes []verb.FieldChange) {
 	fate := func(was, is accumulate.Field) verb.Fate {
 		switch fits := fit(was, is); {
@@ -122,7 +130,8 @@ func compareFields(before, now accumulate.Fields, mayCheck bool) (sources []int,
 	return accumulate.Edit{Where: "in the open windows", Fate: fate}.Compare(before, now)
 }
 
-// fit applies the rules of an aggregate without a window.
+// fit tells whether the stored values of the field was fit the type of the field is. The rules are
+// those of an aggregate without a window.
 func fit(was, is accumulate.Field) aggregate.Fit {
 	return aggregate.Field(was).Fits(aggregate.Field(is))
 }

@@ -15,7 +15,8 @@ import (
 // nothing.
 type total struct {
 	accumulators *accumulate.Accumulators
-	// current is the accumulator between load and store, and inResult is that of the current result.
+	// current is the accumulator between load and store. inResult is its copy from when the current
+	// result was begun.
 	current, inResult []byte
 }
 
@@ -24,6 +25,7 @@ func newTotal(c accumulate.Column) (*total, error) {
 	return &total{accumulators: a}, err
 }
 
+// appendPayload appends v in the form that addPayload reads.
 func appendPayload(dst []byte, v row.Value) []byte {
 	var fixed [row.FixedSize]byte
 	v.PutFixed(fixed[:])

@@ -4,6 +4,11 @@
 // in the same windows. This package supplies the value of each pane, called its cell: an
 // accumulator with the state of each aggregate function. The result of a hopping window merges the
 // accumulators of its panes. A pane is sealed once it gets no more records.
+//
+// A distinct field is an aggregate of different values, such as count_distinct. Its values are
+// stored in trees beside the cell. For hopping windows, a further tree of each key, the union, has
+// the values of all its sealed panes (distinct.go). A partial result is an accumulator that
+// pre-aggregation has made of several records (combiner.go).
 package windowed
 
 import (
@@ -28,7 +33,7 @@ const (
 )
 
 // Extend returns the verb aggregate with the option window. An operator without a window is compiled
-// by v as before.
+// by v.
 func Extend(v verb.Verb) verb.Verb {
 	v.Options = append(slices.Clone(v.Options), window.Property())
 	for i := range v.Options {
@@ -55,6 +60,8 @@ func Extend(v verb.Verb) verb.Verb {
 	return v
 }
 
+// compile compiles an aggregate that has a window. With emit: every_update, the window is
+// provisional: it emits a row after each record, and not only when it closes.
 func compile(c *verb.Compiler) verb.Compiled {
 	checkArguments(c)
 	columns, results := accumulate.Compile(c, c.Args.Get("aggregate"), window.Columns()...)
