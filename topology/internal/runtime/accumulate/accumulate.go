@@ -3,10 +3,17 @@
 // Accumulators are commutative and mergeable: a result depends neither on the order in which values
 // are added nor on how they are divided among accumulators that are merged.
 //
-// The accumulator of a list of fields is the slot of each field, followed by the tails of the fields
-// in the same order. A slot has a fixed size. If the function has a tail, the last four bytes of the
-// slot are the length of that tail. All numbers are big endian, and zeroed slots are empty. The type
-// that implements a function describes its slot and its tail. These bytes are part of checkpoints.
+// The accumulator of a list of fields is the slot of each field, followed by the tails of the
+// fields in the same order. A slot has a fixed size. If the function has a tail, the last four
+// bytes of the slot are the length of that tail. All numbers are big endian, and zeroed slots are
+// empty. The type that implements a function describes its slot and its tail. These bytes are part
+// of checkpoints.
+//
+// A field or a column is one call of an aggregate function, such as sum(amount). To retract a value
+// is to remove it from an accumulator again, as when a row of a table changes. A function such as
+// first depends on the order of the records, so it stores each value with the position of its
+// record: bytes that sort in that order, which parameters call order. An edit is a change of the
+// pipeline while its operators have state.
 package accumulate
 
 import (
@@ -48,7 +55,8 @@ func putInt(b []byte, n int64) { binary.BigEndian.PutUint64(b, uint64(n)) }
 
 func addInt(b []byte, n int64) { putInt(b, readInt(b)+n) }
 
-// field is a function with the place of its slot, which is from start to end without the length.
+// field is a function with the place of its slot in the accumulator. The function's own bytes are
+// from start to end. If it has a tail, the four bytes with the tail's length follow at end.
 type field struct {
 	function
 	kind       Function
@@ -56,25 +64,30 @@ type field struct {
 	start, end int
 	hasTail    bool
 	argument   row.Type
-	// addsFloats is true if the function has the type sum.
+	// addsFloats is true for a sum or an avg of ints and floats, which the Go type sum implements.
 	addsFloats bool
 }
 
 // Accumulators works on the accumulators of a list of fields. It belongs to one goroutine.
 type Accumulators struct {
+	// size is the length of all slots. ordered and distinct are the results of Ordered and
+	// Distinct.
 	fields   []field
 	size     int
 	ordered  bool
 	distinct []int
-	// all lists the fields, totals those that may overflow, and keeping those that keep an argument.
+	// These have indexes of fields. all lists every field, and totals those that may overflow.
+	// keeping lists those that store one of their arguments: min, max, first and last.
 	all, totals, keeping []int
-	// lengths has the places of the lengths of the tails. left is scratch memory.
+	// lengths has the offset in the accumulator of each tail's length. left is the memory for the
+	// result of addInPlace.
 	lengths, left []int
 	// onlyCounts is true if every field is a count. Add and Merge then need no cells.
 	onlyCounts bool
 	// cells and others are the parts of the accumulators of the current call.
 	cells, others []cell
-	// packed is the last accumulator that a call has returned in memory of its own.
+	// packed is the last accumulator that a call has returned in memory of its own. The caller may
+	// pass it in again, so join builds the next one in spare, and then swaps the two.
 	packed, spare []byte
 }
 
@@ -216,6 +229,8 @@ func (a *Accumulators) Retract(acc []byte, values []row.Value) ([]byte, error) {
 	return a.add(acc, values, nil, -1)
 }
 
+// add implements Add, with weight 1, and Retract, with weight -1. The value for a count is its
+// condition.
 func (a *Accumulators) add(acc []byte, values []row.Value, order []byte, weight int64) ([]byte, error) {
 	if a.onlyCounts && len(acc) == a.size {
 		for i := range a.fields {
@@ -228,7 +243,8 @@ func (a *Accumulators) add(acc []byte, values []row.Value, order []byte, weight 
 	return a.addFrom(acc, 0, values[:len(a.fields)], order, weight)
 }
 
-// addFrom adds values to the fields from first on.
+// addFrom adds values to the fields from first on. It first adds all that it can in place, and
+// takes acc apart only for the remaining values.
 func (a *Accumulators) addFrom(acc []byte, first int, values []row.Value, order []byte, weight int64) ([]byte, error) {
 	if !a.isWhole(acc) {
 		return nil, errCorrupt

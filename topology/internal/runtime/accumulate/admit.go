@@ -36,7 +36,9 @@ func (a *Accumulators) AdmitOne(acc []byte, column int, v row.Value) error {
 	switch {
 	case v.IsNull() || !f.mayOverflow():
 		return nil
+	// For a decimal, try decides, because it needs the size of the total.
 	case f.argument == row.Decimal:
+	// An int is harmless unless it makes the low 64 bits of the total wrap around.
 	case v.Kind() == row.IsInt:
 		if total := readInt(acc[f.start+lowAt:]); total+v.Int() >= total == (v.Int() >= 0) {
 			return nil
@@ -47,6 +49,8 @@ func (a *Accumulators) AdmitOne(acc []byte, column int, v row.Value) error {
 	return a.try(acc, column, v)
 }
 
+// mayOverflow reports whether the result can be out of range. An avg of ints or floats lies between
+// its values, so it cannot. An avg of decimals divides their sum, which must be a valid decimal.
 func (f *field) mayOverflow() bool {
 	return f.kind == Sum || f.kind == Avg && f.argument == row.Decimal
 }
@@ -57,6 +61,7 @@ func (a *Accumulators) try(acc []byte, column int, v row.Value) error {
 		return err
 	}
 	f, c := &a.fields[column], a.cells[column]
+	// Byte 3 of a stored total is its number of words; see exact. An empty tail is zero.
 	isShort := len(v.Text()) <= harmlessDigits && (len(c.tail) < exactHeader || c.tail[3] <= harmlessWords)
 	if f.argument == row.Decimal && isShort {
 		return nil

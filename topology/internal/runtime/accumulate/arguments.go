@@ -63,7 +63,8 @@ func (a *Arguments) Eval(r *record.Record) ([]row.Value, error) {
 	return a.evalEach(nil)
 }
 
-// evalEach is the general path of Eval, for the record in the frame.
+// evalEach is the general path of Eval, for the record in the frame. A skipped column gets null.
+// count() has no argument, and gets true, so that it counts every record.
 func (a *Arguments) evalEach(skipped Skipped) ([]row.Value, error) {
 	for i := range a.columns {
 		c := &a.columns[i]
@@ -83,7 +84,8 @@ func (a *Arguments) evalEach(skipped Skipped) ([]row.Value, error) {
 	return a.values, nil
 }
 
-// accept checks and stores the result of the argument of column i.
+// accept takes the result v and the error of evaluating the argument of column i. It checks that
+// the function can take v, converts v to the argument's type, and stores it in a.values.
 func (a *Arguments) accept(i int, v row.Value, err error) error {
 	c := &a.columns[i]
 	if err == nil {
@@ -111,6 +113,7 @@ func (a *Arguments) accept(i int, v row.Value, err error) error {
 // checkText checks the limits that only a value with text can exceed.
 func (a *Arguments) checkText(column int, v row.Value) (err error) {
 	switch c := &a.columns[column]; {
+	// The text is a number beyond the range of a float, such as 1e999.
 	case c.Function.numeric() && v.Kind() != row.IsDecimal && !finite(v.Float()):
 		if c.Function == Sum || c.Function == Avg {
 			return ErrOverflow
@@ -127,6 +130,7 @@ func (a *Arguments) checkText(column int, v row.Value) (err error) {
 		if err == nil && c.Function.Sorts() {
 			a.buf, _, err = AppendSortKey(a.buf[:0], v)
 		}
+	// These functions encode the value later, when it is too late to refuse the record.
 	case v.Kind() == row.IsJSON && (c.Function == CountDistinct || c.Function == ApproxDistinct):
 		a.buf, err = v.AppendCanonical(a.buf[:0])
 	}
@@ -141,6 +145,8 @@ func (a *Arguments) AppendDistinct(dst []byte, column int, v row.Value) ([]byte,
 // notText precedes a string that is not UTF-8. No JSON value begins with it.
 const notText = 0xff
 
+// appendDistinct appends the JSON of v. With canonical, equal values such as 1.5 and 1.50 get the
+// same bytes. canonical is false only for the state of an older key form.
 func appendDistinct(dst []byte, v row.Value, canonical bool) ([]byte, error) {
 	switch {
 	case v.Kind() == row.IsString && !utf8.Valid(v.Text()): // JSON would replace the invalid bytes

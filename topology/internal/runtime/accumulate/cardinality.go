@@ -13,8 +13,9 @@ import (
 )
 
 // cardinality implements approx_distinct. Its accumulator has no part of fixed size, but only a
-// tail, whose length varies. Up to maxHashes values, that is the sorted list of the XXH64 hashes of
-// their canonical JSON. Beyond that it is a sketch.
+// tail, whose length varies. For up to maxHashes different values, the tail is the sorted list of
+// the XXH64 hashes of their canonical JSON. Beyond that it is a sketch, which has a length that no
+// such list has.
 type cardinality struct {
 	buf, text []byte
 	hash      [hashSize]byte
@@ -22,7 +23,8 @@ type cardinality struct {
 
 const (
 	hashSize, maxHashes = 8, 512
-	// precision gives a standard error of 0.8 %.
+	// precision is the number of bits of a hash that select a register. It gives a standard error
+	// of 0.8 %. The rank of a hash is one more than the number of leading zeros in its other bits.
 	precision  = 14
 	registers  = 1 << precision
 	maxRank    = 64 - precision + 1
@@ -33,6 +35,8 @@ func validCardinality(tail []byte) bool {
 	return len(tail) == sketchSize || len(tail) <= maxHashes*hashSize && len(tail)%hashSize == 0
 }
 
+// add merges the hash of v into c. It first searches a list for the hash, because a merge would
+// copy the list even for a known value.
 func (f *cardinality) add(c *cell, v row.Value, _ []byte, _ int64) (err error) {
 	if f.text, err = appendDistinct(f.text[:0], v, true); err != nil {
 		return err
@@ -78,6 +82,7 @@ func (f *cardinality) merge(c *cell, other cell) error {
 	return nil
 }
 
+// appendUnion merges two sorted lists of hashes, without duplicates.
 func appendUnion(dst, a, b []byte) []byte {
 	for len(a) > 0 && len(b) > 0 {
 		x, y := binary.BigEndian.Uint64(a), binary.BigEndian.Uint64(b)
@@ -92,6 +97,8 @@ func appendUnion(dst, a, b []byte) []byte {
 	return append(append(dst, a...), b...)
 }
 
+// result counts the hashes of a list, or estimates from a sketch. A sketch has seen more than
+// maxHashes values, so a lower estimate is raised.
 func (*cardinality) result(c cell) (row.Value, error) {
 	switch {
 	case !validCardinality(c.tail):
@@ -102,14 +109,16 @@ func (*cardinality) result(c cell) (row.Value, error) {
 	return row.OfInt(int64(len(c.tail) / hashSize)), nil
 }
 
-// sketch is a HyperLogLog: one byte for each register, and then for each rank the number of registers
-// that have it (2 bytes). With these counts an estimate is cheap enough to follow every record.
+// sketch is a HyperLogLog. It has one byte for each register, with the highest rank among its
+// hashes. Then it has, for each rank, the number of registers that have it (2 bytes). With these
+// counts an estimate is cheap enough to follow every record.
 type sketch []byte
 
 func (s sketch) counter(rank byte) []byte { return s[registers+2*int(min(rank, maxRank)):] }
 
 func (s sketch) count(rank byte) uint16 { return binary.BigEndian.Uint16(s.counter(rank)) }
 
+// raise gives a register the rank unless it has a higher one, and keeps the counts up to date.
 func (s sketch) raise(register int, rank byte) {
 	if old := s[register]; rank > old {
 		binary.BigEndian.PutUint16(s.counter(old), s.count(old)-1)

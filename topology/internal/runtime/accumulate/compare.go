@@ -12,12 +12,15 @@ import (
 type Edit struct {
 	// Where names the stored groups, as in "in the open windows".
 	Where string
-	// Fate tells whether the new field is can continue the accumulator of the stored field was. It
-	// returns verb.Kept, verb.Incompatible, or verb.Migrated if the restore must check the values.
+	// Fate tells whether a new field, its second argument, can continue the accumulator of a stored
+	// field, its first. It returns verb.Kept, verb.Incompatible, or verb.Migrated if the restore
+	// must check the values.
 	Fate func(was, is Field) verb.Fate
 }
 
-// Compare returns, for each field of now, the index of the stored field that it continues, or -1.
+// Compare takes the stored fields and the new ones. sources has, for each new field, the index of
+// the stored field that it continues, or -1 if it has no match or is incompatible with it. changes
+// has the lines for the plan about the fields that are new, changed or dropped.
 func (e Edit) Compare(before, now Fields) (sources []int, changes []verb.FieldChange) {
 	matches := now.Match(before)
 	sources = slices.Clone(matches)
@@ -46,7 +49,8 @@ func (e Edit) Compare(before, now Fields) (sources []int, changes []verb.FieldCh
 	return sources, append(changes, now.FormulaChanges(before, sources)...)
 }
 
-// compareField gives no reason for a field that is unchanged.
+// compareField describes the change from a stored field to the new field that matches it. The
+// Reason is empty if there is nothing to report.
 func (e Edit) compareField(was, is Field) verb.FieldChange {
 	c := verb.FieldChange{Field: is.Name, Fate: e.Fate(was, is)}
 	switch {

@@ -16,6 +16,10 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// This file compiles one call of an aggregate function from a pipeline file to a Column, and
+// describes it as a Field for stored state. results.go compiles the formulas over such calls, such
+// as sum(amount) / count().
+
 // Column is one compiled aggregate.
 type Column struct {
 	Name     string
@@ -198,6 +202,8 @@ func cutParameter(f Function, text string) (end int, parameter string, err error
 	return end, strconv.FormatFloat(n, 'f', -1, 64), err
 }
 
+// parseParameter reads and checks the number after the argument of f. For a list, it is the most
+// values to keep. For percentile it is a percentage, and for percentile_cont a fraction.
 func parseParameter(f Function, text string) (float64, error) {
 	if f.Collects() {
 		n, err := strconv.Atoi(text)
@@ -232,6 +238,8 @@ func checkArgument(c *verb.Compiler, arg verb.Arg, f Function, argument *express
 			"or %s(float(...))", f, f)
 		return false
 	}
+	// These functions compare times by their texts, which is right only if all have one form.
+	// Compares reports an error otherwise.
 	if slices.Contains([]Function{Min, Max, CountDistinct, ApproxDistinct}, f) && scalar.IsTime(argument.StaticType()) {
 		c.Compares(arg, argument)
 	}

@@ -21,6 +21,7 @@ import (
 // lowest bits, so that neighbours share a tally. They lose as few bits as possible, which gives the
 // same tail in any order of the values.
 type continuous struct {
+	// fraction is the wanted percentile, from 0 to 1.
 	fraction float64
 	notices  *notice.Counters
 	buf      []byte
@@ -28,19 +29,21 @@ type continuous struct {
 
 func (f *continuous) runIn(ctx *verb.Context) { f.notices = ctx.Notices }
 
-// Without fractionBits, only the signs and exponents remain, and those are fewer than maxTallies.
+// fractionBits is the most bits that a float can lose. Only its sign and its exponent then remain,
+// and they have fewer combinations than maxTallies.
 const floatSize, tallySize, maxTallies, fractionBits = 8, 16, 4096, 52
 
 // A tail that exceeds tallyBlock bytes grows in steps of that size.
 const tallyBlock = 32 * tallySize
 
-// withoutRoom returns the tallies of a tail that have a value.
+// withoutRoom returns a tail without the zeroed tallies at its end.
 func withoutRoom(tail []byte) []byte {
 	return tail[:tallySize*sort.Search(len(tail)/tallySize, func(i int) bool { return countAt(tail, i*tallySize) == 0 })]
 }
 
 func countAt(tallies []byte, at int) int64 { return readInt(tallies[at+floatSize : at+tallySize]) }
 
+// tallied returns the value of the first tally.
 func tallied(tally []byte) float64 { return math.Float64frombits(binary.BigEndian.Uint64(tally)) }
 
 // shortened rounds x towards zero by clearing its lowest bits. A zero has no sign.
@@ -52,7 +55,8 @@ func shortened(x float64, lost byte) float64 {
 	return x
 }
 
-// appendTally adds to the last tally of dst if that has the value x.
+// appendTally appends a tally for x. If the last tally of dst has that value, it adds to its count
+// instead.
 func appendTally(dst []byte, x float64, count int64) []byte {
 	if last := len(dst) - tallySize; last >= 0 && tallied(dst[last:]) == x {
 		addInt(dst[last+floatSize:], count)
@@ -61,7 +65,8 @@ func appendTally(dst []byte, x float64, count int64) []byte {
 	return binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(dst, math.Float64bits(x)), uint64(count))
 }
 
-// appendTallies merges two lists. If b is empty, dst may be a[:0].
+// appendTallies appends the merge of two sorted lists of tallies, after clearing the given number
+// of low bits in each value. If b is empty, dst may be a[:0].
 func appendTallies(dst, a, b []byte, lost byte) []byte {
 	for len(a)+len(b) > 0 {
 		if len(a) == 0 || len(b) > 0 && tallied(b) < tallied(a) {
@@ -73,6 +78,8 @@ func appendTallies(dst, a, b []byte, lost byte) []byte {
 	return dst
 }
 
+// add counts v in its tally if it has one. Otherwise it inserts a tally: in place if the tail has
+// room, and else into a copy. c.slot[countSize] is the number of lost bits.
 func (f *continuous) add(c *cell, v row.Value, _ []byte, _ int64) error {
 	if len(c.tail)%tallySize != 0 {
 		return errCorrupt
@@ -110,7 +117,8 @@ func (f *continuous) merge(c *cell, other cell) error {
 	return f.fit(c)
 }
 
-// fit makes f.buf the tail, with at most maxTallies.
+// fit makes f.buf the tail. While that has more than maxTallies, all values lose one more bit, and
+// the first such loss is counted in a notice. fit then pads a long tail with room for new tallies.
 func (f *continuous) fit(c *cell) error {
 	for lost := &c.slot[countSize]; len(f.buf) > maxTallies*tallySize; {
 		if *lost >= fractionBits {
@@ -131,6 +139,8 @@ func (f *continuous) fit(c *cell) error {
 	return nil
 }
 
+// result interpolates between the two values around the wanted position, and gives null without
+// values. It first skips most of the tallies before that position.
 func (f *continuous) result(c cell) (row.Value, error) {
 	n := readInt(c.slot)
 	if n == 0 {
@@ -148,8 +158,9 @@ func (f *continuous) result(c cell) (row.Value, error) {
 	return row.Value{}, errCorrupt
 }
 
-// skipTallies drops leading tallies that have at most limit of the n values, and counts those values.
-// It adds the counts from the nearer end.
+// skipTallies drops leading tallies that have at most limit of the n values, and counts those
+// values. It adds the counts from the nearer end. Unless each count is 1, it moves in strides of
+// eight tallies, so it may drop fewer than it could.
 func skipTallies(tallies []byte, n, limit int64) (rest []byte, skipped int64) {
 	if n == int64(len(tallies)/tallySize) { // no value repeats
 		return tallies[limit*tallySize:], limit
@@ -190,6 +201,8 @@ type Interpolation struct {
 	// Result is set once Next has returned false.
 	Result row.Value
 
+	// position is the index of the result among the sorted values, and may have a fraction. seen
+	// counts the values that were passed, and previous is the last of them.
 	position, previous float64
 	seen               int64
 }

@@ -14,6 +14,7 @@ func (f Function) Distinct() bool { return f == CountDistinct || f.FoldsDistinct
 // of the plain function. The operator adds only the first occurrence of a value, and retracts the last.
 func (f Function) FoldsDistinct() bool { return f.plain() != f }
 
+// plain returns the function without "distinct" whose accumulator f uses, or else f itself.
 func (f Function) plain() Function {
 	switch f {
 	case SumDistinct:
@@ -32,8 +33,10 @@ func (f Field) Distinct() bool {
 	return function.Distinct()
 }
 
-// representative returns the same value for all equal numbers of an argument of type t. It then does
-// not matter which of them is added or retracted.
+// representative returns the same value for all equal numbers of an argument of type t. It then
+// does not matter which of them is added or retracted. A decimal loses its trailing zeros, and a
+// float its source text. A whole float becomes an int if it fits and t allows ints, because 2.0 and
+// 2 are then the same value.
 func representative(v row.Value, t row.Type) row.Value {
 	if v.Kind() == row.IsDecimal && bytes.ContainsRune(v.Text(), '.') {
 		return row.OfDecimal(bytes.TrimSuffix(bytes.TrimRight(v.Text(), "0"), []byte(".")))

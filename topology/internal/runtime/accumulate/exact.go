@@ -43,6 +43,7 @@ func (x *exact) load(b []byte) (rest []byte, err error) {
 	return b[end:], nil
 }
 
+// append appends the stored form of x.
 func (x *exact) append(dst []byte) []byte {
 	words, sign := (x.digits.BitLen()+wordBits-1)/wordBits, byte(0)
 	if x.digits.Sign() < 0 {
@@ -69,6 +70,8 @@ func (x *exact) set(v row.Value) {
 	}
 }
 
+// setDecimal sets x from the text of a decimal, such as -12.50. narrowDecimal gives the right
+// exponent even if the digits are too many for it.
 func (x *exact) setDecimal(plain []byte) {
 	short, ok := narrowDecimal(plain)
 	x.exponent = short.exponent
@@ -128,7 +131,7 @@ func (x *exact) quotient(divisor *big.Int, precision uint) *big.Float {
 	return new(big.Float).SetPrec(precision).Quo(new(big.Float).SetInt(&x.digits), new(big.Float).SetInt(scaled))
 }
 
-// appendPlain appends a decimal number whose exponent is not positive.
+// appendPlain appends the text of a decimal x, such as 0.05. The exponent must not be positive.
 func (x *exact) appendPlain(dst []byte) []byte {
 	if x.digits.Sign() < 0 {
 		dst = append(dst, '-')

@@ -27,8 +27,8 @@ const (
 )
 
 // AppendOrdered appends bytes that have the order of min and max: bools, numbers, strings, and then
-// lists and objects. Equal numbers such as 1.5 and 1.50 are ordered by their kind and their text. No
-// result is a prefix of another.
+// lists and objects. Equal numbers such as 1.5 and 1.50 are ordered by their kind and their text.
+// No result is a prefix of another. An infinite float is ordered as its sign with a huge exponent.
 func AppendOrdered(dst []byte, v row.Value) []byte {
 	switch v.Kind() {
 	case row.IsBool:
@@ -63,7 +63,10 @@ type extreme struct {
 // Order compares values as min and max do. It belongs to one goroutine.
 type Order struct{ left, right []byte }
 
-// Compare has the order of AppendOrdered.
+// Compare returns a negative number, zero or a positive number as a is before, equal to or after b
+// in the order of AppendOrdered. The cases decide the common pairs without encoding them. For
+// numbers of different kinds, other than decimals, the floats decide if they differ. Equal floats
+// may hide different digits, so such a pair is encoded.
 func (o *Order) Compare(a, b row.Value) int {
 	switch kind := a.Kind(); {
 	case kind != b.Kind():
@@ -85,6 +88,8 @@ func (o *Order) Compare(a, b row.Value) int {
 	return bytes.Compare(o.left, o.right)
 }
 
+// add keeps v if it is the first value, or is greater (for max) or less (for min) than the kept
+// one.
 func (f *extreme) add(c *cell, v row.Value, _ []byte, _ int64) error {
 	v = Comparable(v)
 	if v.Kind() == row.IsFloat && !v.HasLiteral() && v.Float() == 0 {
@@ -110,6 +115,8 @@ func (f *extreme) merge(c *cell, other cell) error {
 
 func (*extreme) result(c cell) (row.Value, error) { return storedValue(c.slot, c.tail) }
 
+// storedValue decodes a value from the bytes of row.Value.PutFixed and its text, and checks the
+// length of the text.
 func storedValue(fixed, text []byte) (row.Value, error) {
 	if row.TextSize(fixed) != uint64(len(text)) {
 		return row.Value{}, errCorrupt

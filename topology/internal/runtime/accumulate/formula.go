@@ -15,7 +15,8 @@ import (
 // formula is an expression over aggregates. It has no state: it runs on their results for each row.
 type formula struct {
 	calls []expression.AggregateCall
-	// operands has the result of each call, and then the leading columns.
+	// operands describes the row that the formula reads. It has the result of each call, and then
+	// the leading columns, which precede the aggregates in the operator's output.
 	operands row.Schema
 	scope    *expression.Scope
 	program  *expression.Program
@@ -32,7 +33,9 @@ func newFormula(source string, calls []expression.AggregateCall, leading []verb.
 	return f, err
 }
 
-// with returns the source with another text for each call. Checkpoints store it as verb.Origin.Means.
+// with returns the source of the formula with each call replaced by its element of texts.
+// Checkpoints store the result as verb.Origin.Means, which tells after an edit whether a field
+// means the same.
 func (f *formula) with(texts []string) string {
 	var b strings.Builder
 	source, from := f.program.Source(), 0
@@ -97,6 +100,9 @@ func (e *Evaluator) Row(values []row.Value, leading int) ([]row.Value, error) {
 	return e.row, nil
 }
 
+// field computes field i from the leading values and the results of the accumulators. For a
+// formula, it encodes the operands as the row of a record, because expressions read records. A
+// result that is infinite or not a number is an error.
 func (e *Evaluator) field(i int, leading, values []row.Value) (v row.Value, err error) {
 	r, operands := &e.results[i], &e.records[i]
 	if r.formula == nil {

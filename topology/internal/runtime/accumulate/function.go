@@ -80,6 +80,7 @@ func (f Function) takesLists() bool {
 	return f == Count || f == Sum || f == Min || f == Max || f == First || f == Last
 }
 
+// numeric reports whether the function takes only numbers.
 func (f Function) numeric() bool {
 	return f.plain() == Sum || f == Avg || f.Ranks() || f.Deviates()
 }
@@ -110,7 +111,8 @@ func (f Function) Result(t row.Type) row.Type {
 
 func finite(f float64) bool { return !math.IsNaN(f) && !math.IsInf(f, 0) }
 
-// maxDeviating bounds the arguments of a deviation, so that its result always fits into a float.
+// maxDeviating bounds the arguments of a deviation, so that its result always fits into a float. A
+// variance is a square, so its bound is near the root of the greatest float.
 func (f Function) maxDeviating() float64 {
 	if f.isVariance() {
 		return 1e153
@@ -118,7 +120,9 @@ func (f Function) maxDeviating() float64 {
 	return 1e308
 }
 
-// check returns an error if the function cannot take v.
+// check returns an error if the function cannot take v. Every function takes null. A number that
+// was read from a text such as 1e999 is infinite as a float. It is not refused for that alone,
+// because a function such as max can store the text.
 func (f Function) check(v row.Value) error {
 	switch {
 	case v.IsNull():

@@ -5,8 +5,9 @@ import (
 	"sort"
 )
 
-// histogram is a list of bins in ascending order of their keys. A bin is a signed key (4 bytes) and a
-// count (8 bytes) that is not zero.
+// histogram is a list of bins in ascending order of their keys. A bin is a signed key (4 bytes) and
+// a count (8 bytes) that is not zero. A percentile counts its values by their size in one, and a
+// sum of decimals counts them by their scale.
 type histogram []byte
 
 const keySize, binSize = 4, 12
@@ -24,12 +25,14 @@ func (h histogram) key(i int) int32 { return int32(binary.BigEndian.Uint32(h[i*b
 // count returns the bytes of a bin's count.
 func (h histogram) count(i int) []byte { return h[i*binSize+keySize:] }
 
+// find returns the index of the bin with key, or the index at which it would be inserted.
 func (h histogram) find(key int32) (i int, found bool) {
 	i = sort.Search(h.len(), func(i int) bool { return h.key(i) >= key })
 	return i, i < h.len() && h.key(i) == key
 }
 
-// appendMerged appends the sum of two histograms.
+// appendMerged appends the sum of two histograms. A retraction has a negative count, and a bin
+// whose counts cancel is dropped.
 func appendMerged(dst []byte, a, b histogram) []byte {
 	for len(a) > 0 && len(b) > 0 {
 		switch {

@@ -38,7 +38,8 @@ func (a *Accumulators) isWhole(acc []byte) bool {
 
 // addInPlace adds the common values that move no tail, without taking acc apart. values belong to
 // the fields from first on. It returns the fields whose values still have to be added in the
-// general way.
+// general way. ordered is true if the record has a position. Without one, it follows all earlier
+// records.
 func (a *Accumulators) addInPlace(acc []byte, first int, values []row.Value, ordered bool, weight int64) []int {
 	left := a.left[:0]
 	for i, v := range values {
@@ -47,10 +48,13 @@ func (a *Accumulators) addInPlace(acc []byte, first int, values []row.Value, ord
 		switch {
 		case f.kind == Count: // a processor cannot predict a branch on the condition
 			addInt(slot, weight*row.OfBool(v.Bool()).Int())
+		// The caller sets a count_distinct with SetCount, and every function ignores null.
 		case f.kind == CountDistinct, v.IsNull():
 		case isInt && f.addsFloats:
 			addInt(slot, weight)
 			add128(slot, v.Int()>>63, v.Int(), weight)
+		// The slot of min or max starts with the kind of the kept value, and an int follows that
+		// byte.
 		case isInt && f.kind == Min && row.Kind(slot[0]) == row.IsInt:
 			putInt(slot[1:], min(v.Int(), readInt(slot[1:])))
 		case isInt && f.kind == Max && row.Kind(slot[0]) == row.IsInt:
@@ -118,7 +122,9 @@ func keepExtremeInPlace(kept, plain []byte, greatest bool) bool {
 	return true
 }
 
-// pickInPlace adds v to a first or a last in the order of arrival. It reports false if a tail must move.
+// pickInPlace adds v to a first or a last, for a record that follows all earlier ones. A last is
+// overwritten if neither the kept value nor v has text. A first that has a value ignores v.
+// pickInPlace reports false in any other case, in which the length of the tail may change.
 func (f *field) pickInPlace(acc []byte, v row.Value) bool {
 	if f.kind == Last && f.tailSize(acc) == noPositionSize && len(v.Text()) == 0 {
 		v.PutFixed(acc[f.start:])
@@ -131,7 +137,8 @@ func (f *field) pickInPlace(acc []byte, v row.Value) bool {
 const noPositionSize = 1
 
 // FirstTails returns the likely size of the tails after values are added to an empty accumulator,
-// without an order. An entry with that much room need not move.
+// without a position. If the caller reserves that much in a new state entry, the entry need not
+// move when it gets its first values.
 func (a *Accumulators) FirstTails(values []row.Value) (size int) {
 	for _, i := range a.keeping {
 		switch v := values[i]; {

@@ -26,19 +26,24 @@ func (fs Fields) Match(stored Fields) (sources []int) {
 	return sources
 }
 
-// source returns the index of the stored field whose state the new field (is) continues, or -1. It
-// tries the rules in their order. The first wants the same name and the same call. The next four
-// accept the same call under another name, and the last takes a stored field that names this one as
-// its successor. If none applies, the name alone decides.
+// source returns the index of the stored field whose state the given new field continues, or -1. It
+// tries the rules in their order. If none applies, the name alone decides.
 func (fs Fields) source(is Field, stored Fields) int {
 	for _, matches := range []func(was Field) bool{
+		// The field is unchanged.
 		func(was Field) bool { return was.Name == is.Name && was.SameCall(is) },
 		func(was Field) bool {
+			// A formula used the stored call, and a formula uses the new one or the stored name is
+			// gone.
 			return was.UsedBy != "" && (is.UsedBy != "" || fs.Index(was.Name) < 0) && was.SameCall(is)
 		},
+		// A field that was one call has become a formula over that call.
 		func(was Field) bool { return was.Name == is.UsedBy && was.SameCall(is) },
+		// A formula may use any stored accumulator with its call.
 		func(was Field) bool { return is.UsedBy != "" && was.SameCall(is) },
+		// The field was renamed: no new field has both the stored name and the call.
 		func(was Field) bool { return was.SameCall(is) && !fs.has(was) },
+		// The comparison of the plans has paired two fields with other names and arguments.
 		func(was Field) bool { return was.Successor != "" && was.Successor == is.Name },
 	} {
 		if i := slices.IndexFunc(stored, matches); i >= 0 {

@@ -11,12 +11,16 @@ import (
 // bytes. An operation that reports false leaves the number undefined, and the caller repeats it
 // with exact.
 type narrow struct {
+	// high and low are the magnitude of the digits. The number is those digits times 2^exponent, or
+	// times 10^exponent for a decimal. The caller knows which, and passes that as the parameter
+	// decimal.
 	high, low uint64
 	exponent  int
 	negative  bool
 }
 
 const (
+	// A float64 has floatDigits significant bits, and stores its exponent plus floatBias.
 	floatDigits = 53
 	floatBias   = 1023
 	// maxExactInt bounds the ints that convert to a float without loss.
@@ -34,7 +38,8 @@ func narrowFloat(f float64) narrow {
 	return x
 }
 
-// narrowDecimal reads the plain form of a decimal.
+// narrowDecimal reads the text of a decimal, such as -12.50. ok is false if the digits might not
+// fit into one word. The exponent is right even then.
 func narrowDecimal(plain []byte) (x narrow, ok bool) {
 	for i, c := range plain {
 		switch c {
@@ -49,7 +54,9 @@ func narrowDecimal(plain []byte) (x narrow, ok bool) {
 	return x, len(plain) <= wordDigits+1
 }
 
-// load reads a stored number into a zero x, and returns the bytes after it.
+// load reads a stored number into a zero x, and returns the bytes after it. The type exact
+// describes the bytes. load reports false if the number has more than two words or is cut off. No
+// bytes at all are zero.
 func (x *narrow) load(b []byte) (rest []byte, ok bool) {
 	if len(b) < exactHeader || b[3] > 2 || len(b) < exactHeader+wordSize*int(b[3]) {
 		return nil, len(b) == 0
@@ -65,6 +72,8 @@ func (x *narrow) load(b []byte) (rest []byte, ok bool) {
 	return rest, true
 }
 
+// append appends the stored form of x: the exponent, the sign, the number of words and the words.
+// Zero has no sign and no words.
 func (x *narrow) append(dst []byte) []byte {
 	words, sign := byte((x.bitLen()+wordBits-1)/wordBits), byte(0)
 	if x.negative && words > 0 {
@@ -88,7 +97,7 @@ func (x *narrow) bitLen() int {
 	return bits.Len64(x.low)
 }
 
-// shift lowers the exponent of a binary number.
+// shift lowers the exponent of a binary number, and shifts its digits left by as many bits.
 func (x *narrow) shift(by int) {
 	n := uint(by)
 	x.high = x.high<<n | x.low>>(wordBits-n) | x.low<<(n-wordBits)
@@ -96,7 +105,7 @@ func (x *narrow) shift(by int) {
 	x.exponent -= by
 }
 
-// rescale lowers the exponent to the given one.
+// rescale lowers the exponent to the given one. It reports false if the digits might then not fit.
 func (x *narrow) rescale(exponent int, decimal bool) (ok bool) {
 	by := x.exponent - exponent
 	if !decimal {
@@ -113,7 +122,9 @@ func (x *narrow) rescale(exponent int, decimal bool) (ok bool) {
 	return true
 }
 
-// add adds y, or subtracts it if weight is negative.
+// add adds y, or subtracts it if weight is negative. It first brings both to the lower exponent.
+// With opposite signs, it subtracts the smaller magnitude from the larger. It reports false if the
+// result might not fit.
 func (x *narrow) add(y narrow, weight int64, decimal bool) bool {
 	if x.exponent > y.exponent && !x.rescale(y.exponent, decimal) ||
 		y.exponent > x.exponent && !y.rescale(x.exponent, decimal) {
@@ -136,7 +147,10 @@ func (x *narrow) add(y narrow, weight int64, decimal bool) bool {
 	return true
 }
 
-// nearest returns the float that is nearest to a binary x / n. It changes x.
+// nearest returns the float that is nearest to a binary x / n. It changes x. It shifts the digits
+// up to 127 bits before and after the division, so that x.high has more bits than a float, and its
+// conversion is the only rounding. It reports false for an exponent at which the scaling might be
+// inexact, and for an n below 1.
 func (x *narrow) nearest(n int64) (float64, bool) {
 	const leastExponent = -800 // the result is then a normal float
 	if x.exponent < leastExponent || x.exponent > 0 || n < 1 {
@@ -172,6 +186,8 @@ func addFloatInPlace(stored []byte, f float64) bool {
 	if words < 1 || words > 2 || int(stored[3]) != words {
 		return false
 	}
+	// by is the shift that brings the digits of f to the stored exponent. A negative shift wraps
+	// around to a large one. A biased exponent of 0 is a zero or a subnormal float.
 	biased := int(math.Float64bits(f) >> fractionBits & exponentMask)
 	by := uint(biased - floatBias - fractionBits - int(int16(binary.BigEndian.Uint16(stored))))
 	if biased == 0 || by >= wordBits {
@@ -191,6 +207,8 @@ func addFloatInPlace(stored []byte, f float64) bool {
 		low, carry = bits.Sub64(low, digits<<by, 0)
 		high, carry = bits.Sub64(high, digits>>(wordBits-by), carry)
 	}
+	// Refuse an overflow, a change of the sign, a zero, and any other change in the number of
+	// words.
 	if carry != 0 || high|low == 0 || high != 0 != (words == 2) {
 		return false
 	}

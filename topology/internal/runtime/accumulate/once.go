@@ -12,7 +12,8 @@ import (
 // with the same JSON.
 type firstOccurrences struct {
 	collection
-	// listed has the values that a merge adds, and tells whether the new list has each so far.
+	// listed is scratch memory of merge. Its keys are the JSON texts of the values being added. An
+	// entry is true once the merge has met that text.
 	listed map[string]bool
 }
 

@@ -36,6 +36,8 @@ func (f *edge) merge(c *cell, other cell) error {
 }
 
 // offer keeps a value if it is the first or the last so far. Values decide between equal positions.
+// The value comes as the bytes of row.Value.PutFixed and its text. An empty order means that its
+// record follows all earlier ones.
 func (f *edge) offer(c *cell, fixed, order, text []byte) error {
 	if len(c.tail) > 0 {
 		keptOrder, keptText, ok := sized.Cut(c.tail)
@@ -71,7 +73,9 @@ const defaultCollected, maxCollected = 100, 1000
 // the same for any order of the merges. A value above valueBytes is a record error.
 const ListBytes, valueBytes = 2 << 20, 1 << 20
 
-// ListLimit returns the most values in a list with the parameter n.
+// ListLimit returns the most values in a list with the parameter n. With the setting whole_lists,
+// the highest parameter means that only the size limits the list. No list has more values than
+// bytes, so ListBytes then serves as the number.
 func ListLimit(n int64, ctx *verb.Context) int64 {
 	if ctx.WholeLists && n == maxCollected {
 		return ListBytes
@@ -104,7 +108,8 @@ func (s *listSize) add(it item) {
 
 func (f *collection) hasRoom(s listSize) bool { return s.values < f.limit && s.bytes < ListBytes }
 
-// item is the first value of a tail. size is its length there.
+// item is one value in the tail of a collection, with the position of its record and its JSON. size
+// is its length in the tail. The zero item stands for the end of a list.
 type item struct {
 	order, text []byte
 	size        int
@@ -125,7 +130,9 @@ func firstItem(tail []byte) (it item, err error) {
 	return it, nil
 }
 
-// before reports whether it precedes other. The end of a list and an item without position do not.
+// before reports whether the receiver sorts before other, by position and then by text. Any item
+// precedes the end of a list. Apart from that, an item without a position precedes nothing, because
+// its record follows all earlier ones.
 func (it item) before(other item) bool {
 	if it.size == 0 || other.size == 0 {
 		return it.size > 0
@@ -134,6 +141,7 @@ func (it item) before(other item) bool {
 }
 
 func (f *collection) add(c *cell, v row.Value, order []byte, _ int64) (err error) {
+	// A value without a position would go last, so a full list drops it without a merge.
 	if len(order) == 0 && readInt(c.slot) >= f.limit {
 		f.notices.Add(notice.CollectCut, 1)
 		return nil
@@ -149,7 +157,8 @@ func (f *collection) merge(c *cell, other cell) error {
 	return f.mergeItems(c, other.tail, readInt(other.slot))
 }
 
-// mergeItems merges a tail with count values into c.
+// mergeItems merges a tail with count values into c. Both lists are sorted by position. The merge
+// stops at the limits of the list, and counts the dropped values in a notice.
 func (f *collection) mergeItems(c *cell, added []byte, count int64) error {
 	kept, size := c.tail, listSize{}
 	f.buf = headroom.Grow(f.buf, len(kept)+len(added))
@@ -181,6 +190,7 @@ func (f *collection) mergeItems(c *cell, added []byte, count int64) error {
 	return nil
 }
 
+// result returns the values as a JSON array, which is empty if there are none.
 func (f *collection) result(c cell) (row.Value, error) {
 	f.text = append(f.text[:0], '[')
 	for rest := c.tail; len(rest) > 0; {

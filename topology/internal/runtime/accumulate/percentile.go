@@ -17,7 +17,9 @@ type percentile struct {
 	one     [binSize]byte
 }
 
-// maxBins covers 35 orders of magnitude without a gap. binOffset makes every index positive.
+// The number that stands for a bin is within relativeError of each value in it. maxBins adjacent
+// bins cover 35 orders of magnitude. Adding binOffset makes the index of every magnitude positive,
+// so that the sign of a key can be that of its numbers.
 const relativeError, maxBins, binOffset = 0.01, 4096, 1 << 16
 
 var indexes, _ = mapping.NewLogarithmicMapping(relativeError) // fails only outside of (0, 1)
@@ -62,6 +64,7 @@ func (f *percentile) merge(c *cell, other cell) error {
 	return f.addBins(c, other.tail)
 }
 
+// addBins merges a histogram into c, and folds the lowest bins into the next until maxBins remain.
 func (f *percentile) addBins(c *cell, added histogram) error {
 	if !histogram(c.tail).valid() || !added.valid() {
 		return errCorrupt

@@ -41,12 +41,16 @@ func Compile(c *verb.Compiler, aggregates verb.Arg, leading ...verb.Column) (Col
 	return columns, results
 }
 
-// isAggregate tells an aggregate from a function of the same name, such as max(a, b).
+// isAggregate reports whether a call is that of an aggregate. Some names are also ordinary
+// functions: max(a) is an aggregate, but max(a, b) is not.
 func isAggregate(site expression.CallSite) bool {
 	f, known := Parse(site.Name)
 	return known && (site.Commas == 0 || !f.takesLists())
 }
 
+// compileResult compiles one field, and reports false after an error. A text that is exactly one
+// call becomes a Column. So does a text without a call, for which compileColumn words the error.
+// Any other text is a formula.
 func compileResult(c *verb.Compiler, arg verb.Arg, leading []verb.Column) (result, bool) {
 	r, sites := result{name: arg.Name}, expression.FindCalls(arg.Text, isAggregate)
 	if len(sites) == 0 || arg.Text[sites[0].Start:sites[0].End] == strings.TrimSpace(arg.Text) {
@@ -79,10 +83,12 @@ func compileResult(c *verb.Compiler, arg verb.Arg, leading []verb.Column) (resul
 	return r, err == nil
 }
 
-// maxCallName limits the characters that a name takes from a call. The name is also part of a table's.
+// maxCallName limits the characters that the name of an accumulator takes from its call, because
+// that name may become part of the name of a state table.
 const maxCallName = 100
 
-// callName returns the name of an accumulator that no field has. Checkpoints store it.
+// callName returns the name of the accumulator for a call that occurs only in formulas. It is the
+// text of the call, or for a long call its start and a checksum. Checkpoints store it.
 func callName(f Field) string {
 	name := strings.Join(strings.Fields(f.String()), " ")
 	if len(name) <= maxCallName {
@@ -100,8 +106,9 @@ func (c Column) sameCall(d Column) bool {
 		c.Argument.Type() == d.Argument.Type() && c.Argument.Scalar().Canonical() == d.Argument.Scalar().Canonical()
 }
 
-// accumulators returns the columns in the order of the fields. The calls of a formula are sorted, so
-// that rearranging the formula moves no accumulator.
+// accumulators returns the columns in the order of the fields. The calls of a formula are sorted,
+// so that rearranging the formula moves no accumulator. A call that another column computes gets
+// none of its own. A name that is taken gets apostrophes until it is unique.
 func (rs Results) accumulators() (columns Columns) {
 	var plain Columns
 	taken := map[string]bool{}
@@ -181,7 +188,8 @@ func (rs Results) Functions(yield func(field string, f Function) bool) {
 	}
 }
 
-// Output returns the columns of the rows.
+// Output returns the columns of the rows. The Origin of each tells what it is computed from, so
+// that an edit can be checked for a change of meaning.
 func (rs Results) Output(c *verb.Compiler) (output []verb.Column) {
 	for _, r := range rs {
 		origin := &verb.Origin{Type: r.calls[0].StaticType()}
@@ -203,7 +211,8 @@ func (rs Results) Output(c *verb.Compiler) (output []verb.Column) {
 	return output
 }
 
-// NotInKeys returns the value for verb.Compiled.NotInKeys.
+// NotInKeys returns the arguments whose values never become part of a state key, for
+// verb.Compiled.NotInKeys. It leaves out the arguments of the distinct and the sorting functions.
 func (rs Results) NotInKeys() (list []verb.Expression) {
 	for _, r := range rs {
 		for _, c := range r.calls {
@@ -215,8 +224,11 @@ func (rs Results) NotInKeys() (list []verb.Expression) {
 	return list
 }
 
-// nestedCall returns an aggregate inside the argument of another, or "". Some aggregates share their
-// names with functions of lists, so sum(sum(prices)) is not nested if prices may be a list.
+// nestedCall returns an aggregate inside the argument of another, or "". Some aggregates share
+// their names with functions of lists, so sum(sum(prices)) is not nested if prices may be a list.
+// An argument that compiles as an ordinary expression has no aggregate. Otherwise a call counts as
+// one if it cannot be a function of a list: by its name, or because its own argument is missing or
+// has a type other than any.
 func nestedCall(c *verb.Compiler, argument string) string {
 	sites, scope := expression.FindCalls(argument, isAggregate), expression.NewScope(c.In)
 	if len(sites) == 0 {

@@ -16,6 +16,8 @@ func retype(c cell, from, to *field) (cell, error) {
 	stored := from.function
 	switch f := stored.(type) {
 	case *sum:
+		// The stored bytes stay valid unless the values become decimals, or a sum must become an
+		// int.
 		if to.argument != row.Decimal && (f.average || to.argument != row.Int) {
 			return c, nil
 		}
@@ -26,6 +28,7 @@ func retype(c cell, from, to *field) (cell, error) {
 	default:
 		return c, nil
 	}
+	// Convert the total or the kept value, and add it to an empty cell as one value.
 	v, err := stored.result(c)
 	if err == nil {
 		v, err = v.As(to.argument)
@@ -35,6 +38,7 @@ func retype(c cell, from, to *field) (cell, error) {
 		return converted, err
 	}
 	err = to.add(&converted, v, order, 1)
+	// The slot of a sum starts with the number of its values, which must not become 1.
 	if _, counts := stored.(*sum); counts {
 		putInt(converted.slot, readInt(c.slot))
 	}

@@ -28,7 +28,8 @@ func AppendSortKey(dst []byte, argument row.Value) (key []byte, value row.Value,
 	return append(dst, endOfKey), value, err
 }
 
-// sortable makes one value of the floats that have the same sort key.
+// sortable gives equal floats one spelling, so that the collected value does not depend on which of
+// them arrives first. It drops source text that adds no digits, and turns -0 into 0.
 func sortable(v row.Value) row.Value {
 	v = Comparable(v)
 	if v.Kind() == row.IsFloat && !v.HasLiteral() && v.Float() == 0 {

@@ -14,13 +14,19 @@ import (
 // sum implements sum and avg of ints and floats. The fixed part of its accumulator, the slot, has
 // the number of values, the number of floats among them, and the sum of the ints in 16 bytes. The
 // variable part, the tail, is the exact sum of the floats.
+//
+// Each function of this file keeps its totals without rounding, so that the order of the values
+// does not matter. The sums compute with the type narrow while a total fits into 128 bits, and
+// otherwise with exact. Their fields of type exact are scratch memory: total for the stored number,
+// and term for the one being added.
 type sum struct {
 	average     bool
 	total, term exact
 	buf         []byte
 }
 
-// The places in the slot of sum.
+// These are the offsets in the slot of sum: the number of floats, and the high and the low half of
+// the sum of the ints. The number of values is at offset 0.
 const floatsAt, highAt, lowAt, sumSize = 8, 16, 24, 32
 
 // add128 adds a number of 128 bits to the sum of the ints, or subtracts it if weight is negative.
@@ -49,7 +55,8 @@ func (f *sum) add(c *cell, v row.Value, _ []byte, weight int64) error {
 	return f.addTerm(c, weight)
 }
 
-// addNarrow reports false if the total needs addTerm.
+// addNarrow adds term to the sum of the floats, or subtracts it if weight is negative. It changes
+// nothing and reports false if the total does not fit into a narrow. The caller then uses addTerm.
 func (f *sum) addNarrow(c *cell, term narrow, weight int64) bool {
 	var total narrow
 	if _, ok := total.load(c.tail); !ok || !total.add(term, weight, false) {
@@ -60,6 +67,7 @@ func (f *sum) addNarrow(c *cell, term narrow, weight int64) bool {
 	return true
 }
 
+// addTerm adds f.term to the sum of the floats, or subtracts it if weight is negative.
 func (f *sum) addTerm(c *cell, weight int64) error {
 	if _, err := f.total.load(c.tail); err != nil {
 		return err
@@ -70,6 +78,8 @@ func (f *sum) addTerm(c *cell, weight int64) error {
 	return nil
 }
 
+// merge adds the counts, the ints and the floats of other. An empty tail means that it has no
+// floats.
 func (f *sum) merge(c *cell, other cell) error {
 	addInt(c.slot, readInt(other.slot))
 	add128(c.slot, readInt(other.slot[highAt:]), readInt(other.slot[lowAt:]), 1)
@@ -101,6 +111,7 @@ func (f *sum) result(c cell) (row.Value, error) {
 		return row.OfInt(low), nil
 	case onlyInts && !f.average:
 		return row.Value{}, ErrOverflow
+	// A float holds this total exactly, so the division is the only rounding.
 	case onlyInts && fits && low > -maxExactInt && low < maxExactInt:
 		return row.OfFloat(float64(low) / float64(n)), nil
 	case !f.average:
@@ -144,6 +155,8 @@ type decimalSum struct {
 	one         [binSize]byte
 }
 
+// add adds v to the total, and counts its scale in the histogram. It computes with narrow if the
+// total and the decimal v both fit, and otherwise with exact.
 func (f *decimalSum) add(c *cell, v row.Value, _ []byte, weight int64) error {
 	addInt(c.slot, weight)
 
@@ -160,6 +173,8 @@ func (f *decimalSum) add(c *cell, v row.Value, _ []byte, weight int64) error {
 	return f.addTerm(c, added, weight)
 }
 
+// addTerm adds f.term to the total, or subtracts it if weight is negative. It merges added into the
+// histogram of scales.
 func (f *decimalSum) addTerm(c *cell, added histogram, weight int64) error {
 	scales, err := f.total.load(c.tail)
 	if err != nil || !histogram(scales).valid() || !added.valid() {
@@ -262,6 +277,7 @@ func (f *deviation) add(c *cell, v row.Value, _ []byte, weight int64) error {
 	return f.addTerms(c, weight)
 }
 
+// addTerms adds f.term and f.termSquared to the two sums, or subtracts them if weight is negative.
 func (f *deviation) addTerms(c *cell, weight int64) error {
 	if err := loadBoth(c.tail, &f.total, &f.squares); err != nil {
 		return err

@@ -16,6 +16,7 @@ type typedArguments struct {
 	arguments []typedArgument
 }
 
+// typedArgument is the register with the argument of one column.
 type typedArgument struct {
 	*typed.Register
 	// usual has a bit for each row.Kind whose values need neither a check nor a conversion.
@@ -41,7 +42,9 @@ func (a *Arguments) compileArguments() *typedArguments {
 }
 
 // usualKinds returns a bit for each kind of value that the column takes without a conversion or an
-// error. It finds them by trying one sample of each kind.
+// error. It finds them by trying one sample of each kind. A kind gets a sample only for the
+// functions that need no further look at such a value. For example, min watches its strings, and a
+// list limits their size.
 func (c Column) usualKinds() (kinds uint32) {
 	samples := []row.Value{{}, row.OfBool(true), row.OfInt(1)}
 	if c.Function == First || c.Function == Last || c.Function == CountDistinct {
