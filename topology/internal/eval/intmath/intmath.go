@@ -17,7 +17,7 @@ func (e *OverflowError) Error() string {
 	return fmt.Sprintf("%d %s %d is outside the range of an int (64 bits)", e.a, e.operator, e.b)
 }
 
-// Add returns a + b.
+// Add returns a + b. Without an overflow, the sum exceeds a exactly if b is positive.
 func Add(a, b int64) (int64, error) {
 	sum := a + b
 	if (sum > a) != (b > 0) && b != 0 {
@@ -26,7 +26,7 @@ func Add(a, b int64) (int64, error) {
 	return sum, nil
 }
 
-// Subtract returns a - b.
+// Subtract returns a - b. Without an overflow, the difference is below a exactly if b is positive.
 func Subtract(a, b int64) (int64, error) {
 	difference := a - b
 	if (difference < a) != (b > 0) && b != 0 {

@@ -5,10 +5,12 @@ import (
 	"github.com/weirstream/weir/topology/step"
 )
 
-// KeyChange sets the key of a record, and then prunes its value.
+// KeyChange is a step that sets the key of a record, and then removes the fields of its value that
+// no later step reads.
 type KeyChange struct {
 	Rekey *step.Rekey
-	// Prune shares the scan of Rekey.Frame.
+	// Prune must have been made for Rekey.Frame. In a JSON value, it then finds the members to keep
+	// with the same scan that finds the members of the key.
 	Prune Func
 }
 

@@ -1,5 +1,9 @@
-// Package prune removes unread columns from values. A pruned value has the format and the layout of
-// a whole one, so a reader needs no notice, and any value may stay whole.
+// Package prune removes the columns that no later step reads from the values of records. A pruned
+// value has the same format and layout as a whole one, so a reader need not know about the pruning.
+// Pruning is thus optional, and any value may stay whole.
+//
+// A frame (expression.Frame) holds the record that a step's expressions read. It scans a JSON value
+// once to find all the members that they need.
 package prune
 
 import (
@@ -19,8 +23,8 @@ const minSaving = 32
 // record which the frame has loaded last. A tombstone and an invalid value stay as they are.
 type Func = func(b *record.Batch, value []byte) []byte
 
-// New returns the Func that keeps the named columns of values with the given shape. It shares the
-// scan of f, and belongs to the goroutine of f.
+// New returns the Func that keeps the columns named in keep. shape gives the format and the fields
+// of the values. For JSON, the Func uses the scan of f. It belongs to the goroutine of f.
 func New(shape *format.Shape, keep []string, f *expression.Frame) Func {
 	if shape.Format == format.Row {
 		return newRows(shape.Fields, keep).prune
@@ -44,6 +48,8 @@ type objects struct {
 	unseen []int
 }
 
+// prune implements Func. It returns value unchanged if that is no valid object, if a kept member
+// has never been seen, or if the copy would save fewer than minSaving bytes.
 func (o *objects) prune(b *record.Batch, value []byte) []byte {
 	if len(value) < minSaving || value[0] != '{' {
 		return value
@@ -98,6 +104,9 @@ func newRows(schema row.Schema, keep []string) *rows {
 	return r
 }
 
+// prune implements Func. It encodes the row again with only the kept columns; the other elements of
+// r.values always stay null. It returns value unchanged if the row is invalid, or if the copy would
+// save fewer than minSaving bytes.
 func (r *rows) prune(b *record.Batch, value []byte) []byte {
 	if len(value) < r.schema.FixedSize()+minSaving {
 		return value

@@ -14,7 +14,9 @@ type Recipe struct {
 	Formula  *expression.Program
 	Operands map[string]*Recipe
 
-	// Expression reads the input. OnlyCompared is true if no result has its type.
+	// Expression reads the input. OnlyCompared is true if the verb only compares its value, as a
+	// lookup does with the key that it searches for. The value never becomes a result, so the type
+	// of the column that would store it does not matter.
 	Expression   *expression.Program
 	OnlyCompared bool
 	// Field is a column of the input.
@@ -29,5 +31,7 @@ func Call(function string, argument *expression.Program) *Recipe {
 	return &Recipe{Function: function, Operands: map[string]*Recipe{"argument": {Expression: argument}}}
 }
 
-// UnnestMeans returns the meaning of a field of an UNNEST, given that of its argument. Checkpoints store it.
+// UnnestMeans returns the meaning of a field of an UNNEST, given the meaning of the UNNEST's
+// argument. A meaning is a text that tells how a field is computed. Checkpoints store it, so that
+// it can be compared after an edit.
 func UnnestMeans(field, argument string) string { return field + " of UNNEST from " + argument }

@@ -1,5 +1,9 @@
 // Package rowlayout locates the parts of a row, which row.Schema describes. Its functions are small
 // enough to be inlined. The caller checks that a row has its FixedSize.
+//
+// A row has three parts. The flags have a bit for each column, which is set unless the column is
+// null. A slot of eight bytes follows for each column. It holds a number or a bool, or the position
+// of a text. The tail holds those texts.
 package rowlayout
 
 import "encoding/binary"
@@ -32,7 +36,8 @@ func Bits(slots []byte, i int) uint64 { return binary.BigEndian.Uint64(slots[slo
 // SetBits fills the slot of column i.
 func SetBits(slots []byte, i int, bits uint64) { binary.BigEndian.PutUint64(slots[slotSize*i:], bits) }
 
-// Text returns the bounds in the tail that the slot of a text has.
+// Text takes the content of the slot of a text, and returns the bounds of that text in the tail.
+// The upper 32 bits are its start, and the lower 32 bits are its length.
 func Text(bits uint64) (start, end uint64) { return bits >> 32, bits>>32 + uint64(uint32(bits)) }
 
 // OfText returns the content of the slot of a text.

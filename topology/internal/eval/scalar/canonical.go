@@ -10,6 +10,8 @@ import (
 // records. The text leaves out e.Type. It is never stored, so its form may change.
 func (e Expr) Canonical() string { return string(e.Root.appendText(nil, false)) }
 
+// appendText implements Node. total and value.total get different texts only below an Opaque,
+// because only expr's machine treats them differently.
 func (c Column) appendText(text []byte, opaque bool) []byte {
 	text = fmt.Appendf(text, "%s:%s", c.Type, c.Kind)
 	if opaque && c.ViaValue {

@@ -20,12 +20,17 @@ const intDigits = 19
 
 // digits bounds the digits of a number before and after the point. The zero value is no bound.
 type digits struct {
+	// known is false if there is no bound. whole and scale are the most digits before and after the
+	// point.
 	known        bool
 	whole, scale int
-	// exact is true if the number is a decimal even without a decimal beside it.
+	// exact is true if the number is a decimal by itself. It is false for an int or a literal such
+	// as 1.5, which becomes a decimal only when it is combined with one.
 	exact bool
 }
 
+// digitsOf returns the bound for the values of t. A quotient of decimals without a precision has no
+// bound, but keeps its scale, so that the method decimal marks the result as a quotient again.
 func digitsOf(t *Type) digits {
 	switch {
 	case t != nil && t.Kind == schema.Int:
@@ -38,6 +43,8 @@ func digitsOf(t *Type) digits {
 	return digits{}
 }
 
+// decimal returns the decimal type that holds all numbers within d. It has no precision if d is no
+// bound.
 func (d digits) decimal() *Type {
 	if !d.known {
 		return &Type{Kind: schema.Decimal, Quotient: d.scale >= decimal.QuotientScale}
@@ -80,6 +87,7 @@ func (r Record) digits(n Node) digits {
 	return digitsOf(r.selected(n))
 }
 
+// digitsOfAny returns a bound that holds for each of nodes.
 func (r Record) digitsOfAny(nodes []Node) digits {
 	d := digits{known: true}
 	for _, n := range nodes {
@@ -88,6 +96,9 @@ func (r Record) digitsOfAny(nodes []Node) digits {
 	return d
 }
 
+// digitsOfCall returns the bound of a call from the bounds of its arguments. A call that yields one
+// of its arguments, such as a ?? b, gets a bound for all of them. A call without a rule has a bound
+// only if it selects a part of the record whose type has one.
 func (r Record) digitsOfCall(c Call) (d digits) {
 	if choices := c.choices(); len(choices) > 0 {
 		return r.digitsOfAny(choices)
@@ -114,6 +125,8 @@ func (r Record) digitsOfCall(c Call) (d digits) {
 	return d
 }
 
+// arithmetic returns the bound of a binary operation. A sum may carry into one more digit. A
+// quotient is largest for the smallest divisor: dividing by 0.01 adds two whole digits.
 func arithmetic(operator string, a, b digits) digits {
 	d := a.or(b)
 	switch operator {
@@ -130,6 +143,7 @@ func arithmetic(operator string, a, b digits) digits {
 }
 
 // rounded returns the bound after rounding to the optional number of places. 9.99 may become 10.0.
+// The result is no bound unless the number of places is a literal that is not negative.
 func rounded(d digits, places []Node) digits {
 	d.whole, d.scale = d.whole+1, 0
 	if len(places) == 0 {

@@ -1,6 +1,9 @@
-// Package scalar is the tree of a checked expression, without the syntax that it was written in.
-// It tells the rest of the compiler which columns an expression reads, and whether two expressions
+// Package scalar is the tree of a checked expression, without the syntax that it was written in. It
+// tells the rest of the compiler which columns an expression reads, and whether two expressions
 // compute the same. Package expression builds the tree; see docs/internals/compiler.md.
+//
+// Pipeline files write expressions in the language of the library expr. Weir evaluates the simple
+// ones itself, and leaves the others to that library's virtual machine, called expr's machine.
 package scalar
 
 import "github.com/weirstream/weir/topology/row"
@@ -65,6 +68,12 @@ type Const struct {
 }
 
 // Call applies an operator, a function or another construct of the language to its arguments.
+//
+// Fn is an operator such as "+", a built-in function of expr such as "expr.len", or a function of
+// Weir such as "weir.decimal". Other constructs have names of their own. "member" is a[b] or a.b,
+// and "member?" is a?.b. "chain" wraps a series of accesses that has a ?. in it. "shared" wraps the
+// second use of a node that the parser uses twice, such as b in a < b < c. "if" has a condition and
+// its two results.
 type Call struct {
 	Fn   string
 	Args []Node

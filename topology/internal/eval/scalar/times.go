@@ -14,7 +14,7 @@ import (
 // A time is stored as text. Texts of one form have the order of their times, and are equal only if
 // the times are. This file tracks whether all values of a type have one form.
 
-// IsTime reports whether t is a timestamp or a date.
+// IsTime reports whether t is a timestamp or a date, or a string with times of several forms.
 func IsTime(t *Type) bool { return t != nil && (t.Mixed || layout(t) != "") }
 
 // layout returns the form of the texts of a time for time.Format, and "" for any other type.
@@ -35,6 +35,7 @@ func layout(t *Type) string {
 }
 
 // eitherTime returns a type that has the values of both a and b, of which at least one is a time.
+// Unless both have the same form, the result is a string that is marked as Mixed.
 func eitherTime(a, b *Type) *Type {
 	t := &Type{Kind: schema.String, Mixed: true}
 	if layout(a) == layout(b) && layout(a) != "" {
@@ -44,7 +45,8 @@ func eitherTime(a, b *Type) *Type {
 	return t
 }
 
-// DeclaredTimes returns the sorted union of Type.Declared in types and in their members.
+// DeclaredTimes returns the source fields, as SOURCE.FIELD, from which the times in types and in
+// their members come. It has only the fields that their sources declare as times, and is sorted.
 func DeclaredTimes(types ...*Type) (fields []string) {
 	for _, t := range types {
 		if t == nil {

@@ -48,8 +48,9 @@ func OfStorage(t row.Type) *Type {
 	return &Type{Kind: kinds[t]}
 }
 
-// Stored returns the type of a column that receives values of type t. A decimal in a column of type
-// any is read back as a float, so it loses its type.
+// Stored returns the type of a column that receives values of type t. The values keep t if the
+// column has their Storage, or is of type any. Otherwise only the column's type is known. A decimal
+// in a column of type any is an exception: it is read back as a float, so it loses its type.
 func Stored(t *Type, column row.Type) *Type {
 	if t != nil && (Storage(t) == column || column == row.Any && t.Kind != schema.Decimal) {
 		return t
@@ -92,7 +93,9 @@ func With(t, member *Type, path ...string) *Type {
 	return object
 }
 
-// Either returns a type that has the values of both a and b.
+// Either returns a type that has the values of both a and b. It returns nil, the unknown type, if
+// either is unknown, or if their kinds differ and neither is a time. An object keeps only the
+// members that both have.
 func Either(a, b *Type) *Type {
 	switch {
 	case a == b:
@@ -177,7 +180,9 @@ func (r Record) selectedAll(nodes []Node) (types []*Type) {
 	return types
 }
 
-// member returns the type of a member of an object or of an element of a list.
+// member returns the type of a member of an object or of an element of a list. It returns nil for
+// any other call. A string literal as the last argument names a member. Any other access, such as
+// a[0] or first(a), yields an element.
 func (r Record) member(c Call) *Type {
 	if !slices.Contains([]string{"member", "member?", "expr.first", "expr.last"}, c.Fn) || len(c.Args) == 0 {
 		return nil
@@ -189,6 +194,9 @@ func (r Record) member(c Call) *Type {
 	return of.Element
 }
 
+// column returns the type of the part of the record that c reads, or nil if that is unknown. The
+// path of a field starts inside the value. The other paths start with a name for the whole key or
+// the whole value, which is skipped. The attribute key has a known type only if the key is a time.
 func (r Record) column(c Column) *Type {
 	var path []string
 	for _, step := range c.Path {
@@ -205,7 +213,8 @@ func (r Record) column(c Column) *Type {
 	return nil
 }
 
-// choices returns the arguments of a call that yields one of them unchanged, without the literal nil.
+// choices returns the arguments of a call that yields one of them unchanged, without the literal
+// nil. It returns none for any other call. The literal nil is the only Const of type Any.
 func (c Call) choices() []Node {
 	var list []Node
 	switch c.Fn {

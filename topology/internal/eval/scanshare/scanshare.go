@@ -11,7 +11,8 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
-// A Table shares the first maxRecords offsets of a batch, and stores up to maxSpans members.
+// A Table shares the scans for the first maxRecords offsets of a batch. It stores up to maxSpans
+// spans, each of which is the place of one member in one value.
 const maxRecords, maxSpans = 8 << 10, 64 << 10
 
 // Sharing has a cost for each record. After a batch in which fewer than a quarter of the scans were used
@@ -20,7 +21,9 @@ const pauseBatches = 32
 
 // Table has the scans of the current batch of one subtask. The zero value is ready for use.
 type Table struct {
+	// readers counts the calls of NewReader. With fewer than two, there is nothing to share.
 	readers int
+	// sources is indexed by the source of a batch. current is the source of the last shared batch.
 	sources map[int32]*source
 	current *source
 	// held is the argument of Begin.
@@ -36,6 +39,8 @@ type Table struct {
 	reused int
 }
 
+// entry identifies the value of one record by its first byte and its length. scanned is true once
+// Table.spans has the members of that value.
 type entry struct {
 	value   *byte
 	size    int
@@ -92,7 +97,8 @@ func Renew(t *Table, b *record.Batch) {
 	}
 }
 
-// End forgets the batch.
+// End forgets the batch. If fewer than a quarter of its entries saved a scan, the source pauses
+// sharing. A batch in which a reader joined is exempt, because the sharing ended early in it.
 func (t *Table) End() {
 	if 4*t.reused < len(t.entries) && t.current.finder != nil {
 		t.current.pause = pauseBatches
@@ -105,7 +111,8 @@ func (t *Table) End() {
 type Reader struct {
 	table *Table
 	names []string
-	// places is the reader's entry in source.places for the batch with that number.
+	// places has the index in source.names for each of names. It was looked up when Table.batch had
+	// the value in batch.
 	places []int
 	batch  uint64
 }
@@ -130,6 +137,7 @@ func (r *Reader) Locate(of *record.Record, out []lazyjson.Span) bool {
 		return false
 	}
 	e, s := &t.entries[i], t.current
+	// An earlier step has replaced the value, or the record is not from this batch.
 	if e.value != &of.Value[0] || e.size != len(of.Value) {
 		return false
 	}

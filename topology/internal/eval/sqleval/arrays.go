@@ -10,6 +10,9 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
+// This file has the SQL functions of arrays. An array is held as JSON text, so most of them decode
+// its elements, work on that list, and encode the result.
+
 var arrayFunctions = map[string]builder{
 	"ARRAY_APPEND":    withElement(func(list []row.Value, x row.Value) []row.Value { return append(list, x) }),
 	"ARRAY_PREPEND":   withElement(func(list []row.Value, x row.Value) []row.Value { return slices.Insert(list, 0, x) }),
@@ -44,6 +47,7 @@ func elementsOf(v row.Value, t types.Type) ([]row.Value, error) {
 // arrayBody computes a function from the elements of its first argument, and from all arguments.
 type arrayBody func(list, args []row.Value) (row.Value, error)
 
+// of returns the body for the call e. It gives null if the array is null.
 func (b arrayBody) of(e *expr.Expr) body {
 	return func(v []row.Value) (row.Value, error) {
 		list, err := elementsOf(v[0], e.Args[0].Type)
@@ -100,6 +104,7 @@ func without(list []row.Value, x row.Value) []row.Value {
 	return slices.DeleteFunc(list, func(element row.Value) bool { return element == x })
 }
 
+// concatArrays is ARRAY_CONCAT, which takes any number of arrays.
 func concatArrays(e *expr.Expr) body {
 	return func(arrays []row.Value) (row.Value, error) {
 		var all composer
@@ -116,6 +121,8 @@ func concatArrays(e *expr.Expr) body {
 	}
 }
 
+// elementPosition is ARRAY_POSITION(array, value). It counts from 1, and gives 0 for an absent
+// value.
 func elementPosition(list, v []row.Value) (row.Value, error) {
 	return row.OfInt(int64(slices.Index(list, v[1]) + 1)), nil
 }
@@ -166,6 +173,8 @@ func sortArray(list, v []row.Value) (row.Value, error) {
 	return array(slices.Concat(values, nulls))
 }
 
+// extreme builds ARRAY_MIN or ARRAY_MAX. Both ignore null elements, and give null if there is no
+// other.
 func extreme(pick func([]row.Value, func(a, b row.Value) int) row.Value) builder {
 	return ofArray(func(list, _ []row.Value) (row.Value, error) {
 		if values := without(list, null); len(values) > 0 {
@@ -175,7 +184,8 @@ func extreme(pick func([]row.Value, func(a, b row.Value) int) row.Value) builder
 	})
 }
 
-// joinArray is ARRAY_JOIN(array, separator [, text_for_null]).
+// joinArray is ARRAY_JOIN(array, separator [, text_for_null]). Without the third argument, null
+// elements are left out.
 func joinArray(list, v []row.Value) (row.Value, error) {
 	for i := range list {
 		if list[i].IsNull() && len(v) > 2 {
@@ -185,6 +195,7 @@ func joinArray(list, v []row.Value) (row.Value, error) {
 	return join(v[1], list)
 }
 
+// onlyElement is ELEMENT(array). It gives null for an empty array.
 func onlyElement(list, _ []row.Value) (row.Value, error) {
 	switch len(list) {
 	case 0:

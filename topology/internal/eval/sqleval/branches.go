@@ -19,6 +19,8 @@ type branches struct {
 }
 
 // lazy compiles a call that always needs its first argument, and the others only for some records.
+// The first argument joins the enclosing block, so its own block is nil. It returns nil if an
+// argument has no instructions.
 func (m Emitter) lazy(e *expr.Expr) *fast.Register {
 	head := e.Args[0]
 	if isCall(e, "CASE", "IF") && isCall(head, "IS TRUE") { // a null condition is not true anyway
@@ -39,8 +41,10 @@ func (m Emitter) lazy(e *expr.Expr) *fast.Register {
 			return nil
 		case isCall(e, "AND", "OR"):
 			return m.Builder.Connect(out, first, isOr, b.blocks[1], b.values[1], b.connective(out, isOr))
+		// For COALESCE and a CASE with an operand, the general evaluator runs each block on demand.
 		case !isCall(e, "CASE", "IF"):
 			return generalCall(e, args, out)
+		// With one condition, and two results that need no instruction, the call only selects one.
 		case len(args) == 3 && len(b.blocks[1])+len(b.blocks[2]) == 0:
 			return fast.Choose(out, first, b.values[1], b.values[2], b.choose(out))
 		}
@@ -83,8 +87,10 @@ func (b branches) choose(out *fast.Register) fast.Instruction {
 	}
 }
 
-// countedIf returns the condition of CASE WHEN c IS TRUE THEN 1 ELSE NULL END IS NULL, and nil for
-// another expression. COUNT(*) FILTER (WHERE c) counts the negation of that form.
+// countedIf recognizes the expression CASE WHEN c IS TRUE THEN 1 ELSE NULL END IS NULL, with any
+// constant that is not null in place of 1. It returns c IS TRUE, and nil for another expression.
+// COUNT(*) FILTER (WHERE c) counts the negation of that form, which equals c IS TRUE and so needs
+// no CASE.
 func (m Emitter) countedIf(e *expr.Expr) *expr.Expr {
 	if !isCall(e, "IS NULL") || !isCall(e.Args[0], "CASE") {
 		return nil

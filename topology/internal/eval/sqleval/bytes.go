@@ -21,6 +21,8 @@ import (
 // from the base64 of a topic.
 const bytesPrefix = `\x`
 
+// binaries has the functions that convert to and from BYTES. RAW_BYTES gives the content of a value
+// as a string, which the format raw writes unchanged.
 var binaries = map[string]builder{
 	"UNHEX": plain(unhex), "ENCODE": withCharset(charset.encode), "DECODE": overData(withCharset(charset.decode)),
 	"RAW_BYTES": plain(func(v []row.Value) (row.Value, error) { return row.OfText(Bytes(v[0])), nil }),
@@ -29,6 +31,7 @@ var binaries = map[string]builder{
 
 var errBytesSize = errors.New("the BYTES value is larger than 16MiB")
 
+// ofBytes returns the value of BYTES with the content data.
 func ofBytes(data []byte) (row.Value, error) {
 	if len(data) > function.MaxResult {
 		return null, errBytesSize
@@ -48,6 +51,8 @@ func toBytes(v row.Value, to types.Type) (row.Value, error) {
 		return null, cannotRead(v, to)
 	}
 
+	// A value from an earlier step has the prefix and pairs of hexadecimal digits, and stays as it
+	// is.
 	digits, isHeld := bytes.CutPrefix(v.Text(), []byte(bytesPrefix))
 	if isHeld && len(digits)%2 == 0 && len(bytes.TrimLeft(digits, "0123456789abcdef")) == 0 {
 		return v, nil
@@ -73,7 +78,8 @@ func overData(build builder) builder {
 	}
 }
 
-// unhex gives a zero byte for the first of an odd number of digits, as Flink does.
+// unhex is UNHEX(digits), which gives null for invalid digits. If their number is odd, the first
+// digit becomes a zero byte whatever its value, as in Flink.
 func unhex(v []row.Value) (row.Value, error) {
 	odd := len(v[0].Text()) % 2
 	data, err := hex.DecodeString("0"[:odd] + string(v[0].Text()))

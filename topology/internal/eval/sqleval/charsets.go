@@ -12,8 +12,8 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
-// charset is a character set of ENCODE and DECODE. Without an encoding, each code point up to last is
-// one byte.
+// charset is a character set of ENCODE and DECODE. If encoding is nil, the set has the code points
+// from 0 to the field last, and each of them is one byte.
 type charset struct {
 	encoding encoding.Encoding
 	last     rune
@@ -38,7 +38,8 @@ func charsetOf(name row.Value) (c charset, known bool) {
 	return c, known
 }
 
-// withCharset builds a function whose second argument names a character set.
+// withCharset builds a function whose second argument names a character set. An unknown name is a
+// compile error if it is a literal, and otherwise a record error.
 func withCharset(f func(charset, []byte) (row.Value, error)) builder {
 	return func(e *expr.Expr, args []Eval) (Eval, error) {
 		name := operandsOf(e, args)[1].constant
@@ -56,6 +57,7 @@ func withCharset(f func(charset, []byte) (row.Value, error)) builder {
 	}
 }
 
+// encode converts a string to BYTES. A character that a set of single bytes lacks becomes "?".
 func (c charset) encode(text []byte) (row.Value, error) {
 	if c.encoding != nil && len(text) > 0 { // the empty string gets no byte order mark
 		data, err := c.encoding.NewEncoder().Bytes(text)
@@ -75,6 +77,7 @@ func (c charset) encode(text []byte) (row.Value, error) {
 	return ofBytes(data)
 }
 
+// decode converts bytes to a string. A byte that a set of single bytes lacks becomes U+FFFD.
 func (c charset) decode(data []byte) (row.Value, error) {
 	if c.encoding != nil {
 		text, err := c.encoding.NewDecoder().Bytes(data)

@@ -4,11 +4,20 @@
 //
 // Tables such as texts and times map the name of each function to its builder, which returns the
 // evaluator of a call. Those evaluators are the general path: they handle every value, and report
-// errors. The fast path handles only usual values; see instructions.go.
+// errors. Most of them call a body, whose parameter v has the values of the SQL arguments in their
+// order. The fast path handles only usual values; see instructions.go.
 //
 // The tables also have internal functions, such as UNNEST_ROWS, which the SQL compiler puts into
-// its plans. A timestamp is called fine if it keeps digits below the millisecond; see
-// fine_times.go.
+// its plans.
+//
+// A timestamp is held as milliseconds since 1970, a DATE as days since 1970, and a TIME as
+// milliseconds since midnight. A timestamp is called fine if it keeps digits below the millisecond.
+// It is then held as text; see fine_times.go. An interval is a number of milliseconds or of months.
+//
+// An ARRAY, a MAP or a ROW is called nested. It is held as JSON in a normal form, in which equal
+// values have equal texts; see nested.go. A layout is a type that is prepared for reading such
+// JSON. A decimal is called small if it has at most 18 digits, so that it fits into a
+// decimal.Small.
 package sqleval
 
 import (
@@ -28,7 +37,8 @@ type Frame struct {
 	// Record is for the evaluators that Inputs returns.
 	Record any
 
-	// stack holds the arguments of the calls in progress.
+	// stack holds the arguments of the calls in progress. shared does the same for the calls that
+	// package function computes; see shared.go.
 	stack  []row.Value
 	shared []function.Arg
 }
@@ -37,8 +47,9 @@ type Frame struct {
 // into memory of its own.
 type Eval func(*Frame) (row.Value, error)
 
-// Inputs returns the evaluator of a expr.Field or a expr.Part. Its value may be of any kind. For KEY
-// it is the text of the whole key.
+// Inputs returns the evaluator of an expr.Field, which is a column of the record, or of an
+// expr.Part, which is its key, its whole value or its metadata. The evaluator's value may be of any
+// kind. For KEY it is the text of the whole key.
 type Inputs func(*expr.Expr) Eval
 
 // body computes a function from arguments that are not null.
@@ -82,15 +93,18 @@ type Compiler struct {
 	SkipSecrets bool
 }
 
-// Compile is the function Compile with options.
+// Compile is the function Compile with options. It evaluates a constant expression once, at compile
+// time.
 func (c Compiler) Compile(e *expr.Expr) (Eval, *syntax.Error) {
 	switch {
 	case e.Op == expr.Field || e.Op == expr.Part:
 		return read(e, c.Inputs(e)), nil
 	case isCall(e, keyedHash):
 		return c.keyedHash(e)
+	// In a condition such as that of WHERE, a null on the left of AND must skip the right side.
 	case isCall(e, "IS TRUE") && isCall(e.Args[0], "AND") && !e.Constant():
 		return c.Compile(bothTrue(e))
+	// keyedHash compiles its key itself, so a secret that arrives here is in another place.
 	case isSecret(e):
 		return nil, syntax.Errorf(e.Pos, "%v", function.ErrMisplacedSecret)
 	}
@@ -114,6 +128,8 @@ func (c Compiler) Compile(e *expr.Expr) (Eval, *syntax.Error) {
 	return func(*Frame) (row.Value, error) { return v, err }, nil
 }
 
+// builderOf returns the builder for a literal, a cast or a call. A name that no table has is that
+// of a function in package function, which pipeline files use too.
 func builderOf(e *expr.Expr) builder {
 	switch e.Op {
 	case expr.Literal:
@@ -140,6 +156,7 @@ func builderOf(e *expr.Expr) builder {
 	return shared(e.Name)
 }
 
+// literal returns the value of a literal, whose text is e.Name.
 func literal(e *expr.Expr) (row.Value, error) {
 	switch {
 	case e.Type.Kind == types.Null:
@@ -190,7 +207,9 @@ func then(arg Eval, f func(row.Value) (row.Value, error)) Eval {
 	return call([]Eval{arg}, true, func(v []row.Value) (row.Value, error) { return f(v[0]) })
 }
 
-// read converts an input to its type.
+// read returns an evaluator that converts the result of input to the type of e. A whole VALUE of
+// type BYTES is taken as raw bytes. For KEY, each of e.Args selects one level deeper in the key's
+// JSON.
 func read(e *expr.Expr, input Eval) Eval {
 	l := layoutOf(e.Type)
 	if e.Op == expr.Part {

@@ -17,6 +17,9 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
+// This file converts scalar values. convert reads a value from a record, whose SQL type is not
+// known yet, as the type of its column. castValue implements CAST from one SQL type to another.
+
 // convert reads a value of any kind but null as a scalar type. Every integer type takes 64 bits,
 // because sums have the type of their arguments.
 func convert(v row.Value, to types.Type) (row.Value, error) {
@@ -55,6 +58,8 @@ func Respell(v row.Value, t types.Type) (_ row.Value, ok bool) {
 	return v, err == nil
 }
 
+// toExact reads a DECIMAL or an integer. It rounds a DECIMAL to its scale, but refuses a fraction
+// for an integer.
 func toExact(v row.Value, to types.Type) (row.Value, error) {
 	exact, err := v.As(row.Decimal)
 	if err != nil {
@@ -98,6 +103,8 @@ func toDouble(v row.Value, to types.Type) (row.Value, error) {
 func toTime(v row.Value, to types.Type) (row.Value, error) {
 	if v.Kind() == row.IsInt {
 		at, err := timeValue(millisOf(v, types.Type{Kind: to.Kind}), to)
+		// A number of days beyond 32 bits could overflow in millisOf, and then look like a valid
+		// date.
 		if err != nil || to.Kind == types.Date && v.Int() != int64(int32(v.Int())) {
 			return null, cannotRead(v, to)
 		}
@@ -113,6 +120,7 @@ func toTime(v row.Value, to types.Type) (row.Value, error) {
 	return valueAt(t, to)
 }
 
+// toTimeOfDay reads a TIME from its text, or from the milliseconds since midnight.
 func toTimeOfDay(v row.Value, to types.Type) (row.Value, error) {
 	millis, ok := v.Int(), v.Kind() == row.IsInt
 	if v.Kind() == row.IsString {
@@ -207,6 +215,7 @@ func castValue(v row.Value, from, to types.Type) (_ row.Value, err error) {
 	default:
 		v, err = convert(v, to)
 	}
+	// A cast to a type such as TIMESTAMP(0) cuts off the digits that the type lacks.
 	if to.IsTimestamp() && to.Precision < 3 {
 		v = row.OfInt(floorTo(v.Int(), millisPerDigit[to.Precision]))
 	}
@@ -228,6 +237,7 @@ func truncate(v row.Value, to types.Type) (row.Value, error) {
 		whole, _, _ := bytes.Cut(digits, []byte("."))
 		n, fits = decimal.Int64(whole)
 	}
+	// The shifts change n unless it fits into the bits of the type, such as 32 for INT.
 	if unused := 64 - to.Bits(); !fits || n<<unused>>unused != n {
 		return null, doesNotFit(to)
 	}
@@ -257,12 +267,14 @@ func format(v row.Value, from types.Type) (row.Value, error) {
 
 const allDigits = ".000000000"
 
-// withFraction keeps the digits of t in a layout that ends with allDigits.
+// withFraction shortens a layout for time.Format that ends with allDigits, so that it writes as
+// many digits of a second as the precision of t.
 func withFraction(layout string, t types.Type) string {
 	return strings.TrimSuffix(layout[:len(layout)-len(allDigits)+len(".")+t.Precision], ".")
 }
 
-// formatDouble always writes a point, and an exponent below 0.001 and from 10,000,000.
+// formatDouble returns the text of a DOUBLE, which always has a point. It uses an exponent if the
+// magnitude is below 0.001 or at least 10,000,000, as in 1.0E7.
 func formatDouble(f float64) string {
 	digits, exponent := strconv.FormatFloat(f, 'f', -1, 64), ""
 	if size := math.Abs(f); size != 0 && (size < 1e-3 || size >= 1e7) {

@@ -20,13 +20,14 @@ var documents = map[string]builder{
 	"ROW": withNulls(list), "KEY_OBJECT": withNulls(object),
 }
 
-// step selects the member of an object if it has a name, and otherwise an element of an array.
+// step is one part of a JSON path. It selects the member of an object if name is set, and otherwise
+// the element at index, counted from 0. name is a slice with one name, as lazyjson.Fields takes it.
 type step struct {
 	name  []string
 	index int
 }
 
-// of returns nil if the valid JSON has no such part.
+// of returns the part of a valid JSON document that s selects, or nil if there is none.
 func (s step) of(document []byte) []byte {
 	var found [1][]byte
 	switch {
@@ -61,6 +62,9 @@ func follow(text row.Value, path ...step) []byte {
 // pathStep matches one step of a path. Its groups are for .name, ["name"], ['name'] and [0].
 var pathStep = regexp.MustCompile(`^(?:\.([^.\[\]*\s"'()]+)|\.?\["([^"\\]*)"\]|\.?\['([^'\\]*)'\]|\[(\d{1,9})\])`)
 
+// parsePath splits a path such as $.items[0].price into steps. It skips a leading "lax" or
+// "strict". In each match of pathStep, only one group has text: one of the three for a name, or the
+// fourth for an index.
 func parsePath(text string) (path []step, err error) {
 	rest, valid := strings.CutPrefix(strings.TrimPrefix(strings.TrimPrefix(text, "lax "), "strict "), "$")
 	for m := pathStep.FindStringSubmatch(rest); m != nil; m = pathStep.FindStringSubmatch(rest) {
@@ -77,11 +81,13 @@ func parsePath(text string) (path []step, err error) {
 	return path, nil
 }
 
+// atPath builds JSON_VALUE, JSON_QUERY and JSON_EXISTS of (text, path). The path is a literal.
 func atPath(e *expr.Expr, args []Eval) (Eval, error) {
 	path, err := parsePath(e.Args[1].Name)
 	return then(args[0], func(text row.Value) (row.Value, error) { return resultOfPart(e, follow(text, path...)) }), err
 }
 
+// member is the operator text ->> name, which selects one member of an object.
 func member(e *expr.Expr) body {
 	return func(v []row.Value) (row.Value, error) {
 		return resultOfPart(e, follow(v[0], step{name: []string{string(v[1].Text())}}))
@@ -102,8 +108,9 @@ func resultOfPart(e *expr.Expr, part []byte) (row.Value, error) {
 	}
 }
 
-// keyPart returns a function that selects a part of a key. A key without that part is an error: as a
-// null, it would merge the rows of different keys.
+// keyPart returns a function that selects a part of a key. A key without that part is an error: as
+// a null, it would merge the rows of different keys. The selector is a literal with the name of a
+// member, or with the position of an element from 1.
 func keyPart(selector *expr.Expr) func(key row.Value) (row.Value, error) {
 	s := step{name: []string{selector.Name}}
 	if n, err := strconv.Atoi(selector.Text); err == nil {
@@ -118,7 +125,8 @@ func keyPart(selector *expr.Expr) func(key row.Value) (row.Value, error) {
 	}
 }
 
-// appendAll appends values as JSON, and takes the separators between them in turn.
+// appendAll appends values as JSON, and takes the separators between them in turn. For example,
+// ":," joins alternating names and values to the members of an object.
 func appendAll(text []byte, values []row.Value, separators string) (_ []byte, err error) {
 	for i := 0; i < len(values) && err == nil; i++ {
 		if i > 0 {
@@ -129,6 +137,8 @@ func appendAll(text []byte, values []row.Value, separators string) (_ []byte, er
 	return text, err
 }
 
+// list is ROW(a, b, ...), which gives the JSON array of its arguments, as for a key of several
+// columns.
 func list(values []row.Value) (row.Value, error) {
 	text, err := appendAll(append(make([]byte, 0, 32), '['), values, ",")
 	if err != nil {
@@ -137,6 +147,7 @@ func list(values []row.Value) (row.Value, error) {
 	return row.FromJSON(append(text, ']'))
 }
 
+// object is KEY_OBJECT(name, value, ...), which gives the text of a JSON object as a string.
 func object(values []row.Value) (row.Value, error) {
 	for i := 0; i < len(values); i += 2 {
 		if i == len(values)-1 || values[i].Kind() != row.IsString {

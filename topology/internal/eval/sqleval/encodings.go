@@ -17,6 +17,8 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
+// This file has the SQL functions that encode, decode or hash a string or BYTES.
+
 var encodings = map[string]builder{
 	"ASCII": plain(firstByte), "CHR": plain(character), "BIN": plain(binaryDigits), "HEX": overData(plain(hexDigits)),
 	"TO_BASE64": overData(plain(toBase64)), "FROM_BASE64": overData(plain(fromBase64)),
@@ -25,6 +27,8 @@ var encodings = map[string]builder{
 	"SHA512": hashing(sha512.New), "SHA2": overData(sha2),
 }
 
+// firstByte is ASCII(text). It gives the first byte as a signed number, so a byte above 127 is
+// negative. The empty string gives 0.
 func firstByte(v []row.Value) (row.Value, error) {
 	if text := v[0].Text(); len(text) > 0 {
 		return row.OfInt(int64(int8(text[0]))), nil
@@ -32,6 +36,8 @@ func firstByte(v []row.Value) (row.Value, error) {
 	return zero, nil
 }
 
+// character is CHR(n), the character with the code point n modulo 256. A negative n gives the empty
+// string.
 func character(v []row.Value) (row.Value, error) {
 	if v[0].Int() < 0 {
 		return row.OfString(""), nil
@@ -43,6 +49,7 @@ func binaryDigits(v []row.Value) (row.Value, error) {
 	return row.OfString(strconv.FormatUint(uint64(v[0].Int()), 2)), nil
 }
 
+// hexDigits is HEX of an integer, in two's complement, or of the bytes of a text.
 func hexDigits(v []row.Value) (row.Value, error) {
 	if v[0].Kind() == row.IsInt {
 		return row.OfText(fmt.Appendf(nil, "%X", uint64(v[0].Int()))), nil
@@ -54,6 +61,7 @@ func toBase64(v []row.Value) (row.Value, error) {
 	return limited(base64.StdEncoding.AppendEncode(nil, v[0].Text()))
 }
 
+// fromBase64 is FROM_BASE64(text). The padding is optional.
 func fromBase64(v []row.Value) (row.Value, error) {
 	text, err := base64.RawStdEncoding.AppendDecode(nil, bytes.TrimRight(v[0].Text(), "=\r\n"))
 	if err != nil {
@@ -85,6 +93,8 @@ var (
 	errSHA2Bits = errors.New("SHA2 takes 224, 256, 384 or 512 bits")
 )
 
+// sha2 builds SHA2(text, bits). A wrong number of bits is a compile error if it is a literal, and
+// otherwise a record error.
 func sha2(e *expr.Expr, args []Eval) (Eval, error) {
 	if bits := operandsOf(e, args)[1].constant; !bits.IsNull() && sha2ByBits[bits.Int()] == nil {
 		return nil, errSHA2Bits

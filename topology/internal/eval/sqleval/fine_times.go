@@ -25,12 +25,14 @@ var errFineYears = errors.New("the time is outside the years 0 to 9999")
 // nanosPerDigit has the value of the last digit for each precision.
 var nanosPerDigit = [...]int64{1e9, 1e8, 1e7, 1e6, 1e5, 1e4, 1e3, 100, 10, 1}
 
+// fineTime returns the time of a fine timestamp.
 func fineTime(v row.Value) time.Time {
 	t, _, _ := timetext.Parse(string(v.Text())) // valueAt has written it
 	return t
 }
 
-// valueAt is the reverse of timeOf. It cuts off the digits that t does not keep.
+// valueAt returns a time as a value of type t, and cuts off the digits that t does not keep. It is
+// the reverse of timeOf.
 func valueAt(at time.Time, t types.Type) (row.Value, error) {
 	if !t.Fine {
 		return timeValue(at.UnixMilli(), t)
@@ -49,7 +51,8 @@ func WithDigits(v row.Value, from, to types.Type) (row.Value, error) {
 	return valueAt(timeOf(v, from), to)
 }
 
-// withMillis returns the time in another millisecond, with the further digits of at.
+// withMillis returns the time that is millis milliseconds after 1970, plus the part of the given
+// time that is below the millisecond.
 func withMillis(at time.Time, millis int64) time.Time {
 	return time.UnixMilli(millis).Add(time.Duration(at.Nanosecond()) % time.Millisecond)
 }
@@ -61,7 +64,7 @@ func addFractions(v row.Value, t types.Type, n int64, unit types.Unit) (row.Valu
 	return valueAt(time.Unix(at.Unix()+n/perSecond, int64(at.Nanosecond())+n%perSecond*size), t)
 }
 
-// wholeFractions is TIMESTAMPDIFF for a part of a millisecond.
+// wholeFractions is TIMESTAMPDIFF for microseconds or nanoseconds. It counts whole units.
 func wholeFractions(from, to time.Time, unit types.Unit) (int64, error) {
 	if to.Before(from) {
 		n, err := wholeFractions(to, from, unit)
@@ -77,7 +80,7 @@ func wholeFractions(from, to time.Time, unit types.Unit) (int64, error) {
 	return intmath.Add(n, int64(distance.Nanosecond())/size)
 }
 
-// roundToFraction is FLOOR or CEIL to a part of a millisecond.
+// roundToFraction is FLOOR, or CEIL if up is true, to microseconds or nanoseconds.
 func roundToFraction(t types.Type, unit types.Unit, up bool) body {
 	size := time.Duration(nanosPerDigit[unit.Digits])
 	return func(v []row.Value) (row.Value, error) {
@@ -89,7 +92,10 @@ func roundToFraction(t types.Type, unit types.Unit, up bool) body {
 	}
 }
 
-// fineReader returns the instruction that reads x as a Fine timestamp, in the memory of its register.
+// fineReader returns the instruction that reads x as a Fine timestamp, in the memory of its
+// register. A text of the usual form, such as 2026-03-04 08:00:00.5, needs no arithmetic: the
+// instruction cuts it to the precision of t, fills it up with the end of fineZero, and sets the T.
+// It calls general for any other value.
 func fineReader(out, x *fast.Register, t types.Type, general fast.Instruction) fast.Instruction {
 	var texts timetext.Reader
 	buf, longest := out.Buffer(), len(time.DateTime)+len(".")+t.Precision

@@ -20,12 +20,15 @@ var groups = map[string]builder{
 	"SORT_KEY": plain(sortKey), "REFUSE_NULL": plain(refuseNull), "SUMMED_VALUES": typed(summedValues),
 }
 
-// longList is a size in bytes below which only the number of its values can have cut a list.
+// longList is a size in bytes. A list up to this size cannot have reached the limit on bytes, so it
+// was cut only if it has reached the limit on the number of values.
 const longList = 1 << 20
 
-// sortedValues returns the body of a call that sorts the collected items of a group, and keeps only
-// their values. An item has its value first and its sort terms last. The call fails if the list was
-// cut at its size limit, because the result would be incomplete.
+// sortedValues is SORTED_VALUES(items, count, directions). It sorts the collected items of a group,
+// and keeps only their values. An item is a ROW with its value first and its sort terms last.
+// directions has a letter for each term; see compareTerms. count is the number of items that the
+// group should have. The call fails if the list was cut at a limit, because the result would be
+// incomplete.
 func sortedValues(e *expr.Expr) body {
 	members, directions := e.Args[0].Type.Element().Members(), e.Args[2].Name
 	first := len(members) - len(directions)
@@ -104,6 +107,7 @@ func compareTerms(a, b []row.Value, directions string) int {
 
 var errJoinedSize = errors.New("the result of LISTAGG is larger than 16MiB; use a shorter separator")
 
+// joinedValues is JOINED_VALUES(strings, separator), the last step of LISTAGG.
 func joinedValues(v []row.Value) (row.Value, error) {
 	var separator []byte
 	joined := make([]byte, 0, len(v[0].Text()))

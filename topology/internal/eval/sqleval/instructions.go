@@ -32,7 +32,9 @@ type Emitter struct {
 // errBranch reports a failed instruction to a general evaluator. It never leaves the package.
 var errBranch = errors.New("an instruction of a branch has failed")
 
-// Emit returns the register of an expression that Compile accepts, or nil if an input has none.
+// Emit returns the register of an expression that Compile accepts, or nil if an input has none. It
+// also returns nil for a constant that fails, and for hmacSHA256. Most cases recognize a form that
+// has cheaper instructions than a plain call; the function that each one calls describes the form.
 func (m Emitter) Emit(e *expr.Expr) *fast.Register {
 	switch {
 	case e.Op == expr.Field || e.Op == expr.Part:
@@ -59,14 +61,17 @@ func (m Emitter) Emit(e *expr.Expr) *fast.Register {
 	return m.call(e)
 }
 
-// call compiles a call that needs all its arguments.
+// call compiles a call that needs all its arguments. It uses the call's shortcut if there is one,
+// and otherwise the general evaluator.
 func (m Emitter) call(e *expr.Expr) *fast.Register {
 	operands, args := make([]*fast.Register, len(e.Args)), make([]Eval, len(e.Args))
 	for i, arg := range e.Args {
 		operands[i] = m.Emit(arg)
 		args[i] = valueOf(nil, operands[i])
 	}
-	if isCall(e, "NOT") && operands[0] == m.Builder.Constant(row.OfBool(false)) { // such as the tombstone behind a map
+	// An input may be a constant false, whose negation needs no instruction. For example, package
+	// fuse knows that the result of a map is no tombstone.
+	if isCall(e, "NOT") && operands[0] == m.Builder.Constant(row.OfBool(false)) {
 		return m.Builder.Constant(row.OfBool(true))
 	}
 
@@ -96,6 +101,8 @@ func valueOf(block fast.Block, x *fast.Register) Eval {
 	}
 }
 
+// generalCall returns an instruction that runs the general evaluator of e on args, and stores the
+// result in out. It returns nil if the call has an invalid literal argument.
 func generalCall(e *expr.Expr, args []Eval, out *fast.Register) fast.Instruction {
 	eval, err := builderOf(e)(e, args)
 	if err != nil {
@@ -105,6 +112,8 @@ func generalCall(e *expr.Expr, args []Eval, out *fast.Register) fast.Instruction
 	return func() bool { return out.Set(eval(frame)) }
 }
 
+// constant evaluates a constant expression. It returns nil if that fails, so that the general path
+// reports the error.
 func (m Emitter) constant(e *expr.Expr) *fast.Register {
 	if eval, invalid := Compile(e, nil); invalid == nil {
 		if v, err := eval(&Frame{}); err == nil {

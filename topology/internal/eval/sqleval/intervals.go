@@ -8,6 +8,9 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
+// An interval is an integer. It counts months if its kind is types.Months, and milliseconds if its
+// kind is types.Millis. This file formats intervals, scales them and extracts their parts.
+
 // formatInterval casts to STRING, as in +1 02:30:00.000 or -2-06.
 func formatInterval(n int64, t types.Type) string {
 	sign, size := '+', uint64(n)
@@ -21,7 +24,9 @@ func formatInterval(n int64, t types.Type) string {
 		sign, size/types.Day, size/3_600_000%24, size/60_000%60, size/1000%60, size%1000)
 }
 
-// scaleInterval multiplies or divides an interval by a number that may have a fraction. It truncates.
+// scaleInterval multiplies or divides an interval by a number that may have a fraction. It
+// truncates. It computes with a DOUBLE if the number is one, and otherwise with a decimal of 20
+// whole digits and 18 places.
 func (o operator) scaleInterval(a, b row.Value) (row.Value, error) {
 	via := types.FitDecimal(20, 18)
 	if a.Kind() == row.IsFloat || b.Kind() == row.IsFloat {
@@ -35,7 +40,8 @@ func (o operator) scaleInterval(a, b row.Value) (row.Value, error) {
 	return truncate(scaled, types.Of(types.BigInt))
 }
 
-// intervalParts has the parts of each kind of interval. They have the sign of the interval.
+// intervalParts has the parts that EXTRACT can take from each kind of interval. They have the sign
+// of the interval.
 var intervalParts = map[types.Kind]map[string]func(n int64) int64{
 	types.Millis: {
 		"EPOCH":       func(n int64) int64 { return n / 1000 },
@@ -57,6 +63,7 @@ var intervalParts = map[types.Kind]map[string]func(n int64) int64{
 	},
 }
 
+// extractOfInterval builds EXTRACT(name FROM interval). eval computes the interval.
 func extractOfInterval(name string, interval *expr.Expr, eval Eval) (Eval, error) {
 	if name == "DAYOFMONTH" {
 		name = "DAY"

@@ -16,6 +16,10 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
+// This file has the SQL functions that test, write and quote JSON in a STRING, and the forms of
+// JSON_VALUE, JSON_QUERY and JSON_EXISTS that have clauses. documents.go has their plain forms, and
+// the function follow, which without a path only validates a text.
+
 var jsonTexts = map[string]builder{
 	"IS JSON": withNulls(test(isJSON)), "JSON": plain(asJSON), "JSON_STRING": typed(jsonString),
 	"JSON_QUOTE": plain(quoteJSON), "JSON_UNQUOTE": plain(unquoteJSON), "JSON_PATH": pathWithClauses,
@@ -43,6 +47,8 @@ func isJSON(v []row.Value) bool {
 	return true
 }
 
+// asJSON is JSON(text), which gives the document in the form of sortedJSON. A blank text gives
+// null.
 func asJSON(v []row.Value) (row.Value, error) {
 	if len(bytes.TrimSpace(v[0].Text())) == 0 {
 		return null, nil
@@ -71,6 +77,9 @@ func sortedJSON(text []byte) (row.Value, error) {
 	return limited(bytes.TrimSpace(sorted.Bytes()))
 }
 
+// jsonString is JSON_STRING(value), the JSON text of any value. Times and bytes are written as a
+// sink writes them, and the members of objects are sorted. A string that is JSON already stays as
+// it is.
 func jsonString(e *expr.Expr) body {
 	arg, l := e.Args[0], layoutOf(e.Args[0].Type)
 	return func(v []row.Value) (row.Value, error) {
@@ -94,6 +103,9 @@ func jsonString(e *expr.Expr) body {
 	}
 }
 
+// quoteJSON is JSON_QUOTE(text), which gives a JSON string in ASCII. Each character of special is
+// escaped with the letter at the same position in letters. Other control characters, and those
+// beyond ASCII, become \u escapes.
 func quoteJSON(v []row.Value) (row.Value, error) {
 	const special, letters = "\"\\/\b\f\n\r\t", `"\/bfnrt`
 	quoted := []byte{'"'}
@@ -114,6 +126,8 @@ func quoteJSON(v []row.Value) (row.Value, error) {
 	return limited(append(quoted, '"'))
 }
 
+// unquoteJSON is JSON_UNQUOTE(text). It returns the text unchanged unless that is exactly one valid
+// JSON string, without space around it.
 func unquoteJSON(v []row.Value) (row.Value, error) {
 	if document := follow(v[0]); len(document) == len(v[0].Text()) && bytes.HasPrefix(document, []byte(`"`)) {
 		return row.FromJSON(document)
@@ -124,7 +138,8 @@ func unquoteJSON(v []row.Value) (row.Value, error) {
 // pathWithClauses builds JSON_PATH, which the parser makes of a JSON_VALUE, JSON_QUERY or
 // JSON_EXISTS with clauses such as ON ERROR. The arguments are the text, the path, the form of the
 // result, the fallbacks for ON EMPTY and ON ERROR, and the events that are errors. It computes a
-// fallback only when that is needed.
+// fallback only when that is needed. A path that selects nothing of the wanted form counts as the
+// event EMPTY if it starts with "lax", and otherwise as the event ERROR.
 func pathWithClauses(e *expr.Expr, args []Eval) (Eval, error) {
 	source, wanted := e.Args[1].Name, e.Args[2].Name
 	fallback := func(event string, value Eval) Eval {
@@ -176,6 +191,8 @@ func selectPart(part []byte, wanted string) (row.Value, error) {
 	}
 }
 
+// jsonElements is JSON_ELEMENTS(text), the elements of a JSON array as strings. Any other text
+// gives null.
 func jsonElements(e *expr.Expr) body {
 	list := layoutOf(e.Type)
 	return func(v []row.Value) (row.Value, error) {

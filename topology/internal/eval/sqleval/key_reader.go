@@ -14,6 +14,8 @@ import (
 // KeyReader converts the JSON keys of a table to a ROW, so that equal values make one key.
 // It is safe for concurrent use.
 type KeyReader struct {
+	// Type is the ROW. parts has, for each of its fields, the function that finds the field in a
+	// key.
 	Type   types.Type
 	layout *layout
 	parts  []func(key row.Value) (row.Value, error)
@@ -44,6 +46,8 @@ func (k *KeyReader) Read(key []byte) (row.Value, error) {
 		if err != nil && len(k.parts) == 1 && isBare(key) {
 			v, err = row.FromJSON(lazyjson.Trim(key))
 		}
+		// Kafka Connect may wrap a key as {"schema": ..., "payload": ...}, which deserves its own
+		// advice.
 		if err != nil && follow(row.OfText(key), step{name: []string{"payload"}}) != nil {
 			err = errConnectKey
 		}

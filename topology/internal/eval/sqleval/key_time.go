@@ -6,8 +6,9 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
-// numberInKey returns the number that a key spells, and any other key as it is. The key of one
-// column is text, also if the column holds a time as a number.
+// numberInKey prepares the key of a record for being read as a time. A key of one column arrives as
+// text, even if the column holds a number such as the epoch milliseconds 1700000000000. numberInKey
+// returns such a text as an integer, and any other key unchanged.
 func numberInKey(key row.Value) (row.Value, error) {
 	if key.Kind() == row.IsString {
 		if n, err := strconv.ParseInt(string(key.Text()), 10, 64); err == nil {

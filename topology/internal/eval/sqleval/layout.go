@@ -37,7 +37,7 @@ func layoutOf(t types.Type) *layout {
 	return l
 }
 
-// parse reads JSON as l. No text is null.
+// parse reads JSON as l. An empty text gives null.
 func (l *layout) parse(text []byte) (row.Value, error) {
 	v, err := row.FromJSON(text)
 	if err != nil || v.IsNull() {
@@ -57,7 +57,9 @@ func (l *layout) convert(v row.Value) (row.Value, error) {
 // conversion changes a value that is not null to a scalar type.
 type conversion func(v row.Value, from, to types.Type) (row.Value, error)
 
-// change converts each part of a value of l to the scalar that the layout to has at its position.
+// change converts v from l to the target layout. It calls each for every scalar in v, with the
+// types that both layouts have at its position. If the target is a scalar, it calls each once, for
+// the whole of v.
 func (l *layout) change(v row.Value, to *layout, each conversion) (row.Value, error) {
 	if !to.IsNested() {
 		return each(v, l.Type, to.Type)
@@ -121,7 +123,7 @@ func (l *layout) skipArray(text []byte, at int) int {
 }
 
 // skipMap passes the entries with values of type l and the closing brace. It returns their end, or
-// -1.
+// -1. The keys must ascend strictly, because the normal form is sorted and has no duplicates.
 func (l *layout) skipMap(text []byte, at int) int {
 	end := at
 	for last := []byte(nil); at >= 0 && skipText(text, end, "}") < 0; at = skipText(text, end, ",") {
@@ -135,6 +137,9 @@ func (l *layout) skipMap(text []byte, at int) int {
 	return skipText(text, end, "}")
 }
 
+// skipNumber returns the end of the number at text[at] if reading it as l would keep its text, and
+// otherwise -1. A DECIMAL must have exactly the scale of l, and an integer no point. The first byte
+// may be a sign. A number that is not small gives -1, which only costs a rewrite.
 func (l *layout) skipNumber(text []byte, at int) int {
 	end := at + 1
 	for end < len(text) && (text[end]-'0' <= 9 || text[end] == '.') {
@@ -155,7 +160,8 @@ func (l *layout) skipNumber(text []byte, at int) int {
 	return -1
 }
 
-// keeps reports whether a number has the same text as a DOUBLE or a time.
+// keeps reports whether a number keeps its text when it is read as l, which is a DOUBLE or a time.
+// Beyond 2^53, a float cannot hold every integer.
 func (l *layout) keeps(number row.Value) bool {
 	const exactFloats = 1 << 53
 	if l.Kind == types.Double {

@@ -13,6 +13,10 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
+// This file implements LIKE, ILIKE and SIMILAR TO by translating their patterns to regular
+// expressions.
+
+// maxPattern limits the bytes of a pattern, also that of a regular expression.
 const maxPattern = 4 << 10
 
 // like builds LIKE, ILIKE and SIMILAR TO. The arguments are the text, the pattern and an optional
@@ -48,6 +52,9 @@ func compileWildcards(operator, pattern, escape string) (*regexp.Regexp, error) 
 	return compileLike(pattern, escape, operator == "ILIKE")
 }
 
+// compileLike translates a pattern of LIKE to a regular expression for the whole text. % matches
+// any characters and _ matches one, including a line break. The character after escape matches only
+// itself. escape is empty if the call has none.
 func compileLike(pattern, escape string, anyCase bool) (*regexp.Regexp, error) {
 	var b strings.Builder
 	if anyCase {

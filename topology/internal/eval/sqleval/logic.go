@@ -11,6 +11,9 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
+// This file has the comparisons, the logical operators and the conditional expressions. They follow
+// SQL's logic of three values, in which null means unknown.
+
 var logic = map[string]builder{
 	"=":  comparison(func(o int) bool { return o == 0 }),
 	"<>": comparison(func(o int) bool { return o != 0 }),
@@ -48,10 +51,12 @@ func order(a, b row.Value) int {
 func equal(a, b row.Value) bool { return !a.IsNull() && !b.IsNull() && order(a, b) == 0 }
 func less(a, b row.Value) bool  { return !a.IsNull() && !b.IsNull() && order(a, b) < 0 }
 
+// test turns a predicate into a body that gives a BOOLEAN.
 func test(holds func([]row.Value) bool) body {
 	return func(v []row.Value) (row.Value, error) { return row.OfBool(holds(v)), nil }
 }
 
+// comparison builds an operator such as <. holds gets the result of order for the two arguments.
 func comparison(holds func(order int) bool) builder {
 	return plain(func(v []row.Value) (row.Value, error) { return row.OfBool(holds(order(v[0], v[1]))), nil })
 }
@@ -78,7 +83,8 @@ func exactNumber(text row.Value) (row.Value, error) {
 	return number, nil
 }
 
-// connective builds AND or OR. If the left side has the deciding value, the right one is not computed.
+// connective builds AND or OR. If the left side has the deciding value, the right one is not
+// computed. The deciding value is false for AND, and true for OR.
 func connective(deciding bool) builder {
 	decided := row.OfBool(deciding)
 	return func(_ *expr.Expr, args []Eval) (Eval, error) {
@@ -114,6 +120,7 @@ func unlessNull(values []row.Value, b bool) row.Value {
 	return row.OfBool(b)
 }
 
+// in is x IN (a, b, ...), where v[0] is x. Without a match, a null argument makes the result null.
 func in(v []row.Value) (row.Value, error) {
 	if slices.ContainsFunc(v[1:], func(element row.Value) bool { return equal(v[0], element) }) {
 		return row.OfBool(true), nil
@@ -121,6 +128,8 @@ func in(v []row.Value) (row.Value, error) {
 	return unlessNull(v, false), nil
 }
 
+// between is v[0] BETWEEN v[1] AND v[2]. A bound that excludes the value gives false, even if the
+// other bound is null.
 func between(v []row.Value) (row.Value, error) {
 	if less(v[0], v[1]) || less(v[2], v[0]) {
 		return row.OfBool(false), nil

@@ -13,7 +13,7 @@ import (
 // A MAP is a JSON object. The name of a member is the text that a sink writes for its key, so each
 // format takes the object as a map of strings.
 
-// nameOfKey returns the name for a key that is not null.
+// nameOfKey returns the name of the JSON member for a key of type t that is not null.
 func nameOfKey(key row.Value, t types.Type) (row.Value, error) {
 	key, err := written(key, t, []byte(" "))
 	if err != nil {
@@ -31,7 +31,8 @@ func keyOfName(name []byte, t types.Type) (row.Value, error) {
 	return key, nil
 }
 
-// convertName returns the normal name of a key after a cast. The two types may be equal.
+// convertName takes the member name of a key of one type, casts the key to another type, and
+// returns its member name in the normal form. With equal types, it only normalizes the spelling.
 func convertName(name []byte, from, to types.Type) ([]byte, error) {
 	key, err := keyOfName(name, from)
 	if err == nil && from != to {
@@ -52,6 +53,7 @@ func keysFit(text []byte, t types.Type) bool {
 	return text[0] == '{' && lazyjson.Members(text, read) == nil
 }
 
+// newMap builds the constructor MAP[key, value, ...].
 func newMap(e *expr.Expr, args []Eval) (Eval, error) {
 	key := e.Type.Key()
 	return call(args, false, func(pairs []row.Value) (row.Value, error) { return mapOf(pairs, key) }), nil

@@ -13,6 +13,10 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
+// This file has the SQL functions of maps, and the internal functions that finish aggregates such
+// as COLLECT and JSON_OBJECTAGG. map_keys.go describes how a MAP is held. A list called pairs has
+// alternating keys and values.
+
 var mapFunctions = map[string]builder{
 	"MAP_KEYS":        perEntry(func(key, _ row.Value) (row.Value, error) { return key, nil }),
 	"MAP_VALUES":      perEntry(func(_, value row.Value) (row.Value, error) { return value, nil }),
@@ -56,10 +60,12 @@ func perEntry(elementOf func(key, value row.Value) (row.Value, error)) builder {
 	})
 }
 
+// entryRow returns a ROW with the fields key and value.
 func entryRow(key, value row.Value) (row.Value, error) {
 	return namedRow([]row.Value{row.OfString("key"), key, row.OfString("value"), value})
 }
 
+// uniteMaps is MAP_UNION of any number of maps. For a key in several of them, the last one wins.
 func uniteMaps(e *expr.Expr) body {
 	return func(all []row.Value) (_ row.Value, err error) {
 		var pairs []row.Value
@@ -73,6 +79,7 @@ func uniteMaps(e *expr.Expr) body {
 	}
 }
 
+// mapFromArrays is MAP_FROM_ARRAYS(keys, values). The two arrays must have the same length.
 func mapFromArrays(e *expr.Expr) body {
 	return arrayBody(func(keys, v []row.Value) (row.Value, error) {
 		values, err := elementsOf(v[1], e.Args[1].Type)
@@ -91,6 +98,8 @@ func mapFromArrays(e *expr.Expr) body {
 	}).of(e)
 }
 
+// valueCounts is VALUE_COUNTS(strings), a MAP from each string to the number of its occurrences. It
+// ignores nulls.
 func valueCounts(list, _ []row.Value) (row.Value, error) {
 	counts := map[row.Value]int64{}
 	for _, element := range without(list, null) {
@@ -118,7 +127,8 @@ func countedValues(e *expr.Expr) body {
 	}
 }
 
-// jsonMembers merges the texts of JSON objects.
+// jsonMembers is JSON_MEMBERS(objects). It merges the texts of JSON objects into one, whose members
+// are sorted by name. A name that occurs twice is an error.
 func jsonMembers(objects, _ []row.Value) (row.Value, error) {
 	members := map[string][]byte{}
 	add := func(key, text []byte) error {

@@ -49,6 +49,7 @@ func (c *composer) add(name string, v row.Value) {
 	}
 }
 
+// value returns the finished array or object. The opening bracket replaces the first comma.
 func (c *composer) value() (row.Value, error) {
 	if c.err != nil {
 		return null, c.err
@@ -75,7 +76,7 @@ func entries(v row.Value, visit func(name, text []byte) error) error {
 	return lazyjson.Elements(v.Text(), func(text []byte) error { return visit(nil, text) })
 }
 
-// parse reads JSON as a scalar type. No text is null.
+// parse reads JSON as a scalar type. An empty text gives null.
 func parse(text []byte, t types.Type) (row.Value, error) {
 	v, err := row.FromJSON(text)
 	if err != nil || v.IsNull() {
@@ -120,6 +121,7 @@ func array(values []row.Value) (row.Value, error) {
 	return c.value()
 }
 
+// namedRow builds a ROW from alternating names and values, and keeps their order.
 func namedRow(pairs []row.Value) (row.Value, error) {
 	c := composer{isObject: true, text: slices.Grow([]byte(nil), 16*len(pairs))}
 	for pair := range slices.Chunk(pairs, 2) {
@@ -151,6 +153,7 @@ func item(e *expr.Expr) body {
 		return valueOfKey(of.Key(), result)
 	}
 	return func(v []row.Value) (row.Value, error) {
+		// The bounds only keep the index within an int. Both select nothing, which gives null.
 		s := step{index: int(min(max(v[1].Int(), 0), maxNested)) - 1}
 		if v[1].Kind() == row.IsString {
 			s.name = []string{string(v[1].Text())}
@@ -168,6 +171,8 @@ func cardinality(v []row.Value) (row.Value, error) {
 	return row.OfInt(n), err
 }
 
+// contains builds ARRAY_CONTAINS(array, value). A null value matches a null element, and only a
+// null array gives null.
 func contains(e *expr.Expr, args []Eval) (Eval, error) {
 	elements := layoutOf(e.Args[0].Type.Element())
 	return call(args, false, func(v []row.Value) (row.Value, error) {
@@ -181,6 +186,7 @@ func contains(e *expr.Expr, args []Eval) (Eval, error) {
 	}), nil
 }
 
+// split is SPLIT(text, separator).
 func split(v []row.Value) (row.Value, error) {
 	var c composer
 	for part := range bytes.SplitSeq(v[0].Text(), v[1].Text()) {
@@ -198,6 +204,8 @@ func document(e *expr.Expr, args []Eval) (Eval, error) {
 		width, compose = 2, mapping
 	}
 	args = slices.Clone(args)
+	// This loop visits the values. One that is JSON already goes in without quotes. In any other,
+	// times and bytes become text.
 	for i := width; i < len(args); i += width {
 		arg, l := e.Args[i], layoutOf(e.Args[i].Type)
 		args[i] = then(args[i], func(v row.Value) (row.Value, error) {

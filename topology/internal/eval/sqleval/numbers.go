@@ -13,12 +13,15 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
+// This file has the arithmetic operators and the mathematical functions.
+
 // operator is an arithmetic operator for each kind of number.
 type operator struct {
 	ints     func(a, b int64) (int64, error)
 	decimals func(a, b []byte) ([]byte, error)
 	doubles  func(a, b float64) float64
-	divides  bool
+	// divides is true for / and %, whose right operand must not be zero.
+	divides bool
 }
 
 var plus = operator{intmath.Add, decimal.Add, func(a, b float64) float64 { return a + b }, false}
@@ -55,6 +58,8 @@ var trigonometry = map[string]builder{
 
 var zero = row.OfInt(0)
 
+// body returns the body of the call e. A result that is a time comes from adding or subtracting an
+// interval. A sign, as in -x, is computed as 0 - x.
 func (o operator) body(e *expr.Expr) body {
 	switch {
 	case e.Type.IsTemporal():
@@ -65,10 +70,13 @@ func (o operator) body(e *expr.Expr) body {
 	return func(v []row.Value) (row.Value, error) { return o.apply(v[0], v[1], e.Type) }
 }
 
+// apply computes the operator for two values that are not null. The type t of the result selects
+// the arithmetic. A DECIMAL is rounded to the scale of t.
 func (o operator) apply(a, b row.Value, t types.Type) (row.Value, error) {
 	switch {
 	case o.divides && b.Order(zero) == 0:
 		return null, decimal.ErrDivisionByZero
+	// An interval is an int, so the other operand is a DECIMAL or a DOUBLE, as in interval * 1.5.
 	case t.IsInterval() && a.Kind() != b.Kind():
 		return o.scaleInterval(a, b)
 	case t.Kind == types.Double:
@@ -84,6 +92,7 @@ func (o operator) apply(a, b row.Value, t types.Type) (row.Value, error) {
 	return row.OfInt(n), err
 }
 
+// digitsOf returns the text of an integer or a decimal.
 func digitsOf(exact row.Value) []byte {
 	if exact.Kind() == row.IsInt {
 		return strconv.AppendInt(nil, exact.Int(), 10)
@@ -91,7 +100,8 @@ func digitsOf(exact row.Value) []byte {
 	return exact.Text()
 }
 
-// divideInts multiplies by a divisor of -1, which detects the overflow for the least int64.
+// divideInts returns a / b, truncated. Only the least int64 divided by -1 overflows. Multiplying by
+// -1 gives the same results, and reports that overflow.
 func divideInts(a, b int64) (int64, error) {
 	if b == -1 {
 		return intmath.Multiply(a, b)
@@ -99,8 +109,9 @@ func divideInts(a, b int64) (int64, error) {
 	return a / b, nil
 }
 
-// divideDecimals computes enough places that rounding again, to the scale of any type, is exact. A
-// divisor of n digits cannot give a run of more than n nines.
+// divideDecimals returns a / b with many more places than any type has, by first giving a that
+// many. The caller rounds the quotient again, to the scale of its type. Rounding twice could go
+// wrong only after a long run of nines, and a divisor of n digits cannot give a run of more than n.
 func divideDecimals(a, b []byte) ([]byte, error) {
 	a, err := decimal.Round(a, 2*types.MaxPrecision+2, decimal.Down)
 	if err != nil {
@@ -165,6 +176,7 @@ func log10(x float64) float64 {
 	return y
 }
 
+// logarithm is LOG(x), the natural logarithm, or LOG(base, x).
 func logarithm(v []row.Value) (row.Value, error) {
 	if len(v) == 1 {
 		return finite(math.Log(v[0].Float()))

@@ -12,6 +12,10 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
+// A time pattern such as yyyy-MM-dd consists of pieces: runs of one letter, and quoted text.
+// patterns.go translates a whole pattern for strftime. This file formats the times and the patterns
+// for which that is not enough.
+
 // timeWriter returns one piece of a formatted time.
 type timeWriter func(time.Time) string
 
@@ -31,7 +35,8 @@ func formatInPieces(e *expr.Expr, at Eval, of types.Type) (Eval, error) {
 	}), cmp.Or(patternErr, zoneErr)
 }
 
-// timeWriters splits the pattern of e at the letters that strftime lacks.
+// timeWriters returns the writers for the pattern of e, which is its second argument. Each piece
+// that specialWriter knows gets its own writer, and strftime writes the text between those pieces.
 func timeWriters(e *expr.Expr) (writers []timeWriter, err error) {
 	addOrdinary := func(part string) {
 		pattern, invalid := translatePattern(e, part)
@@ -51,7 +56,10 @@ func timeWriters(e *expr.Expr) (writers []timeWriter, err error) {
 	return writers, err
 }
 
-// specialWriter returns nil unless piece is a fraction, or a number that strftime lacks.
+// specialWriter returns the writer for a fraction of a second, or for a number that strftime lacks.
+// It returns nil for any other piece. The letters are Java's: D is the day of the year, k the hour
+// from 1 to 24, K the hour from 0 to 11, w the week, and Y the year of the week. A week starts on
+// Sunday. A number is padded with zeros to the length of its piece.
 func specialWriter(e *expr.Expr, piece string) timeWriter {
 	if isFraction(piece) && !hasOldPatterns(e) {
 		return func(t time.Time) string { return fmt.Sprintf("%09d", t.Nanosecond())[:len(piece)] }

@@ -25,12 +25,15 @@ var directives = map[string]string{
 	"ss": "%S", "s": "%-S", "SSS": "%L", "a": "%p", "XXX": "%:z", "Z": "%z", "%": "%%", "''": "'",
 }
 
+// patternPiece matches one piece of a pattern: an escaped quote, a quoted text, a run of a known
+// letter, or any other single character that needs a translation or an error.
 var patternPiece = regexp.MustCompile(
 	`''|'([^']|'')+'|y+|M+|d+|E+|H+|h+|m+|s+|S+|X+|Z+|Y+|w+|D+|u+|k+|K+|Q+|[A-Za-z%']`)
 
 const secondsPattern = "%F %T"
 
-// patternOf translates the second argument of a call, if it has one.
+// patternOf translates the pattern in the second argument of a call. A call without one gets
+// secondsPattern, which is yyyy-MM-dd HH:mm:ss.
 func patternOf(e *expr.Expr) (operand, error) {
 	if len(e.Args) < 2 {
 		return fixed(row.OfString(secondsPattern)), nil
@@ -39,7 +42,8 @@ func patternOf(e *expr.Expr) (operand, error) {
 	return fixed(row.OfString(pattern)), err
 }
 
-// translatePattern translates the pattern of the call e, or a part of it.
+// translatePattern translates the pattern of the call e, or a part of it. Quoted text loses its
+// quotes, and stays literal. The error is about the first piece that has no directive.
 func translatePattern(e *expr.Expr, source string) (_ string, err error) {
 	pattern := patternPiece.ReplaceAllStringFunc(source, func(piece string) string {
 		switch {
@@ -76,9 +80,12 @@ func zoneAdvice(e *expr.Expr) string {
 // hasOldPatterns reports whether Flink computes e with SimpleDateFormat, where S and u differ.
 func hasOldPatterns(e *expr.Expr) bool { return isCall(e, "FROM_UNIXTIME", "UNIX_TIMESTAMP") }
 
+// isFraction reports whether piece is one of S to SSSSSSSSS, the digits of a fraction of a second.
 func isFraction(piece string) bool { return piece[0] == 'S' && len(piece) <= 9 }
 
-// formatTime builds DATE_FORMAT and FROM_UNIXTIME.
+// formatTime builds DATE_FORMAT and FROM_UNIXTIME. An integer argument counts seconds since 1970.
+// Package function formats the time if it has only milliseconds and the whole pattern translates.
+// Otherwise formatInPieces does, which also reports an invalid pattern.
 func formatTime(e *expr.Expr, args []Eval) (Eval, error) {
 	if t := e.Args[0].Type; t.Fine {
 		return formatInPieces(e, args[0], t)
@@ -97,7 +104,7 @@ func formatTime(e *expr.Expr, args []Eval) (Eval, error) {
 	return formatInPieces(e, millis.eval, types.Of(types.Timestamp))
 }
 
-// withZone appends the third argument of a call, if it has one.
+// withZone appends the time zone in the third argument of a call, if it has one.
 func withZone(e *expr.Expr, operands ...operand) []operand {
 	if len(e.Args) < 3 {
 		return operands
@@ -137,7 +144,9 @@ func orElse(b builder, otherwise fallback) builder {
 	}
 }
 
-// parseInstant builds TO_TIMESTAMP_LTZ of a string. An offset in the string wins over the zone.
+// parseInstant builds TO_TIMESTAMP_LTZ of a string. An offset in the string wins over the zone. The
+// arguments are the text, the pattern and the zone. If there is a zone and the pattern has no
+// offset, the text is parsed as UTC and then moved into the zone.
 func parseInstant(e *expr.Expr, args []Eval) (Eval, error) {
 	isOffset := func(piece string) bool { return piece[0] == 'X' || piece[0] == 'Z' }
 	if len(args) < 3 || slices.ContainsFunc(patternPiece.FindAllString(e.Args[1].Name, -1), isOffset) {

@@ -22,7 +22,8 @@ var printfPiece = regexp.MustCompile(`[^%]+|%[%n]|%(?:([1-9]\d?)\$)?([-+0,]*)(\d
 type specifier struct {
 	text, flags string
 	verb        byte
-	// precision is -1 if there is none.
+	// argument is the index of the value among the arguments of PRINTF, where the format has index
+	// 0. precision is -1 if there is none.
 	argument, width, precision int
 }
 
@@ -89,7 +90,8 @@ func (s specifier) takes(v row.Value, t types.Type) bool {
 	return s.verb == 0 || s.verb == 's' || v.IsNull() || t.IsNumber() && t.IsInteger() == (s.verb != 'f')
 }
 
-// write formats a value that takes has accepted. The verbs %x and %X follow the switch.
+// write formats a value that the method takes has accepted. The code after the switch handles the
+// verbs %x and %X.
 func (s specifier) write(v row.Value, t types.Type) (string, error) {
 	switch {
 	case s.verb == 0:
@@ -120,6 +122,7 @@ func (s specifier) write(v row.Value, t types.Type) (string, error) {
 	return s.number(false, fmt.Sprintf("%"+string(s.verb), bits)), nil
 }
 
+// word cuts a text to as many characters as the precision, and pads it to the width.
 func (s specifier) word(text []byte) string {
 	if s.precision >= 0 {
 		text, _ = cut(text, int64(s.precision))

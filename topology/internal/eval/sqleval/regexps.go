@@ -10,6 +10,9 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
+// This file has the SQL functions that search with a regular expression. shared.go has those that
+// package function computes.
+
 var regexps = map[string]builder{
 	"REGEXP": regexpMatches, "REGEXP_EXTRACT": regexpExtract, "REGEXP_SUBSTR": regexpExtract,
 	"REGEXP_REPLACE": regexpReplace, "REGEXP_COUNT": searching(countMatches), "REGEXP_INSTR": searching(matchPosition),
@@ -19,8 +22,9 @@ var regexps = map[string]builder{
 // patternArgument returns the regular expression among the arguments of a call.
 type patternArgument func(v []row.Value) (*regexp.Regexp, error)
 
-// patternAt compiles argument i once if it is a literal, and otherwise for each record. A call
-// without that argument gets the pattern otherwise.
+// patternAt returns the pattern in argument i of the call e. It compiles a literal once, and any
+// other argument for each record. The last parameter is the default for a call without that
+// argument.
 func patternAt(e *expr.Expr, i int, otherwise string) (patternArgument, error) {
 	compile := func(source string) (*regexp.Regexp, error) {
 		if len(source) > maxPattern {
@@ -66,11 +70,14 @@ func submatch(text []byte, match []int, group int) row.Value {
 	return null
 }
 
+// countMatches is REGEXP_COUNT(text, pattern).
 func countMatches(re *regexp.Regexp, v []row.Value) (row.Value, error) {
 	matches, err := function.Matches(re, v[0].Text())
 	return row.OfInt(int64(len(matches))), err
 }
 
+// matchPosition is REGEXP_INSTR(text, pattern). It gives the position of the first match in
+// characters from 1, or 0 if there is none.
 func matchPosition(re *regexp.Regexp, v []row.Value) (row.Value, error) {
 	if match := re.FindIndex(v[0].Text()); match != nil {
 		return row.OfInt(length(v[0].Text()[:match[0]]) + 1), nil
@@ -78,7 +85,8 @@ func matchPosition(re *regexp.Regexp, v []row.Value) (row.Value, error) {
 	return zero, nil
 }
 
-// extractAll is REGEXP_EXTRACT_ALL(text, pattern, group). The default group is 1.
+// extractAll is REGEXP_EXTRACT_ALL(text, pattern, group). The default group is 1. A group that the
+// pattern lacks gives null.
 func extractAll(re *regexp.Regexp, v []row.Value) (row.Value, error) {
 	group := intOr(v, 2, 1)
 	if group < 0 || group > int64(re.NumSubexp()) {
@@ -110,6 +118,8 @@ func stringToMap(e *expr.Expr, args []Eval) (Eval, error) {
 	}), cmp.Or(outerErr, innerErr)
 }
 
+// splitPairs returns the MAP of a text such as a=1,b=2. A pair without the separator afterKey is a
+// key whose value is null.
 func splitPairs(text string, betweenPairs, afterKey *regexp.Regexp) (row.Value, error) {
 	const maxPairs = 100_000
 	parts := betweenPairs.Split(text, maxPairs+1)

@@ -10,7 +10,8 @@ import (
 	"github.com/weirstream/weir/internal/sql/types"
 )
 
-// ParseType reads a SQL type such as DECIMAL(10,2).
+// ParseType reads a SQL type such as DECIMAL(10,2). It parses the cast x::TYPE, and refuses a text
+// that makes a larger expression of it, such as INT + 1 or INT::STRING.
 func ParseType(text string) (types.Type, error) {
 	e, err := syntax.ParseExpr(syntax.Source("x::" + text))
 	if err != nil || e.Kind != syntax.Cast || e.Args[0].Kind != syntax.Column {
@@ -47,6 +48,7 @@ func NewRepairer(t types.Type) *Repairer {
 // nil. Otherwise it returns a new text, and the reason for the first null.
 func (r *Repairer) Repair(text []byte) (repaired []byte, reason error) {
 	switch kind := r.layout.Kind; {
+	// Every JSON value can be read as a STRING.
 	case kind == types.String, r.layout.isNormal(text):
 		return text, nil
 	case r.layout.HasTypedKeys() && !keysFit(text, r.layout.Key()): // the whole MAP becomes null
@@ -60,7 +62,9 @@ func (r *Repairer) Repair(text []byte) (repaired []byte, reason error) {
 	return text, nil
 }
 
-// Keeps reports whether text is certain to be a valid object in which all fields of a ROW fit.
+// Keeps is a quick test that a value needs no repair. r must be for a ROW. Keeps reports true only
+// if text is a valid object in which all fields of that ROW fit. fields is the caller's scanner for
+// the members of text.
 func (r *Repairer) Keeps(text []byte, fields *lazyjson.Lister) bool {
 	names, values, ok := fields.List(text)
 	for i, name := range names {

@@ -25,6 +25,7 @@ type rewriter struct {
 	entries []entry
 }
 
+// entry is a member of a MAP: its unquoted name, and the JSON of its value.
 type entry struct{ key, text []byte }
 
 // read returns a value of any kind but null as the nested type l. It does not copy a normal value.
@@ -47,6 +48,8 @@ func (w *rewriter) rewrite(v row.Value, from, to *layout) (row.Value, error) {
 	return row.FromJSON(w.text)
 }
 
+// nested appends an ARRAY, a MAP or a ROW. It fails unless v is a JSON array for an ARRAY, or a
+// JSON object for the other two.
 func (w *rewriter) nested(v row.Value, from, to *layout) error {
 	switch {
 	case v.Kind() != row.IsJSON || (v.Text()[0] == '[') != (from.Kind == types.Array):
@@ -59,7 +62,9 @@ func (w *rewriter) nested(v row.Value, from, to *layout) error {
 	return w.row(v.Text(), from, to)
 }
 
-// member appends one part of a nested value. No text is null.
+// member appends one part of a nested value. An empty text, as for a missing field, gives null.
+// Without a cast, a normal text is copied and a small decimal is rounded directly. Any other part
+// is decoded, converted and encoded again.
 func (w *rewriter) member(text []byte, from, to *layout) error {
 	if len(w.text) > maxNested {
 		return errNestedSize
@@ -89,6 +94,7 @@ func (w *rewriter) member(text []byte, from, to *layout) error {
 	return err
 }
 
+// scalar reads v as the first layout, and casts it to the second if w has a cast.
 func (w *rewriter) scalar(v row.Value, from, to *layout) (row.Value, error) {
 	v, err := from.convert(v)
 	if err != nil || w.change == nil {
@@ -140,6 +146,9 @@ func (w *rewriter) mapping(text []byte, from, to *layout) error {
 	return err
 }
 
+// row appends a ROW with all the fields of its type, in their order. It finds each field by its
+// name in the first layout, and writes it with the name at the same position in the second. Other
+// members of the object are dropped.
 func (w *rewriter) row(text []byte, from, to *layout) error {
 	base := len(w.fields)
 	w.fields = append(w.fields, make([][]byte, len(from.names))...)
@@ -147,6 +156,7 @@ func (w *rewriter) row(text []byte, from, to *layout) error {
 		return err
 	}
 
+	// The opening brace is part of the first lead, which a ROW without fields lacks.
 	if len(from.names) == 0 {
 		w.text = append(w.text, '{')
 	}

@@ -48,6 +48,8 @@ func hopStarts(e *expr.Expr) body {
 			return null, fmt.Errorf("the size must be 1 to %d times the slide", function.MaxHops)
 		}
 		var starts composer
+		// n counts slides back from the last window, starting with the earliest that contains the
+		// time.
 		for n := (size - 1 - (millisOf(v[0], e.Args[0].Type) - last.Int())) / slide; n >= 0; n-- {
 			starts.add("", row.OfInt(last.Int()-n*slide))
 		}
@@ -56,7 +58,8 @@ func hopStarts(e *expr.Expr) body {
 }
 
 // cumulateEnds lists the end of each cumulating window that contains a time. The arguments are the
-// time, the size of the longest window, the offset and the step.
+// time, the size of the longest window, the offset and the step. The windows of one period all
+// start together, and each is one step longer than the one before.
 func cumulateEnds(e *expr.Expr) body {
 	periodStart := windowStart(&expr.Expr{Type: types.Of(types.Timestamp), Args: e.Args})
 	return func(v []row.Value) (row.Value, error) {
@@ -90,6 +93,7 @@ type numbered struct {
 	err        error
 }
 
+// newNumbered starts a list. pairs has the alternating names and values of the common members.
 func newNumbered(pairs []row.Value) *numbered {
 	lead, err := appendAll(append(make([]byte, 0, 256), '{'), pairs, ":,")
 	if len(pairs) > 0 {
@@ -110,6 +114,7 @@ func (n *numbered) add(position, element row.Value) (err error) {
 	return cmp.Or(n.err, err)
 }
 
+// addAll adds an object for each element of collection, with positions from 1.
 func (n *numbered) addAll(collection row.Value) error {
 	return EachElement(collection, func(element row.Value) error {
 		n.count++
@@ -138,6 +143,7 @@ func EachElement(collection row.Value, visit func(element row.Value) error) erro
 // Elements visits the elements of one collection after another. It is faster than EachElement if
 // their rows repeat their fields. The zero value is ready for use. It belongs to one goroutine.
 type Elements struct {
+	// rows skips over the elements, and remembers their fields from one to the next.
 	rows lazyjson.Finder
 	// ends has the end of each element of a short array.
 	ends [256]int
@@ -164,7 +170,8 @@ func (e *Elements) Each(collection row.Value, visit func(element row.Value) erro
 	return nil
 }
 
-// locate returns nil unless text is a short array with elements, and without space between them.
+// locate returns the offset after each element of the array in text. It returns nil unless the
+// array has from 1 to len(e.ends) elements, and no space between them.
 func (e *Elements) locate(text []byte) (ends []int) {
 	for n, at := 0, skipText(text, 0, "["); at >= 0 && n < len(e.ends); n++ {
 		e.ends[n] = lazyjson.SkipWith(&e.rows, text, at)
@@ -205,11 +212,13 @@ func rankedRows(v []row.Value) (row.Value, error) {
 	return n.value()
 }
 
-// versionSize is the length of the text before the row.
+// versionSize is the length of the text before the row: "v" and two numbers of 16 hexadecimal
+// digits.
 const versionSize = 33
 
 // rowVersion packs a row into a string that sorts by the first two arguments, which are integers.
-// The other arguments are pairs of a name and a value. versionRow unpacks the row.
+// The other arguments are pairs of a name and a value. versionRow unpacks the row. Flipping the
+// sign bit makes the digits of a negative integer sort before those of a positive one.
 func rowVersion(v []row.Value) (row.Value, error) {
 	object, err := namedRow(v[2:])
 	return row.OfText(fmt.Appendf(nil, "v%016x%016x%s", uint64(v[0].Int())^1<<63, uint64(v[1].Int())^1<<63,

@@ -16,7 +16,9 @@ func isSecret(e *expr.Expr) bool { return isCall(e, function.SecretEnv, function
 // HasSecret reports whether e calls secretEnv or secretFile.
 func HasSecret(e *expr.Expr) bool { return isSecret(e) || slices.ContainsFunc(e.Args, HasSecret) }
 
-// keyedHash compiles a call of hmacSHA256, and reads its key.
+// keyedHash compiles hmacSHA256(message, key). The key must be a call of secretEnv or secretFile,
+// which names the environment variable or the file with the secret. The secret is read here, unless
+// c.SkipSecrets is set.
 func (c Compiler) keyedHash(e *expr.Expr) (Eval, *syntax.Error) {
 	message, invalid := c.Compile(e.Args[0])
 	if invalid != nil {

@@ -8,9 +8,13 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
-// selection computes SELECTED_VALUES. Its evaluators read the values of Selection.Fields from Frame.Record.
+// selection computes the internal function SELECTED_VALUES, which filters an array and maps the
+// remaining elements to values. Its two evaluators run once for each element. They read their
+// fields from Frame.Record, which holds a value for each name in sqlbind.Selection.Fields.
 type selection struct{ condition, value Eval }
 
+// selectedValues builds SELECTED_VALUES(array, condition, value, ...). The condition and the value
+// are string literals with SQL expressions, which it checks and compiles.
 func selectedValues(e *expr.Expr, args []Eval) (Eval, error) {
 	checked, err := sqlbind.SelectionOf(e.Args)
 	if err != nil {
@@ -59,7 +63,8 @@ func (s selection) apply(args []row.Value) (row.Value, error) {
 	return selected.value()
 }
 
-// summedValues adds the elements that are not null, in their order.
+// summedValues is SUMMED_VALUES(array). It adds the elements that are not null, in their order, and
+// gives null if there are none.
 func summedValues(e *expr.Expr) body {
 	return arrayBody(func(list, _ []row.Value) (total row.Value, err error) {
 		for i, term := range without(list, null) {

@@ -16,9 +16,11 @@ import (
 type operand struct {
 	eval     Eval
 	constant row.Value
-	secret   *function.Secret
+	// secret is set only for the key of hmacSHA256.
+	secret *function.Secret
 }
 
+// fixed returns an operand with the constant value v.
 func fixed(v row.Value) operand {
 	return operand{eval: func(*Frame) (row.Value, error) { return v, nil }, constant: v}
 }
@@ -48,6 +50,8 @@ func shared(name string) builder {
 	return overData(func(e *expr.Expr, args []Eval) (Eval, error) { return delegate(name, operandsOf(e, args)...) })
 }
 
+// bind prepares a call of the named function of package function. That package checks the constant
+// operands, such as a pattern, at this point.
 func bind(name string, operands []operand) (*function.Call, error) {
 	known := make([]function.Operand, len(operands))
 	for i, o := range operands {
@@ -74,11 +78,13 @@ func delegate(name string, operands ...operand) (Eval, error) {
 	}, err
 }
 
+// regexpExtract builds REGEXP_EXTRACT and REGEXP_SUBSTR.
 func regexpExtract(e *expr.Expr, args []Eval) (Eval, error) {
 	return delegate("regexExtract", extractOperands(e, args)...)
 }
 
-// extractOperands selects the whole match unless the call names a group.
+// extractOperands returns the three operands of regexExtract: the text, the pattern and the group.
+// A call without a group gets 0, which is the whole match.
 func extractOperands(e *expr.Expr, args []Eval) []operand {
 	return append(operandsOf(e, args), fixed(row.OfInt(0)))[:3]
 }

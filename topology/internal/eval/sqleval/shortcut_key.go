@@ -15,8 +15,9 @@ import (
 // the fast path that read one part of such a list, and that write such an object. They handle only
 // the usual spellings, and leave the rest to the general evaluator.
 
-// partPath returns the index at each depth if e reads an integer, a timestamp or a string from a key
-// that is a list, or nil.
+// partPath returns the position of the part of a key that e reads, as an index from 0 for each
+// level of lists. It returns nil if the fast path cannot read that part: e is no read of KEY,
+// selects a member by its name, or is not an integer, a timestamp or a string.
 func partPath(e *expr.Expr) (path []int) {
 	if e.Name != "KEY" || !e.Type.IsInteger() && !e.Type.IsTimestamp() && e.Type.Kind != types.String {
 		return nil
@@ -32,7 +33,8 @@ func partPath(e *expr.Expr) (path []int) {
 	return path
 }
 
-// readPart sets out to one part of a key, and reports whether that is a plain value of its type.
+// readPart sets out to the part of a key at path. It reports false unless the part exists, and is
+// null or already a value of out.Type, such as a string without escape sequences.
 func readPart(out *fast.Register, key []byte, path ...int) (ok bool) {
 	if out.Type == row.Int && len(path) == 1 {
 		if n, found := intPart(key, path[0]); found {
@@ -87,6 +89,8 @@ func intPart(key []byte, index int) (part int64, found bool) {
 		}
 
 		size := at - start
+		// A byte that is no digit ends a number. Refuse a number that is empty, too long or has a
+		// leading zero, and any separator but a comma.
 		if size == 0 || size > digits.MaxKnown || size > 1 && key[start] == '0' || at < last && key[at] != ',' {
 			return 0, false
 		}
@@ -99,7 +103,8 @@ func intPart(key []byte, index int) (part int64, found bool) {
 	return part, found
 }
 
-// keyObject writes an object with constant names into the memory of its register.
+// keyObject is the shortcut for KEY_OBJECT(name, value, ...) with constant names. It writes the
+// object into the memory of its register. leads has the text before each value, such as ,"id":.
 func (s site) keyObject() fast.Instruction {
 	if len(s.args) == 0 || len(s.args)%2 != 0 {
 		return s.general

@@ -33,6 +33,8 @@ func (m Emitter) selected(e *expr.Expr, path ...step) *fast.Register {
 	}
 
 	return m.Builder.Pure("sql "+e.Text, func(out *fast.Register) fast.Instruction {
+		// If the result is a string, a number in plain form keeps its text and needs no parsing.
+		// JSON_QUERY is exempt, because it gives null for a number.
 		copiesNumbers := e.Type.Kind == types.String && e.Name != "JSON_QUERY"
 		return func() bool {
 			if document.Value.IsNull() {
@@ -46,7 +48,8 @@ func (m Emitter) selected(e *expr.Expr, path ...step) *fast.Register {
 	}, document, part)
 }
 
-// part compiles follow for one step. Its result is a string with the JSON of the part, or an empty one.
+// part compiles one step of a path in the JSON text x. Its result is a string with the JSON of the
+// selected part, or an empty string if the text is invalid or lacks that part.
 func (m Emitter) part(x *fast.Register, s step) *fast.Register {
 	return m.Builder.Pure(fmt.Sprintf("sql part %q %d", s.name, s.index), func(out *fast.Register) fast.Instruction {
 		if s.name == nil {

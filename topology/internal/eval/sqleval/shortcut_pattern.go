@@ -12,8 +12,9 @@ import (
 // pattern; see shortcuts.go. The latter use the cheaper forms that function.Call.Specialize
 // returns.
 
-// like handles a literal pattern whose only wildcard is %. The replacement character is left out,
-// because it also matches bytes that are not UTF-8.
+// like is the shortcut for LIKE with a literal pattern whose only wildcard is %, and without
+// ESCAPE. It compares bytes. So it also refuses a pattern with the replacement character U+FFFD,
+// which on the general path matches any byte that is not UTF-8.
 func (s site) like() fast.Instruction {
 	pattern := s.e.Args[1]
 	if len(s.args) > 2 || !isName(pattern) || strings.ContainsAny(pattern.Name, "_\ufffd") {
@@ -27,7 +28,9 @@ func (s site) like() fast.Instruction {
 	}
 }
 
-// hasPieces reports whether text is the pieces with any bytes between them.
+// hasPieces reports whether text is the pieces with any bytes between them. The pieces are the
+// parts of a pattern between its % signs, so the first must start the text and the last must end
+// it.
 func hasPieces(text []byte, pieces [][]byte) bool {
 	text, ok := bytes.CutPrefix(text, pieces[0])
 	last := len(pieces) - 1
@@ -44,11 +47,15 @@ func (s site) regexpExtract() fast.Instruction {
 	return s.specialize("regexExtract", extractOperands(s.e, make([]Eval, len(s.args))))
 }
 
-// regexpReplace need not double a dollar sign, because the special form refuses it.
+// regexpReplace is the shortcut for REGEXP_REPLACE. The general path doubles each $ in the
+// replacement to keep it literal. That is not needed here, because a replacement with a $ has no
+// cheaper form, and so takes the general path.
 func (s site) regexpReplace() fast.Instruction {
 	return s.specialize("regexReplace", operandsOf(s.e, make([]Eval, len(s.args))))
 }
 
+// regexpMatches is the shortcut for REGEXP(text, pattern), which is true if regexExtract finds a
+// match.
 func (s site) regexpMatches() fast.Instruction {
 	extract := specialOf("regexExtract", extractOperands(s.e, make([]Eval, len(s.args))))
 	if extract == nil {

@@ -56,7 +56,8 @@ func (m Emitter) convert(x *fast.Register, t types.Type) *fast.Register {
 	}, x)
 }
 
-// converterOf returns the instruction that reads x, which is not null, as t.
+// converterOf returns the instruction that reads x, which is not null, as t. The instruction for a
+// nested type rewrites the value into the memory of out.
 func converterOf(out, x *fast.Register, t types.Type) fast.Instruction {
 	general := func() bool { return out.Set(convert(x.Value, t)) }
 	switch {
@@ -80,7 +81,8 @@ func converterOf(out, x *fast.Register, t types.Type) fast.Instruction {
 	return general
 }
 
-// readDouble handles a float that has its shortest digits, and keeps their text.
+// readDouble copies x to out as a DOUBLE, together with its JSON text. It reports false unless x is
+// a finite float without source text of its own (see row.Value.HasLiteral).
 func readDouble(out, x *fast.Register) bool {
 	if x.Value.Kind() != row.IsFloat || x.Value.HasLiteral() {
 		return false
@@ -89,7 +91,9 @@ func readDouble(out, x *fast.Register) bool {
 	return out.Set(finite(x.Value.Float()))
 }
 
-// readDecimal handles the small numbers whose digits are known.
+// readDecimal sets out to x as the DECIMAL type t. It takes the digits from the text of the value,
+// or else from its JSON. Digits that have the scale of t are not copied, and others are rounded. It
+// reports false unless x has such digits, is small and fits t.
 func readDecimal(out, x *fast.Register, t types.Type) bool {
 	text := x.Value.Text()
 	if len(text) == 0 {
@@ -136,6 +140,7 @@ func (m Emitter) validate(x *fast.Register, t types.Type) {
 				m.validate(m.field(x, member.Name), member.Type)
 			}
 		}
+	// Every object is a valid map from strings to strings.
 	case t.Kind == types.Map && t.Element().Kind == types.String && !t.HasTypedKeys():
 		m.requireObject(x)
 	default:
@@ -143,7 +148,8 @@ func (m Emitter) validate(x *fast.Register, t types.Type) {
 	}
 }
 
-// requireObject adds an instruction that fails unless x is null or an object.
+// requireObject adds an instruction that fails unless x is null or an object. It also gives up on
+// an object above maxSplit bytes, so that the general path checks the size limit.
 func (m Emitter) requireObject(x *fast.Register) {
 	m.Builder.Pure("sql object", func(*fast.Register) fast.Instruction {
 		return func() bool {

@@ -17,7 +17,9 @@ import (
 // text. A timestamp is held as milliseconds since 1970, or as text if its type has more digits (see
 // fine_times.go). Each instruction leaves unusual values to the general evaluator.
 
-// jsonTime writes a timestamp into the memory of its register. It remembers the last date.
+// jsonTime is the shortcut for JSON_TIME(time, separator), which writes a time as a sink does. The
+// separator stands between date and hour. The text goes into the memory of the register. The
+// instruction keeps the text of the last date, because consecutive records usually share it.
 func (s site) jsonTime() fast.Instruction {
 	const day = 24 * 60 * 60 * 1000
 	t := s.e.Args[0].Type
@@ -85,6 +87,8 @@ func (s site) cutToMillis() fast.Instruction {
 	return timeReader(s.out, s.args[0], s.e.Type, s.general)
 }
 
+// jsonDate is the case of jsonTime for a DATE. It also stores the quoted text as the register's
+// JSON.
 func (s site) jsonDate() fast.Instruction {
 	x, buf := s.args[0], s.out.Buffer()
 	return func() bool {
@@ -104,7 +108,8 @@ func isDays(v row.Value) bool {
 	return v.Kind() == row.IsInt && v.Int() >= firstMillis/types.Day && v.Int() < endMillis/types.Day
 }
 
-// timeReader returns the instruction that reads x as a timestamp or a DATE.
+// timeReader returns the instruction that reads x as a timestamp or a DATE. It handles an integer
+// within the valid years, and a text of the usual form. It calls general for any other value.
 func timeReader(out, x *fast.Register, t types.Type, general fast.Instruction) fast.Instruction {
 	isValid := isMillis
 	if t.Kind == types.Date {

@@ -51,7 +51,9 @@ var shortcuts = map[string]shortcut{
 	"FROM_UNIXTIME": site.formatSeconds,
 }
 
-// shortcutOf returns nil if e has no shortcut.
+// shortcutOf returns the shortcut for a call or a cast, or nil if it has none. The casts with one
+// are those between timestamps that end with milliseconds, from an integer or a decimal to DECIMAL,
+// and from a string to an integer or a decimal.
 func shortcutOf(e *expr.Expr) shortcut {
 	if e.Op != expr.Cast {
 		return shortcuts[e.Name]
@@ -94,6 +96,7 @@ func (s site) not() fast.Instruction {
 	}
 }
 
+// between handles BETWEEN for three ints.
 func (s site) between() fast.Instruction {
 	x, least, most := s.args[0], s.args[1], s.args[2]
 	return func() bool {
@@ -118,7 +121,8 @@ func (s site) in() fast.Instruction {
 	}
 }
 
-// compareAs takes the results of a comparison for less, equal and greater.
+// compareAs returns the shortcut for a comparison. holds has its three results, for a left operand
+// that is less than, equal to and greater than the right one.
 func compareAs(holds ...bool) shortcut {
 	return func(s site) fast.Instruction {
 		x, y := s.args[0], s.args[1]
@@ -130,6 +134,8 @@ func compareAs(holds ...bool) shortcut {
 	}
 }
 
+// orderOf returns -1, 0 or 1 as x is less than, equal to or greater than y. It handles two strings,
+// two ints, a float with any number, and small decimals or ints. ok is false for other values.
 func orderOf(x, y *fast.Register) (order int, ok bool) {
 	switch {
 	case bothAre(row.IsInt, x, y):
@@ -145,6 +151,9 @@ func orderOf(x, y *fast.Register) (order int, ok bool) {
 	return order, ok && okA && okB
 }
 
+// calculateAs returns the shortcut for an arithmetic operator, given its functions for integers and
+// for small decimals. A decimal result counts only if it already has the scale of the call's type
+// and fits its precision. The general evaluator rounds or refuses any other.
 func calculateAs(
 	ints func(a, b int64) (int64, error), decimals func(a, b decimal.Small) (decimal.Small, bool),
 ) shortcut {
@@ -172,8 +181,10 @@ func calculateAs(
 	}
 }
 
+// isExact reports whether t is an integer type or a DECIMAL.
 func isExact(t types.Type) bool { return t.IsInteger() || t.Kind == types.Decimal }
 
+// toDecimal casts an int or a small decimal to a DECIMAL.
 func (s site) toDecimal() fast.Instruction {
 	return func() bool {
 		number, ok := s.args[0].Small()
@@ -191,6 +202,7 @@ func (s site) parseNumber() fast.Instruction {
 		return func() bool { return s.out.SetSmall(parseDecimal(x.Value.Text(), t)) || s.general() }
 	}
 
+	// Shifting by the unused bits and back changes a number that is too large for the type.
 	unused := 64 - t.Bits()
 	return func() bool {
 		n, ok := digits.Parse(x.Value.Text())
@@ -199,6 +211,7 @@ func (s site) parseNumber() fast.Instruction {
 	}
 }
 
+// divide handles only a quotient that is a DECIMAL.
 func (s site) divide() fast.Instruction {
 	scale := s.e.Type.Scale
 	if s.e.Type.Kind != types.Decimal {
@@ -222,6 +235,7 @@ func isMillis(v row.Value) bool {
 	return v.Kind() == row.IsInt && v.Int() >= firstMillis && v.Int() < endMillis
 }
 
+// fromMillis handles TO_TIMESTAMP_LTZ(n, 3), where the precision 3 says that n counts milliseconds.
 func (s site) fromMillis() fast.Instruction {
 	if len(s.args) != 2 || s.e.Args[1].Text != "3" {
 		return s.general
@@ -229,6 +243,7 @@ func (s site) fromMillis() fast.Instruction {
 	return s.keepMillis()
 }
 
+// keepMillis copies an argument that is already a valid timestamp in milliseconds.
 func (s site) keepMillis() fast.Instruction {
 	x := s.args[0]
 	return func() bool {
@@ -237,6 +252,8 @@ func (s site) keepMillis() fast.Instruction {
 	}
 }
 
+// formatTime handles DATE_FORMAT for a timestamp in milliseconds, if the whole pattern translates
+// to the directives of package function.
 func (s site) formatTime() fast.Instruction {
 	pattern, err := patternOf(s.e)
 	if err != nil || !s.e.Args[0].Type.IsTimestamp() || s.e.Args[0].Type.Fine {
@@ -246,6 +263,8 @@ func (s site) formatTime() fast.Instruction {
 }
 
 // formatSeconds returns a fast instruction that formats a number of seconds since 1970 as a time.
+// It passes the milliseconds to the formatter in a register of its own. A time before 1970 or after
+// the year 9999 takes the general path.
 func (s site) formatSeconds() fast.Instruction {
 	pattern, err := patternOf(s.e)
 	if err != nil || !s.e.Args[0].Type.IsInteger() {
@@ -264,8 +283,9 @@ func (s site) formatSeconds() fast.Instruction {
 	}
 }
 
-// specialOf returns the special form of a function of package function, or nil if it has none for the
-// constants among operands.
+// specialOf returns a cheaper form of the named function of package function, which takes only the
+// first argument. The other operands must be constants. It returns nil if there is no such form for
+// them.
 func specialOf(name string, operands []operand) function.Special {
 	bound, err := bind(name, operands)
 	if err != nil {
@@ -274,7 +294,9 @@ func specialOf(name string, operands []operand) function.Special {
 	return bound.Specialize()
 }
 
-// specialize applies the result of specialOf to the first argument.
+// specialize returns an instruction that applies the cheaper form of the named function to the
+// first argument. It falls back on the general evaluator if that form is missing, or refuses the
+// value.
 func (s site) specialize(name string, operands []operand) fast.Instruction {
 	special := specialOf(name, operands)
 	if special == nil {
@@ -311,8 +333,8 @@ func (s site) compose() fast.Instruction {
 	return write
 }
 
-// renamedRow returns the NAMED_ROW that equals e, or nil unless e is a cast of such a call that changes
-// only the names of its fields.
+// renamedRow returns the NAMED_ROW that equals e, or nil unless e is a cast of such a call that
+// changes only the names of its fields. The cast then needs no instruction of its own.
 func renamedRow(e *expr.Expr) *expr.Expr {
 	if e.Op != expr.Cast || e.Name != "CAST" || e.Type.Kind != types.Struct || !isCall(e.Args[0], "NAMED_ROW") {
 		return nil
@@ -347,13 +369,17 @@ func (s site) concat() fast.Instruction {
 	}
 }
 
+// textAs returns the shortcut for a function of one string. set stores the result in a register,
+// and reports whether it could.
 func textAs(set func(*fast.Register, row.Value) bool) shortcut {
 	return func(s site) fast.Instruction {
 		return func() bool { return set(s.out, s.args[0].Value) || s.general() }
 	}
 }
 
-// splitIndex leaves empty texts, empty separators and missing parts to the general evaluator.
+// splitIndex handles SPLIT_INDEX(text, separator, index). Calls on the same text share one pass
+// over it if the separator and the index are constants; see fast.Builder.Split. It leaves empty
+// texts, empty separators and missing parts to the general evaluator.
 func (s site) splitIndex() fast.Instruction {
 	x, by, n := s.args[0], s.args[1], s.args[2]
 	return s.builder.Split(x, by, n).Select(s.out, n.Value.Int(), func() bool {
@@ -367,7 +393,8 @@ func (s site) splitIndex() fast.Instruction {
 	})
 }
 
-// maxSplit is a length of text whose array of parts is never too large.
+// maxSplit is a length in bytes up to which a text needs no check of the size limit maxNested. Even
+// the array of its parts, with quotes and escape sequences, stays below that limit.
 const maxSplit = maxNested / 16
 
 // split writes the parts of a text that needs no escape sequence into the memory of its register.
@@ -389,7 +416,9 @@ func (s site) split() fast.Instruction {
 	}
 }
 
-// countParts compiles the CARDINALITY of a call of SPLIT. It builds no array.
+// countParts compiles the CARDINALITY of a call of SPLIT. It builds no array. It counts the
+// separators instead, and gives up on an empty or null separator, and on a text whose array might
+// be too large.
 func (m Emitter) countParts(split *expr.Expr) *fast.Register {
 	x, by := m.Emit(split.Args[0]), m.Emit(split.Args[1])
 	return m.Builder.Emit("sql parts", func(out *fast.Register) fast.Instruction {

@@ -29,7 +29,9 @@ func sortKey(v []row.Value) (row.Value, error) {
 	return limited(hex.AppendEncode(nil, key))
 }
 
-// appendSortKey takes the JSON of a value in its normal form. No result begins with another.
+// appendSortKey appends the sort key of a value, which it takes as JSON in the normal form. No key
+// is a prefix of another, so the keys of members can follow each other. For that, a string ends
+// with two endMarks, and each zero byte inside it is followed by a valueMark.
 func appendSortKey(dst, text []byte) ([]byte, error) {
 	v, err := row.FromJSON(text)
 	if err != nil || v.IsNull() {

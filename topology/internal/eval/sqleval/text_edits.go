@@ -12,6 +12,9 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
+// This file has the SQL functions that test, search and edit strings, apart from the basic ones in
+// texts.go. Positions count characters from 1.
+
 var textEdits = map[string]builder{
 	"STARTSWITH": hasAffix(bytes.HasPrefix),
 	"ENDSWITH":   hasAffix(bytes.HasSuffix),
@@ -45,6 +48,8 @@ func hasAffix(has func(text, affix []byte) bool) builder {
 	return overData(plain(test(func(v []row.Value) bool { return has(v[0].Text(), v[1].Text()) })))
 }
 
+// consistsOf builds a test that is true if a text has only characters of a class. It is false for
+// null and for the empty string.
 func consistsOf(class func(rune) bool) builder {
 	return withNulls(test(func(v []row.Value) bool {
 		return len(v[0].Text()) > 0 && len(bytes.TrimLeftFunc(v[0].Text(), class)) == 0
@@ -188,6 +193,7 @@ func capitalize(text []byte) []byte {
 	}, text)
 }
 
+// reversed returns the characters of text in reverse order.
 func reversed(text []byte) []byte {
 	result := make([]byte, len(text))
 	for len(text) > 0 {
@@ -198,6 +204,7 @@ func reversed(text []byte) []byte {
 	return result
 }
 
+// repeat is REPEAT(text, count). A negative count gives the empty string.
 func repeat(v []row.Value) (row.Value, error) {
 	text, count := v[0].Text(), max(v[1].Int(), 0)
 	if len(text) > 0 && count > int64(function.MaxResult/len(text)) {
@@ -206,6 +213,8 @@ func repeat(v []row.Value) (row.Value, error) {
 	return row.OfText(bytes.Repeat(text, int(count))), nil
 }
 
+// nthString is ELT(n, a, b, ...), which gives a for n = 1. It gives null if there is no such
+// argument.
 func nthString(v []row.Value) (row.Value, error) {
 	if v[0].IsNull() || v[0].Int() < 1 || v[0].Int() >= int64(len(v)) {
 		return null, nil

@@ -11,6 +11,8 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
+// This file has the basic SQL functions of strings. Lengths and positions count code points.
+
 var texts = map[string]builder{
 	"CONCAT":    plain(func(v []row.Value) (row.Value, error) { return join(row.OfString(""), v) }),
 	"CONCAT_WS": withNulls(func(v []row.Value) (row.Value, error) { return join(v[0], v[1:]) }),
@@ -72,6 +74,8 @@ func join(separator row.Value, parts []row.Value) (row.Value, error) {
 	return row.OfText(joined), nil
 }
 
+// trim builds TRIM, LTRIM or RTRIM of (text, characters). Without the second argument, it removes
+// spaces.
 func trim(f func(text []byte, characters string) []byte) builder {
 	return plain(func(v []row.Value) (row.Value, error) {
 		characters := " "
@@ -102,17 +106,20 @@ func substring(v []row.Value) (row.Value, error) {
 	return row.OfText(text), nil
 }
 
+// left is LEFT(text, n), the first n characters.
 func left(v []row.Value) (row.Value, error) {
 	text, _ := cut(v[0].Text(), v[1].Int())
 	return row.OfText(text), nil
 }
 
+// right is RIGHT(text, n), the last n characters.
 func right(v []row.Value) (row.Value, error) {
 	_, text := cut(v[0].Text(), length(v[0].Text())-max(v[1].Int(), 0))
 	return row.OfText(text), nil
 }
 
-// pad builds LPAD or RPAD of (text, length, filler). A text above that length loses its end.
+// pad builds LPAD or RPAD of (text, length, filler). A text above that length loses its end. A
+// negative length or an empty filler gives null.
 func pad(atStart bool) builder {
 	return plain(func(v []row.Value) (row.Value, error) {
 		wanted, filler := v[1].Int(), v[2].Text()
@@ -133,6 +140,7 @@ func pad(atStart bool) builder {
 	})
 }
 
+// replace is REPLACE(text, old, new). It checks the size of the result before building it.
 func replace(v []row.Value) (row.Value, error) {
 	text, old, with := v[0].Text(), v[1].Text(), v[2].Text()
 	if len(text)+bytes.Count(text, old)*(len(with)-len(old)) > function.MaxResult {
@@ -149,7 +157,8 @@ func position(v []row.Value) (row.Value, error) {
 	return zero, nil
 }
 
-// splitIndex is SPLIT_INDEX(text, separator, index). The index counts from 0.
+// splitIndex is SPLIT_INDEX(text, separator, index). The index counts from 0. An empty separator
+// stands for a space, and a missing part gives null.
 func splitIndex(v []row.Value) (row.Value, error) {
 	separator := v[1].Text()
 	if len(separator) == 0 {

@@ -26,7 +26,8 @@ var (
 	lenientText   = ownText.Or(javatime.Lenient("yyyy-MM-dd HH:mm:ss"))
 )
 
-// lastYear is checked before a time becomes milliseconds, which could overflow.
+// lastYear is the greatest valid year. A parsed time is checked against it before it becomes
+// milliseconds, because those could overflow.
 const lastYear = 9999
 
 // castParser returns the parser of a cast from STRING.
@@ -37,6 +38,7 @@ func castParser(to types.Type) javatime.Parser {
 	return timestampText
 }
 
+// readTime parses the string v as a date or a timestamp of the given type.
 func readTime(parse javatime.Parser, v row.Value, to types.Type) (row.Value, error) {
 	t, _, ok := parse(string(v.Text()))
 	if !ok || t.Year() > lastYear {
@@ -45,7 +47,8 @@ func readTime(parse javatime.Parser, v row.Value, to types.Type) (row.Value, err
 	return valueAt(t, to)
 }
 
-// parseTime builds TO_TIMESTAMP, TO_DATE and UNIX_TIMESTAMP.
+// parseTime builds TO_TIMESTAMP, TO_DATE and UNIX_TIMESTAMP. The last of them has an integer type,
+// and gives seconds since 1970.
 func parseTime(e *expr.Expr, args []Eval) (Eval, error) {
 	millis, err := parseMillis(e, args)
 	return then(millis, func(v row.Value) (row.Value, error) {
@@ -56,6 +59,9 @@ func parseTime(e *expr.Expr, args []Eval) (Eval, error) {
 	}), err
 }
 
+// parseMillis returns an evaluator that reads the first argument of e as milliseconds since 1970.
+// If the call has a pattern, it tries that pattern exactly, and then as leniently as Flink. Without
+// one, it accepts the texts of a cast, or for UNIX_TIMESTAMP those of lenientText.
 func parseMillis(e *expr.Expr, args []Eval) (Eval, error) {
 	if len(args) > 1 {
 		flink, zoneErr := parseAsFlink(e)
@@ -111,6 +117,8 @@ func zoneOf(e *expr.Expr) (*time.Location, error) {
 	return zone.Load(e.Args[2].Name)
 }
 
+// convertZone builds CONVERT_TZ(text, fromZone, toZone). It reads the text as a local time in the
+// first zone, and writes that instant in the second as yyyy-MM-dd HH:mm:ss.
 func convertZone(e *expr.Expr, args []Eval) (Eval, error) {
 	operands := operandsOf(e, args)
 	operands[0] = operand{eval: then(args[0], ownSpelling)}

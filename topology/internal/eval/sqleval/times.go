@@ -17,6 +17,9 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
+// This file has the arithmetic of dates and times, and the table of all their SQL functions. The
+// package comment tells how each type of time is held.
+
 var times = map[string]builder{
 	"EXTRACT": extract, "YEAR": extract, "QUARTER": extract, "MONTH": extract, "WEEK": extract, "DAYOFYEAR": extract,
 	"DAYOFMONTH": extract, "DAYOFWEEK": extract, "HOUR": extract, "MINUTE": extract, "SECOND": extract,
@@ -32,6 +35,7 @@ const firstMillis, endMillis = -62135596800000, 253402300800000
 
 var errYears = errors.New("the time is outside the years 1 to 9999")
 
+// millisOf returns a value of type t as milliseconds since 1970, or since midnight for a TIME.
 func millisOf(v row.Value, t types.Type) int64 {
 	switch {
 	case t.Fine:
@@ -42,6 +46,7 @@ func millisOf(v row.Value, t types.Type) int64 {
 	return v.Int()
 }
 
+// timeOf returns a value of type t as a time in UTC, with all its digits.
 func timeOf(v row.Value, t types.Type) time.Time {
 	if t.Fine {
 		return fineTime(v)
@@ -52,7 +57,8 @@ func timeOf(v row.Value, t types.Type) time.Time {
 // millisPerDigit has the value of the last digit for each precision.
 var millisPerDigit = [...]int64{1000, 100, 10, 1}
 
-// timeValue is the reverse of millisOf. A TIME drops the days, and the digits that its type lacks.
+// timeValue returns milliseconds since 1970 as a value of type t. It is the reverse of millisOf. A
+// TIME drops the days, and the digits that its type lacks.
 func timeValue(millis int64, t types.Type) (row.Value, error) {
 	switch {
 	case t.Fine:
@@ -86,11 +92,14 @@ func addMonths(t time.Time, n int64) time.Time {
 
 // addUnits moves a time by n units. A DATE moves by whole days only.
 func addUnits(v row.Value, t types.Type, n int64, unit types.Unit) (row.Value, error) {
+	// most is the span of all valid times, in milliseconds or months. A longer move must leave the
+	// valid years, and is refused before its multiplication can overflow.
 	most := int64(endMillis - firstFineMillis)
 	if unit.Kind == types.Months {
 		most = 12 * 10_000
 	}
 	switch {
+	// The unit is a microsecond or a nanosecond.
 	case unit.Digits > 0:
 		return addFractions(v, t, n, unit)
 	case n > most/unit.Size, n < -most/unit.Size:
@@ -106,7 +115,8 @@ func addUnits(v row.Value, t types.Type, n int64, unit types.Unit) (row.Value, e
 	return timeValue(v.Int()+n*unit.Size, t)
 }
 
-// shift is + or - of a time and an interval.
+// shift is + or - of a time and an interval. The interval may come first, as in INTERVAL '1' DAY +
+// t.
 func shift(e *expr.Expr) body {
 	at, by, direction := 0, 1, int64(1)
 	if e.Args[0].Type.IsInterval() {
@@ -148,6 +158,8 @@ func timestampDiff(e *expr.Expr) body {
 	}
 }
 
+// wholeMonths counts the complete months between two times. It is negative if the second is
+// earlier.
 func wholeMonths(from, to time.Time) int64 {
 	if to.Before(from) {
 		return -wholeMonths(to, from)
@@ -168,12 +180,15 @@ func roundTime(e *expr.Expr) body {
 
 	return func(v []row.Value) (row.Value, error) {
 		t := timeOf(v[0], e.Type)
+		// Counting from a Sunday at midnight makes weeks start on Sunday, and suits the shorter
+		// units.
 		const sunday = firstMillis - types.Day
 		millis := sunday + floorTo(t.UnixMilli()-sunday, unit.Size)
 		if unit.Kind == types.Months {
 			millis = startOfMonths(t, unit.Size).UnixMilli()
 		}
 		floor, err := timeValue(millis, e.Type)
+		// CEIL is one unit after FLOOR, unless the time is on a boundary already.
 		if err == nil && e.Name == "CEIL" && millis != t.UnixMilli() {
 			return addUnits(floor, e.Type, 1, unit)
 		}
@@ -210,6 +225,7 @@ var timeParts = map[string]func(time.Time) int{
 	"EPOCH":       func(t time.Time) int { return int(t.Unix()) },
 }
 
+// dayOfWeek gives 1 for Sunday, and 7 for Saturday.
 func dayOfWeek(t time.Time) int { return int(t.Weekday()) + 1 }
 
 // extract builds EXTRACT(part FROM value), and the functions such as YEAR(value) that are named
@@ -233,6 +249,8 @@ func extract(e *expr.Expr, args []Eval) (Eval, error) {
 	}), nil
 }
 
+// toInstant builds TO_TIMESTAMP_LTZ of a string or a number. It gives null for a value that is no
+// valid time.
 func toInstant(e *expr.Expr, args []Eval) (Eval, error) {
 	if e.Args[0].Type.Kind == types.String {
 		return orNull(parseInstant)(e, args)
@@ -267,6 +285,8 @@ func fromEpoch(e *expr.Expr, args []Eval) (Eval, error) {
 	}), nil
 }
 
+// jsonTime is the internal function JSON_TIME(value, separator), which turns the times and bytes in
+// a value into the texts that a sink writes.
 func jsonTime(e *expr.Expr) body {
 	l := layoutOf(e.Args[0].Type)
 	return func(v []row.Value) (row.Value, error) { return l.written(v[0], v[1].Text()) }

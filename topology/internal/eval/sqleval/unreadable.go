@@ -13,9 +13,13 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
+// This file words the error for a value that cannot be read as its SQL type. It guesses from the
+// text what the value is instead, and advises how to read that.
+
 // unreadableError is the error of a value that does not fit a type. It finds its advice only when it is
 // printed, because TRY_CAST drops most of these errors. It never quotes the value.
 type unreadableError struct {
+	// kind names the type that the value has, for the message.
 	kind string
 	// text is the start of the value.
 	text string
@@ -44,6 +48,9 @@ const (
 )
 
 var (
+	// These match, in order, texts such as 04.03.2026, 20260304, 25:00:00, 1234,5, 1,234.50, $12 or
+	// 12%, AeI= and 2026-03-04 or 08:00:00. The groups of yearLast are the separator, the year and
+	// the time of day.
 	yearLast     = regexp.MustCompile(`^\d\d?([-/.])\d\d?[-/.](\d{4}|\d\d)( \d\d?:\d\d(:\d\d)?)?$`)
 	compactDate  = regexp.MustCompile(`^(19|20)\d\d[01]\d[0-3]\d$`)
 	beyondDay    = regexp.MustCompile(`^(-\d+|2[4-9]|[3-9]\d|\d{3,}):`)
@@ -54,6 +61,7 @@ var (
 	startOfTime  = regexp.MustCompile(`^(\d{4}-\d\d-\d\d|\d\d:\d\d:\d\d)`)
 )
 
+// advice returns a hint that depends on the wanted type, or "" if there is none.
 func (e *unreadableError) advice() string {
 	switch {
 	case e.to.IsTime():
@@ -124,6 +132,8 @@ func (e *unreadableError) timeAdvice() string {
 	return expected + "; for another form, " + asString + parse + " with a pattern"
 }
 
+// numberAdvice guesses why the text is no number: it has commas, is base64, is a time, or has signs
+// such as a currency. It returns "" for any other text that should be an integer.
 func (e *unreadableError) numberAdvice() string {
 	expected := "expected a form such as 1234.50; " + asString
 	if e.to.IsInteger() {
@@ -146,8 +156,9 @@ func (e *unreadableError) numberAdvice() string {
 	return ""
 }
 
-// commaAdvice names only the readings that fit the value. It removes points only if the value has one
-// before its comma, because other rows may have decimal points.
+// commaAdvice tells how to read a number with commas. 1,5 has a decimal comma, 1,234,567 has commas
+// between thousands, and 1,234 may have either, so it gets both hints. The advice removes points
+// only for a value such as 1.234,5, because other rows may have decimal points.
 func (e *unreadableError) commaAdvice() string {
 	decimalComma := fmt.Sprintf("CAST(REPLACE(x, ',', '.') AS %s) for a decimal comma", e.to)
 	thousands := fmt.Sprintf("CAST(REPLACE(x, ',', '') AS %s) for commas between thousands", e.to)

@@ -8,6 +8,8 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
+// This file has URL_ENCODE, URL_DECODE and PARSE_URL, which follow Java's rules as Flink does.
+
 // formEscapes has the two characters that Java and Go escape differently.
 var formEscapes = strings.NewReplacer("%2A", "*", "~", "%7E")
 
@@ -15,6 +17,7 @@ func encodeURL(v []row.Value) (row.Value, error) {
 	return limited([]byte(formEscapes.Replace(url.QueryEscape(string(v[0].Text())))))
 }
 
+// decodeURL is URL_DECODE(text). It gives null for an invalid escape sequence.
 func decodeURL(v []row.Value) (row.Value, error) {
 	if text, err := url.QueryUnescape(string(v[0].Text())); err == nil {
 		return decodedText([]byte(text))
@@ -22,8 +25,9 @@ func decodeURL(v []row.Value) (row.Value, error) {
 	return null, nil
 }
 
-// urlParts has the parts of PARSE_URL. An absent part is nil. Package url would decode the parts, and
-// refuse addresses that Flink takes.
+// urlParts has the parts of PARSE_URL. An absent part is nil. Package url would decode the parts,
+// and refuse addresses that Flink takes. In https://me@host:80/a?b=1#c, authority is me@host:80,
+// userInfo is me, file is /a?b=1, path is /a, query is b=1 and ref is c.
 type urlParts struct{ protocol, authority, userInfo, host, file, path, query, ref []byte }
 
 // read splits an address, and reports whether its protocol and its port are valid.
@@ -118,6 +122,8 @@ func parseURL(v []row.Value) (row.Value, error) {
 	}
 }
 
+// queryParameter returns the first value of name in a query such as a=1&b=2, without decoding it.
+// It returns null if there is none.
 func queryParameter(query, name []byte) row.Value {
 	for pair := range bytes.SplitSeq(query, []byte("&")) {
 		if key, value, found := bytes.Cut(pair, []byte("=")); found && bytes.Equal(key, name) {

@@ -10,6 +10,9 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
+// This file converts between instants and the local times of a zone. A local time is held as the
+// instant at which a clock in UTC would show it.
+
 func now([]row.Value) (row.Value, error) { return row.OfInt(time.Now().UnixMilli()), nil }
 
 // offsetAt returns the milliseconds by which the clocks of a zone are ahead of UTC at an instant.
@@ -60,8 +63,9 @@ func fromLocal(e *expr.Expr, args []Eval) (Eval, error) {
 	}), err
 }
 
-// instantOf converts a local time to an instant. Unlike in zone.Instant, a skipped local time is
-// read with the offset from before the change, as Flink reads it.
+// instantOf converts a local time to an instant, both in milliseconds. A change to summer time
+// skips some local times, such as 02:30, for which the instant from zone.Instant shows another
+// time. instantOf then uses the offset from before the change, as Flink does.
 func instantOf(rules *time.Location, local int64) int64 {
 	instant := zone.Instant(rules, local)
 	if instant+offsetAt(rules, instant) != local {

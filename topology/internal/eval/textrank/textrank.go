@@ -31,6 +31,7 @@ func (w *Watch) examine(text []byte, expression string, to *notice.Counters) {
 	unsigned, negative := bytes.CutPrefix(text, []byte{'-'})
 	whole, fraction, _ := bytes.Cut(unsigned, []byte{'.'})
 	switch {
+	// An empty string tells nothing about the other values.
 	case len(text) == 0:
 	case len(whole) == 0 || !isDigits(whole) || !isDigits(fraction):
 		w.done = true

@@ -16,7 +16,9 @@ import (
 // errUnusual ends a walk over JSON text. It never leaves the package.
 var errUnusual = errors.New("no instruction handles this value")
 
-// Decode sets r to the value at a span of a valid document, as a value of type t.
+// Decode sets r to the value at a span of a valid document, as a value of type t. It reports false
+// if the value cannot be converted to t. A plain string and a number of only digits take a shorter
+// way.
 func (r *Register) Decode(document []byte, at lazyjson.Span, t row.Type) (ok bool) {
 	raw := document[at.Start:at.End:len(document)]
 	switch {
@@ -32,7 +34,9 @@ func (r *Register) Decode(document []byte, at lazyjson.Span, t row.Type) (ok boo
 	return r.decodeText(raw, t)
 }
 
-// decodeText sets r to valid JSON of any form, as a value of type t. No text is null.
+// decodeText sets r to valid JSON of any form, as a value of type t, and reports whether it could.
+// An empty text gives null. A string without escape sequences stays a view into raw, and any other
+// is unquoted into r.buf. A decimal is taken from its digits, so that none is lost.
 func (r *Register) decodeText(raw []byte, t row.Type) bool {
 	var err error
 	r.JSON = nil
@@ -54,7 +58,8 @@ func (r *Register) decodeText(raw []byte, t row.Type) bool {
 	return err == nil && (t == row.Any || r.Set(r.Value.As(t)))
 }
 
-// access compiles a member with a constant name, or an element with a constant index.
+// access compiles a member with a constant name, or an element with a constant index. n.Args has
+// the object or the list, and then the name or the index. It returns nil for any other index.
 func (c *compiler) access(n scalar.Call) *Register {
 	switch v, ok := literal(n.Args[1]); {
 	case ok && v.Kind() == row.IsString:
@@ -78,10 +83,15 @@ func newMemberReader(name string) *memberReader {
 	return &memberReader{finder: lazyjson.NewFinder([]string{name})}
 }
 
+// read sets out to the member, or to null if it is absent. It reports false unless text is an
+// object.
 func (m *memberReader) read(out *Register, text []byte) bool {
 	return text[0] == '{' && m.finder.Locate(text, m.found[:]) == nil && out.Decode(text, m.found[0], row.Any)
 }
 
+// member compiles x.name or x?.name. The instruction gives up unless x is an object, except that ?.
+// gives null for a null x. The two constants among its operands only keep different accesses from
+// sharing a register.
 func (c *compiler) member(x *Register, step scalar.Step) *Register {
 	if c.general != nil {
 		return c.defineRead(func() (row.Value, error) { return memberOf(x.Value, step) })
@@ -103,12 +113,14 @@ func each(v row.Value, f func(element []byte) error) bool {
 	return v.Kind() == row.IsJSON && lazyjson.Elements(v.Text(), f) == nil
 }
 
+// count returns the number of elements in list. ok is false if it is no list.
 func count(list row.Value) (n int64, ok bool) {
 	ok = each(list, func([]byte) error { n++; return nil })
 	return n, ok
 }
 
-// element compiles x[index] for a list. A negative index counts from the end.
+// element compiles x[index] for a list. A negative index counts from the end. The instruction gives
+// up if the list has no such element.
 func (c *compiler) element(x *Register, index int64) *Register {
 	return c.Emit("element", func(out *Register) Instruction {
 		return func() bool {
@@ -130,7 +142,9 @@ func (c *compiler) element(x *Register, index int64) *Register {
 	}, x, c.Constant(row.OfInt(index)))
 }
 
-// mapped compiles the list of map(list, .name). It returns nil for any other node.
+// mapped recognizes map(list, .name), compiles the list, and returns it with the name. It returns
+// nil for any other node. In the tree, "predicate" wraps the second argument, and "#" is the
+// current element.
 func (c *compiler) mapped(n scalar.Node) (list *Register, name string) {
 	args, ok := callOf(n, "expr.map")
 	if !ok || len(args) != 2 {

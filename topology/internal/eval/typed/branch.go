@@ -18,8 +18,8 @@ func (c *compiler) branch(n scalar.Node) (Block, *Register) {
 }
 
 // nameOf returns the name by which equal calls find each other and share a register. It returns ""
-// if the call must not be shared, because its text tells neither the values of variables nor the
-// secrets of library calls.
+// if the call must not be shared. A General shares nothing. Inside a let, or in an expression that
+// calls Weir's functions, equal texts may differ in the values of variables or in secrets.
 func (c *compiler) nameOf(n scalar.Call) string {
 	if c.general != nil || len(c.variables) > 0 || len(c.Library) > 0 {
 		return ""

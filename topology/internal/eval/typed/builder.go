@@ -2,8 +2,17 @@
 // that is bound to its registers, so compiled code belongs to one goroutine. Equal subexpressions
 // share a register, also across the expressions of one Builder.
 //
-// An instruction of the fast path has no error. It returns false for any value that it does not handle,
-// and the caller then takes the general path, such as a General. See docs/internals/fast-path.md.
+// An instruction of the fast path has no error. It returns false for any value that it does not
+// handle, and the caller then takes the general path, such as a General. See
+// docs/internals/fast-path.md.
+//
+// The trees come from package scalar. Pipeline files write expressions in the language of the
+// library expr, whose virtual machine is here called the machine. For an expression that only the
+// machine defines, the instructions must give its results. SQL is a foreign language here: package
+// sqleval emits its instructions.
+//
+// A span (lazyjson.Span) is the place of a member in a JSON text. A decimal is called small if it
+// has at most 18 digits, so that it fits into a decimal.Small.
 package typed
 
 import (
@@ -18,15 +27,18 @@ type Register struct {
 	Value row.Value
 	// JSON is what Value.AppendJSON would write, or nil if that is not known.
 	JSON []byte
-	// Type is not Any if every value is null or the result of Value.As(Type).
+	// Type promises that each value of the register is null or already has this type, so that
+	// Value.As(Type) is not needed. Any promises nothing.
 	Type row.Type
-	// Canonical is true if Value is a list whose text is known to be in canonical form.
+	// Canonical is true if Value is a list whose text is known to be what Value.AppendCanonical
+	// would write. It can then serve as a key without being rewritten.
 	Canonical bool
 	// Plain is true if Value is a string that is known to need no escape sequence.
 	Plain bool
 	// Lazy lets the Load of an Int or an Any skip parsing. Value may then hold the member's JSON text,
 	// as a decimal for a whole number and as the result of row.Verbatim otherwise.
-	Lazy     bool
+	Lazy bool
+	// constant is true for a register of Builder.Constant, whose Value is known at compile time.
 	constant bool
 	// test is set for a comparison with a constant int, and parts for the result of Builder.Split.
 	test  *intTest
@@ -70,9 +82,9 @@ type Builder struct {
 	// keys in the order of their instructions.
 	known map[string]*Register
 	keys  []string
-	// loads has the fields that block reads from each source.
+	// loads has the fields that block reads from each source; see load.go.
 	loads map[any]*Loads
-	// inputs has every Input, and all every register.
+	// inputs has every Input that Compile has been given. all has every register.
 	inputs []Input
 	all    []*Register
 }
@@ -114,6 +126,7 @@ func (b *Builder) Constant(v row.Value) *Register {
 	return b.remember(key, r)
 }
 
+// remember stores r under key, so that later instructions can share it, and returns r.
 func (b *Builder) remember(key string, r *Register) *Register {
 	if b.known == nil {
 		b.known = map[string]*Register{}
@@ -130,7 +143,9 @@ func (b *Builder) Take() Block {
 	return block
 }
 
-// Release gives up the memory of computed texts, so that the current values stay valid.
+// Release keeps the next run from overwriting the texts that the registers hold, for a caller that
+// still uses them. Each register continues in the unused rest of its buffer, or gets a new buffer
+// if that rest is shorter than its last text.
 func (b *Builder) Release() {
 	const sharedBytes = 1 << 10 // short texts share an allocation
 	for _, r := range b.all {

@@ -34,8 +34,8 @@ type Code struct {
 	RoundsFloats bool
 	// Foreign compiles an expression of another language. If it is set, the fields above are empty.
 	Foreign func(*Builder, Input) *Register
-	// Copies is the field that the expression only reads, or nil. In SQL, it is set only for a field
-	// that is read as an integer.
+	// Copies is set if the whole expression is the read of one field, and names that field. In SQL,
+	// it is set only for a field that is read as an integer.
 	Copies *scalar.Column
 	// Unnest has the parts of an expression that lists the rows of an UNNEST, or is nil.
 	Unnest *Unnest
@@ -87,11 +87,15 @@ type compiler struct {
 	general *General
 }
 
+// variable is a name that an enclosing let has declared.
 type variable struct {
 	name  string
 	value *Register
 }
 
+// result compiles the whole expression. It first reads the columns of Preload, so that a bad value
+// fails even where the expression does not reach it. A list or a part of the record that is the
+// final result must have the JSON that the machine writes; see marshal.go.
 func (c *compiler) result() *Register {
 	if c.Foreign != nil {
 		return c.Foreign(c.Builder, c.in)
@@ -128,6 +132,8 @@ func isAccess(n scalar.Node) bool {
 }
 
 // operand compiles an argument. The machine has rules of its own for lists, objects and large ints.
+// So if the machine defines the result and the argument is a part of the record, operand adds an
+// instruction that gives up on those kinds.
 func (c *compiler) operand(n scalar.Node) *Register {
 	x := c.node(n)
 	if c.Machine && isAccess(n) {
@@ -145,6 +151,8 @@ func (c *compiler) operands(nodes []scalar.Node) (list []*Register) {
 	return list
 }
 
+// node compiles a constant, a column with the members on its path, or a call. It returns nil for a
+// scalar.Opaque.
 func (c *compiler) node(n scalar.Node) *Register {
 	if v, ok := literal(n); ok {
 		return c.Constant(v)
@@ -162,7 +170,8 @@ func (c *compiler) node(n scalar.Node) *Register {
 	return nil
 }
 
-// literal returns the value of a constant or of a negated int.
+// literal returns the value of a constant or of a negated int. It reports false for any other node.
+// A constant of type Any is nil.
 func literal(n scalar.Node) (row.Value, bool) {
 	if args, ok := callOf(n, "-"); ok && len(args) == 1 {
 		v, ok := literal(args[0])
@@ -180,6 +189,8 @@ func literal(n scalar.Node) (row.Value, bool) {
 	return v, err == nil
 }
 
+// column compiles the first name of a path: a column of the input, or the innermost variable with
+// that name.
 func (c *compiler) column(n scalar.Column) *Register {
 	if c.general != nil {
 		return c.defineRead(c.general.read(n))
@@ -195,6 +206,9 @@ func (c *compiler) column(n scalar.Column) *Register {
 	return nil
 }
 
+// call compiles a construct of the language, a function of Weir, an operation that Code.General
+// defines, or a built-in function of expr, and tries them in that order. scalar.Call explains the
+// names. The arguments of "let" are the variable's name, its value and the body.
 func (c *compiler) call(n scalar.Call) *Register {
 	switch n.Fn {
 	case "chain", "shared":
@@ -230,6 +244,7 @@ func (c *compiler) call(n scalar.Call) *Register {
 	return nil
 }
 
+// let compiles "let name = value; body".
 func (c *compiler) let(name string, value, body scalar.Node) *Register {
 	x := c.node(value)
 	if x == nil {

@@ -10,7 +10,8 @@ import (
 // branches that depend on the values of records, which a processor cannot predict. Each calls
 // general for the values that it leaves out.
 
-// intTest compares a register with a constant.
+// intTest compares the register x with the constant y. holds has the results for an x that is less
+// than, equal to and greater than y.
 type intTest struct {
 	x     *Register
 	y     int64
@@ -22,7 +23,10 @@ func (t *intTest) result() bool {
 	return t.holds[oneIf(x > t.y)+oneIf(x >= t.y)]
 }
 
-// Compare returns the instruction of a comparison. holds has its results for less, equal and greater.
+// Compare returns the instruction of a comparison. holds has its results for less, equal and
+// greater. It handles an int that is compared with a constant int, and a string that is tested for
+// equality or inequality with a constant string. Those two tests have the same result for less and
+// greater.
 func Compare(out, x, y *Register, holds [3]bool, general Instruction) Instruction {
 	switch {
 	case y.constant && y.Value.Kind() == row.IsInt:
@@ -51,6 +55,7 @@ func (b *Builder) Connect(
 	out, left *Register, decides bool, rest Block, right *Register, general Instruction,
 ) Instruction {
 	t, needed := right.test, 2-oneIf(decides)
+	// The instruction does not run rest, so rest must be empty or have only the comparison itself.
 	if onlyTests := len(rest) == 0 || len(rest) == 1 && b.all[len(b.all)-1] == right; t == nil || !onlyTests {
 		return general
 	}

@@ -7,8 +7,9 @@ import (
 
 // This file has the operations that a Code.Foreign needs besides Emit and Constant.
 
-// RecordPrefix precedes the name of an attribute that no field and no named key can hide. There is
-// also the bool RecordPrefix + "tombstone".
+// RecordPrefix marks the name of a column as that of an attribute of the record, such as its key. A
+// plain name could instead mean a field, or a key that is named after a field. There is also the
+// bool RecordPrefix + "tombstone".
 const RecordPrefix = "record."
 
 // KafkaTime follows RecordPrefix in the name of the timestamp that a record has in its topic.
@@ -37,8 +38,9 @@ func (r *Register) Small() (decimal.Small, bool) {
 	return r.small, ok
 }
 
-// SetSmall stores s if ok is true, and returns ok. An instruction must call it for all its
-// decimals, or for none.
+// SetSmall stores s if ok is true, and returns ok. The register keeps s beside its text, so that
+// readers need not parse that. An instruction must therefore call SetSmall for all its decimals or
+// for none, or else a reader could get the number of an earlier record.
 func (r *Register) SetSmall(s decimal.Small, ok bool) bool {
 	r.small, r.hasSmall = s, ok
 	if ok {

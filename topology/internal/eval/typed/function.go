@@ -54,7 +54,8 @@ func (c *compiler) library(bound *function.Call, operands []*Register) *Register
 	}, operands...)
 }
 
-// builtins are the functions of expr with one argument. Each reports false for a list and an object.
+// builtins are the functions of expr with one argument. Each stores its result in out, or reports
+// false for a value that it does not handle, such as a list or an object.
 var builtins = map[string]func(out *Register, v row.Value) bool{
 	"expr.int":   toInt,
 	"expr.lower": (*Register).SetLower,
@@ -65,6 +66,8 @@ var builtins = map[string]func(out *Register, v row.Value) bool{
 	},
 }
 
+// builtin compiles a built-in function of expr with one argument, or returns nil if that has no
+// instruction.
 func (c *compiler) builtin(fn string, argument scalar.Node) *Register {
 	switch {
 	case fn == "expr.len":
@@ -80,6 +83,8 @@ func (c *compiler) builtin(fn string, argument scalar.Node) *Register {
 	}, x)
 }
 
+// toInt is expr's int(v). It truncates a float only if that is safely within the range of an int,
+// and has no source text (see row.Value.HasLiteral).
 func toInt(out *Register, v row.Value) bool {
 	switch {
 	case v.Kind() == row.IsInt:
@@ -149,7 +154,8 @@ func (c *compiler) split(n scalar.Node) (text, separator *Register) {
 	return nil, nil
 }
 
-// part compiles split(text, separator)[index]. It builds no list.
+// part compiles split(text, separator)[index]. It builds no list. A negative index counts from the
+// end.
 func (c *compiler) part(text, separator *Register, index int64) *Register {
 	by, parts := separator.Value.Text(), c.Split(text, separator, c.Constant(row.OfInt(index)))
 	return c.Emit("part", func(out *Register) Instruction {
@@ -166,7 +172,8 @@ func (c *compiler) part(text, separator *Register, index int64) *Register {
 	}, text, separator, c.Constant(row.OfInt(index)))
 }
 
-// NthPart returns part n of text, counted from 0. separator must not be empty.
+// NthPart returns part n of text, counted from 0. separator must not be empty. ok is false if there
+// is no such part.
 func NthPart(text, separator []byte, n int64) (part []byte, ok bool) {
 	for ; ; n-- {
 		var at int

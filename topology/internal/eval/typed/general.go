@@ -15,6 +15,7 @@ import (
 // read a column only when they reach it, and call the definitions that handle all values. So if an
 // instruction fails, its error is that of the expression.
 type General struct {
+	// read is the argument of NewGeneral. err is the error of the instruction that ran last.
 	read   func(scalar.Column) Getter
 	block  Block
 	result *Register
@@ -53,8 +54,8 @@ func (c *compiler) define(get Getter) *Register {
 	})
 }
 
-// defineRead adds an instruction that reads a part of the record, and rounds it if floats are
-// rounded.
+// defineRead adds an instruction that reads a part of the record. With Code.RoundsFloats, a second
+// one drops the source text of a float, and so the digits that a float cannot hold.
 func (c *compiler) defineRead(get Getter) *Register {
 	x := c.define(get)
 	if !c.RoundsFloats {
@@ -86,7 +87,8 @@ func (c *compiler) defineWithin(operands [3]scalar.Node) *Register {
 // ErrCondition is the error of a condition that is neither true nor false.
 var ErrCondition = errors.New("want bool")
 
-// condition compiles an operand that must be a bool. On the fast path, its reader tests that.
+// condition compiles an operand that must be a bool. A General gets an instruction that checks the
+// kind. On the fast path, the instruction that uses the operand checks it.
 func (c *compiler) condition(n scalar.Node) *Register {
 	x := c.operand(n)
 	if c.general == nil {

@@ -13,10 +13,11 @@ import (
 
 // Load copies one field of a record into a register.
 type Load struct {
-	// Index is that of a JSON member's span, or of a row's column.
+	// Index selects the field: among the spans that Members gets, or among the columns of a row.
 	Index int
 	Type  row.Type
-	// Convert is optional for an Int. It returns the value of a JSON member of another kind.
+	// Convert may be set if Type is Int. It computes the value if the JSON member is neither null
+	// nor a plain int.
 	Convert func() (row.Value, error)
 	out     *Register
 }
@@ -51,7 +52,9 @@ func (ls Loads) Nulls() bool {
 	return true
 }
 
-// Members loads the members of a valid document, and reports whether each has its type.
+// Members loads the members of a valid document, and reports whether each has its type. The cases
+// handle a number of a few digits and a plain string directly, and decode handles the rest. For a
+// Lazy register, the digits stay unparsed.
 func (ls Loads) Members(document []byte, spans []lazyjson.Span) bool {
 	for i := range ls {
 		l := &ls[i]
@@ -75,7 +78,8 @@ func (ls Loads) Members(document []byte, spans []lazyjson.Span) bool {
 	return true
 }
 
-// decode loads a member of any form.
+// decode loads a member of any form, and reports whether it fits l.Type. Members has put its text
+// into l.out.JSON.
 func (l *Load) decode(document []byte, at lazyjson.Span) (ok bool) {
 	out := l.out
 	out.hasSmall = false

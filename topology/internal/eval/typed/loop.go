@@ -2,7 +2,8 @@ package typed
 
 // Loop lets a block run once for each element of a list, without repeating what all elements share.
 // For example, after an UNNEST of an order's items, UPPER(customer) is the same for every item. The
-// Loop holds the register of customer, so that call runs once for each order.
+// Loop holds the register of customer, so that call runs once for each order. round counts the
+// lists, so that an instruction can tell whether it has run for the current one.
 type Loop struct{ round uint64 }
 
 // Hold declares that x has the same value for all elements of a list. It may change only before a

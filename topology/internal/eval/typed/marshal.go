@@ -14,7 +14,9 @@ import (
 // sorts members by name, removes space and escapes <, > and &. The instructions of this file write
 // the same bytes.
 
-// list compiles a list that is the result of an expression, such as a key of several fields.
+// list compiles a list that is the result of an expression, such as a key of several fields. The
+// instruction gives up on a float. The list is not marked as Canonical if it has a decimal, whose
+// trailing zeros that form would drop, or a string with an escape sequence.
 func (c *compiler) list(elements []*Register) *Register {
 	return c.Emit("list", func(out *Register) Instruction {
 		return SimpleList(out, elements, func() bool {
@@ -70,7 +72,7 @@ func SimpleList(out *Register, elements []*Register, general Instruction) Instru
 	}
 }
 
-// escaped has a 1 for each byte that encoding/json may not copy.
+// escaped has a 1 for each byte that encoding/json might escape or replace.
 var escaped = func() (table [256]byte) {
 	for c := range table {
 		table[c] = byte(oneIf(c < ' ' || c > '~' || bytes.IndexByte([]byte(`"\<>&`), byte(c)) >= 0))
@@ -94,7 +96,9 @@ func isSimple(text []byte) bool {
 // ShortText is the most bytes that AppendShort copies without a call.
 const ShortText = 16
 
-// AppendShort is append. It may read the spare capacity of text, and overwrite that of dst.
+// AppendShort appends text to dst. If text is short and both slices have the capacity, it copies
+// exactly ShortText bytes, which needs no call. It may thus read the spare capacity of text, and
+// overwrite that of dst.
 func AppendShort(dst, text []byte) []byte {
 	n := len(dst)
 	if len(text) > ShortText || cap(text) < ShortText || cap(dst)-n < ShortText {
@@ -117,6 +121,8 @@ func (r *Register) AppendJSON(dst []byte) ([]byte, error) {
 	return r.Value.AppendJSON(dst)
 }
 
+// appendString appends text as a JSON string, as encoding/json does. For plain ASCII, it only has
+// to write <, > and & as \u escapes.
 func appendString(dst, text []byte) []byte {
 	if !lazyjson.IsPlain(text) {
 		quoted, _ := json.Marshal(string(text)) // a string cannot fail
@@ -140,7 +146,8 @@ func mayHaveMarkup(text []byte) bool {
 	return len(text) <= 16 || HasMarkup(text)
 }
 
-// marshalled compiles a part of the record that is the result of the machine.
+// marshalled compiles a result of the machine that is a part of the record, such as order.items.
+// The instruction rewrites a list or an object as the machine would, and copies any other value.
 func (c *compiler) marshalled(x *Register) *Register {
 	if x != nil && x.Type == row.String {
 		return x
@@ -159,7 +166,8 @@ func (c *compiler) marshalled(x *Register) *Register {
 	}, x)
 }
 
-// marshaller rewrites the JSON values at one depth.
+// marshaller rewrites JSON values as the machine writes them. It has the scratch memory for one
+// level of objects, and inner has that for the objects inside them.
 type marshaller struct {
 	members []member
 	// order has the indexes of members by name. It usually fits the next object too.
@@ -169,6 +177,8 @@ type marshaller struct {
 
 type member struct{ name, value []byte }
 
+// value appends the valid JSON raw without space, with sorted members and with strings as
+// appendString writes them. Numbers keep their text, except that -0 becomes 0.
 func (m *marshaller) value(dst, raw []byte) ([]byte, error) {
 	switch raw[0] {
 	case '{':
@@ -194,6 +204,9 @@ func (m *marshaller) value(dst, raw []byte) ([]byte, error) {
 	return append(dst, raw...), nil
 }
 
+// object appends an object with its members sorted by name. It sorts only if the order of the
+// previous object does not fit. It returns errUnusual for an object with a duplicate name, or with
+// more than maxMembers.
 func (m *marshaller) object(dst, raw []byte) ([]byte, error) {
 	const maxMembers = 1024
 	m.members = m.members[:0]

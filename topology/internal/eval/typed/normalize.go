@@ -10,7 +10,9 @@ import (
 // of the library expr returns. The zero value is ready for use by one goroutine.
 type Normalizer struct{ marshaller marshaller }
 
-// Append appends the valid JSON text raw with sorted members, without space and with escaped markup.
+// Append appends the valid JSON text raw with sorted members, without space, and with <, > and &
+// escaped. If the marshaller gives up, as on a duplicate name, Append decodes the text into Go
+// values and encodes those.
 func (n *Normalizer) Append(dst, raw []byte) ([]byte, error) {
 	if text, err := n.marshaller.value(dst, raw); err == nil {
 		return text, nil

@@ -14,7 +14,9 @@ type Object struct {
 	Valid bool
 }
 
-// Member returns the Object for the texts in x, and the index of its member called name.
+// Member returns the Object for the texts in x, and the index of its member called name. All calls
+// for the same x share one instruction, and each adds its name to those that the instruction finds.
+// x must not be nil.
 func (b *Builder) Member(x *Register, name string) (o *Object, index int) {
 	o = b.Pure("object", func(out *Register) Instruction {
 		out.object = &Object{finder: lazyjson.NewFinder(nil)}

@@ -10,6 +10,8 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
+// This file compiles the comparisons, the arithmetic and the operator "in" of pipeline files.
+
 // outcomes has the results of each comparison for less, equal and greater.
 var outcomes = map[string][3]bool{
 	"==": {false, true, false}, "!=": {true, false, true},
@@ -79,7 +81,8 @@ func (o *binary) smallDecimals() (x, y decimal.Small, ok bool) {
 	return o.x.small, o.y.small, ok
 }
 
-// parseSmall sets r.small to the decimal in r, and reports whether that is small.
+// parseSmall sets r.small to the decimal in r, and reports whether that is small. Only a constant
+// keeps the parsed number for later calls, because any other value may change with each record.
 func (r *Register) parseSmall() (ok bool) {
 	if r.hasSmall {
 		return true
@@ -89,6 +92,8 @@ func (r *Register) parseSmall() (ok bool) {
 	return ok
 }
 
+// compare is the instruction of a comparison. It handles two ints, two strings and two small
+// decimals, and calls the general definition for other values.
 func (o *binary) compare() bool {
 	var order int
 	switch {
@@ -110,7 +115,8 @@ func (o *binary) compare() bool {
 	return true
 }
 
-// oneIf compiles without a branch, which the values of records would make unpredictable.
+// oneIf returns 1 for true and 0 for false. The Go compiler needs no branch for it, which the
+// values of records would make unpredictable.
 func oneIf(b bool) int {
 	if b {
 		return 1
@@ -118,6 +124,9 @@ func oneIf(b bool) int {
 	return 0
 }
 
+// calculate is the instruction of +, - and *. It handles two ints, and gives up if they overflow.
+// It also handles two small decimals with a small result, and calls the general definition
+// otherwise.
 func (o *binary) calculate() bool {
 	out := o.out
 	if o.are(row.IsInt) {
@@ -132,7 +141,8 @@ func (o *binary) calculate() bool {
 }
 
 // among compiles x in least..most, and x in a short list of string and int literals. The virtual
-// machine of the library expr has a set for a long list of strings.
+// machine of the library expr has a set for a long list of strings. It returns nil for a list of
+// more than maxElements, and for any other set. A General only ever has the range.
 func (c *compiler) among(value, set scalar.Node) *Register {
 	ends, isRange := callOf(set, "..")
 	if c.general != nil {

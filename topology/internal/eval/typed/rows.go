@@ -8,7 +8,8 @@ import (
 
 // This file moves the usual values between registers and rows. row.Schema handles the other kinds.
 
-// Columns loads the columns of a row. It reports false for a tombstone and for a corrupt row.
+// Columns loads the columns of a row. It reports false for a tombstone and for a corrupt row. A row
+// has a slot of eight bytes for each column, and a tail with the texts; see package rowlayout.
 func (ls Loads) Columns(schema *row.Schema, value []byte) bool {
 	if len(value) < schema.FixedSize() {
 		return false
@@ -34,8 +35,9 @@ func (ls Loads) Columns(schema *row.Schema, value []byte) bool {
 	return true
 }
 
-// Row returns the row of the registers in the memory of b. It returns nil if a value needs
-// row.Schema.Append.
+// Row encodes the values of the registers as a row in the memory of b. It returns nil if a value
+// needs a conversion for its column, or is a float with its source text. The caller must then use
+// row.Schema.Append. It also returns nil for a row without columns.
 func Row(b *record.Batch, schema *row.Schema, values []*Register) []byte {
 	columns, size := schema.Columns[:len(values)], schema.FixedSize()
 	for i, x := range values {
@@ -64,7 +66,9 @@ func Row(b *record.Batch, schema *row.Schema, values []*Register) []byte {
 	return out
 }
 
-// storedAsIs has, for each type of column, a bit for each kind that needs no conversion.
+// storedAsIs has, for each type of column, a bit for each kind that needs no conversion. Its
+// readers mask the kind with 15, so that the Go compiler knows that the shift is within the 16
+// bits.
 var storedAsIs = [...]uint16{
 	row.Any:     1<<row.Null | 1<<row.IsJSON | 1<<row.IsDecimal,
 	row.Bool:    1<<row.Null | 1<<row.IsBool,

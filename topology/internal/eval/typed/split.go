@@ -11,10 +11,12 @@ import (
 // maxParts limits the parts that a Parts finds.
 const maxParts = 32
 
-// Parts locates the first parts of a text in one pass, for all expressions that select one.
+// Parts locates the first parts of a text in one pass, for all expressions that select one. The
+// parts are the texts between separators, as in split(path, "/")[2].
 type Parts struct {
 	text *Register
-	// Part i begins at starts[i], and ends one byte before starts[i+1].
+	// Part i begins at starts[i], and ends one byte before starts[i+1]. wanted is the number of
+	// parts that the expressions need, and found is how many of those the current text has.
 	starts        [maxParts + 1]int
 	wanted, found int
 	// plain is true if the parts that were found are known to need no escape sequence.
