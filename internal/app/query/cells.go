@@ -12,6 +12,10 @@ import (
 	"github.com/weirstream/weir/internal/sql/types"
 )
 
+// This file finds the numbers in CSV columns that are not written plainly, such as 1.234,5 or a
+// column with N/A in some cells, and rewrites them for the job. A mark is a decimal point or comma,
+// or a separator between thousands.
+
 var (
 	// placeholder matches what spreadsheets and exports write for a missing number.
 	placeholder = regexp.MustCompile(`^(?i:#?n/a|n\.a\.|na|nan|null|none|[-–—]|\\\\N)$`)
@@ -21,7 +25,8 @@ var (
 		`([` + numbertext.Marks + `]\d{3})*([.,]\d+)?)(\p{Zs}?[\p{Sc}%]| [A-Z]{3})?\)?$`)
 )
 
-// decimalMarks are the indexes of cells.byMark.
+// decimalMarks has the decimal mark of each element of cells.byMark: first the point, then the
+// comma.
 const decimalMarks = ".,"
 
 // cells finds out whether a CSV column that has more than plain numbers is still numeric.
@@ -54,6 +59,7 @@ func asNumber(text []byte, mark byte) ([]byte, bool) {
 	return plain, ok && plainNumber.Match(plain)
 }
 
+// note adds a sampled cell, which is a JSON string or null.
 func (c *cells) note(value []byte) {
 	text := cellText(value)
 	if text == nil {
@@ -76,6 +82,7 @@ func (c *cells) note(value []byte) {
 	}
 }
 
+// add reads a cell with the given decimal mark. One cell that is no number rules the mark out.
 func (r *reading) add(text []byte, mark byte) {
 	if r.failed {
 		return
@@ -95,8 +102,9 @@ func (c *cells) ambiguous() bool {
 	return !point.failed && !comma.failed && point.fraction != comma.fraction
 }
 
-// provenMark returns the only decimal mark that fits the cells, or 0. Points between groups prove no
-// comma, because 192.168.100.200 may be no number at all.
+// provenMark returns the only decimal mark that fits the cells, or 0. The comma counts only if some
+// cell has a fraction after it. Points between groups of digits do not prove a decimal comma,
+// because 192.168.100.200 may be no number at all.
 func (c *cells) provenMark() byte {
 	switch point, comma := &c.byMark[0], &c.byMark[1]; {
 	case !point.failed && comma.failed:
@@ -107,6 +115,8 @@ func (c *cells) provenMark() byte {
 	return 0
 }
 
+// typeWith returns the type of the column if mark is its decimal mark. That is STRING for numbers
+// with too many digits; see digits.mixedType.
 func (c *cells) typeWith(mark byte) types.Type {
 	if r := &c.byMark[strings.IndexByte(decimalMarks, mark)]; r.fraction {
 		return r.mixedType()
@@ -123,6 +133,8 @@ type notation struct {
 	common byte
 }
 
+// newNotation returns a notation with only common set. That is the decimal mark that some columns
+// prove, unless another column proves the other mark.
 func newNotation(columns []cells) notation {
 	n := notation{marks: map[string]byte{}}
 	proven := map[byte]bool{}
@@ -162,12 +174,16 @@ func (n *notation) warnOfMarks(column, cell string, mark byte) {
 func (n *notation) decide(name string, c *cells, plain types.Type) types.Type {
 	mark := c.provenMark()
 	switch {
+	// A column whose cells are all plain numbers, such as 1.200, is already read with a point. So a
+	// common point matters only if the column has other cells, such as 1,200.
 	case c.ambiguous() && (n.common == ',' || n.common == '.' && c.odd != ""):
 		mark = n.common
 		n.warn(name, "is read with the decimal mark %q of the other columns; "+
 			"to keep the text, declare it as STRING", mark)
+	// The column has a type already, or has only placeholders and nulls.
 	case plain.Kind != types.String || c.filled == 0:
 		return plain
+	// All cells but the placeholders are plain numbers, whose decimal mark is the point.
 	case c.odd == "":
 		mark = '.'
 	case mark != 0 && c.typeWith(mark).IsNumber():

@@ -22,6 +22,8 @@ func (d *digits) note(value []byte) {
 		return
 	}
 	d.large = d.large || v.Kind() == row.IsInt && (v.Int() > 1<<53 || v.Int() < -1<<53)
+	// An exponent hides the digits, so the number is written out. If no DECIMAL holds it, whole
+	// gets a value that rules that type out.
 	if bytes.ContainsAny(value, "eE") {
 		if v, err = v.As(row.Decimal); err != nil {
 			d.whole = types.MaxPrecision + 1
@@ -33,7 +35,8 @@ func (d *digits) note(value []byte) {
 	d.whole, d.scale = max(d.whole, len(whole)), max(d.scale, len(fraction))
 }
 
-// mixedType returns the type for a column with fractions that keeps its integers exact.
+// mixedType returns the type of a column that has fractions. It is DOUBLE unless that could round
+// one of the column's integers. Then it is a DECIMAL, or STRING if the digits exceed any DECIMAL.
 func (d *digits) mixedType() types.Type {
 	switch {
 	case !d.large:

@@ -26,17 +26,21 @@ type inputs struct {
 	views  jobViews
 	// failure is the first error during the check that is no mistake in the script.
 	failure error
-	// inserted has the rows of each table in memory or with a path, by its position. They are nil while
-	// being computed.
+	// inserted has the rows that the script inserts into each table in memory, by the table's
+	// position in the script. An entry is nil while its rows are being computed; see runInserts.
 	inserted map[syntax.Pos]*Input
 	// started is the time of the first row of each datagen table.
 	started time.Time
-	// asText selects the sampled times and nested values that are strings.
+	// asText reports whether a sampled column of times or nested values is read as STRING instead;
+	// see text_columns.go.
 	asText func(syntax.ColumnDef) bool
-	// parsed lists all sampled times and nested values.
+	// parsed lists the sampled columns of times and nested values, which are those that asText
+	// decides on.
 	parsed []syntax.ColumnDef
 }
 
+// catalog returns the callbacks through which the checker finds tables and columns. With brokers or
+// a job, a script may read a topic or a view that it does not declare.
 func (in *inputs) catalog(ctx context.Context) *catalog.Catalog {
 	c := &catalog.Catalog{Files: slices.Sorted(maps.Keys(in.Files)), InMemory: in.Cluster == nil, RenamesTopics: true}
 	c.Columns = func(t *tabledef.Table) ([]syntax.ColumnDef, error) {
@@ -70,12 +74,15 @@ func (in *inputs) findUndeclared(ctx context.Context, name string) error {
 // fileOf returns the input of a table that is read like a file, or nil.
 func (in *inputs) fileOf(ctx context.Context, t *tabledef.Table) (*Input, error) {
 	file, view := cmp.Or(in.Files[t.File], in.inserted[t.Pos]), in.views[t.File]
+	// A file takes precedence over a view of the same name. A datagen table has its own name in
+	// t.File, and must not read a view that happens to have that name.
 	if file != nil || view == nil || t.Generator != nil {
 		return file, nil
 	}
 	return view.input(ctx)
 }
 
+// note returns err, and keeps it in in.failure if it is the first error that is no mistake.
 func (in *inputs) note(err error) error {
 	if in.failure == nil && !errors.As(err, new(mistake)) {
 		in.failure = err
@@ -83,6 +90,8 @@ func (in *inputs) note(err error) error {
 	return err
 }
 
+// topic returns the named topic as the run first saw it. After a failure it does not ask the
+// brokers again.
 func (in *inputs) topic(ctx context.Context, name string) (t *topic, err error) {
 	t = in.topics[name]
 	if t != nil || in.failure != nil {
@@ -116,6 +125,9 @@ func (in *inputs) topicOf(ctx context.Context, t *tabledef.Table) (*topic, error
 	return in.topic(ctx, name)
 }
 
+// columns returns the columns of a table that lists none. It takes them from the first of these
+// that applies: a schema that the table's options give as a file or as text, a sample of the
+// table's file, a view of the job, the topic's schema in the registry, and a sample of the topic.
 func (in *inputs) columns(ctx context.Context, table *tabledef.Table) ([]syntax.ColumnDef, error) {
 	if o := sqlcolumns.Options("", &table.Table, in.dir()); o.IsLocal() {
 		columns, err := sqlcolumns.OfFile(ctx, o)
@@ -163,8 +175,9 @@ func (in *inputs) viewColumns(ctx context.Context, view *jobView, table *tablede
 	return view.completed(in.sampled(columns, table.TimeColumn())), err
 }
 
-// open returns the reader of a source, and notes in f whether its records arrive over time. table is
-// nil for the single row of a query without FROM, and rows for a source without fill.
+// open returns the reader of a source, and notes in f whether its records arrive over time. rows is
+// set if the source has a fill section: a job would write those rows to the source's topic (package
+// fill), and a query reads them directly. table is nil for the single row of a query without FROM.
 func (in *inputs) open(ctx context.Context, rows *fill.Input, table *tabledef.Table, f *feed) (reader, error) {
 	if rows != nil {
 		return newFileReader(&Input{name: rows.String(), warn: in.Warn, filled: rows.Read(ctx)}, nil)
@@ -174,6 +187,7 @@ func (in *inputs) open(ctx context.Context, rows *fill.Input, table *tabledef.Ta
 		return nil, err
 	}
 	if file != nil {
+		// Without Final, the rows of a stream are shown as they arrive.
 		f.live = f.live || file.pipe != nil && !in.Final
 		r, err := newFileReader(file, fieldNames(table))
 		r.keyed = table.LineKey != nil

@@ -21,7 +21,9 @@ var (
 	notInComments = regexp.MustCompile(`[\pC\p{Zl}\p{Zp}]`)
 )
 
-// explain prints the pipeline file, with a variable in place of each value that may be a secret.
+// explain prints the pipeline file that a new job would run, with a variable in place of each value
+// that may be a secret. Comments at its end name the optimizer rules that were applied, and the
+// results that timing can affect.
 func (s *session) explain(ctx context.Context) error {
 	p, c, err := s.compile(nil)
 	if err != nil {
@@ -146,6 +148,7 @@ func mayBeSecret(path, value string) bool {
 		// A URL with credentials.
 		return true
 	case parts[0] == "operators" && parts[2] == "lookup":
+		// parts[3] is the kind of database, and parts[4] its option. Only the table is shown.
 		return connector.IsDatabase(parts[3]) && parts[4] != "table"
 	case parts[0] == "operators": // an option of a function, whose URL may have a token in its path
 		return parts[2] == "apply" && (parts[3] == "url" || parts[3] == "headers")
@@ -154,6 +157,8 @@ func mayBeSecret(path, value string) bool {
 	case parts[0] == "sources", parts[0] == "sinks":
 		return !slices.Contains(plainKeys, parts[2]) && !slices.Contains(plainKeys, strings.Join(parts[2:], "."))
 	}
+	// Any other path is a setting. It is shown if it is not secret, or if it only names the file
+	// that holds a secret, as http.token_file does.
 	return !slices.ContainsFunc(config.Keys(), func(k config.Key) bool {
 		return k.Path == path && !k.Secret || k.Secret && k.FileTwin() == path
 	})

@@ -40,9 +40,13 @@ type feedSource struct {
 
 // feed is the task.Source of a query. Its sources are in the order of the plan.
 //
-// The job runs in rounds, in which it takes records from the lanes. Unless the feed is live, a round
-// has one chunk of each lane, and waits until all those chunks are whole. The order of the records
-// then depends on the content of the inputs alone, and not on their speed.
+// The job runs in rounds, in which it takes records from the lanes. Unless the feed is live, a
+// round has one chunk of each lane, and waits until all those chunks are whole. The order of the
+// records then depends on the content of the inputs alone, and not on their speed.
+//
+// A query has two phases, and the parameter loading is true in the first. In that phase it reads
+// only the tables of lookups (lower.Source.Loaded), up to the end that they had at the start. In
+// the second phase it reads all sources.
 type feed struct {
 	sources []feedSource
 	// now is the clock of the job. It moves only if live is true, so that files give the same
@@ -68,8 +72,9 @@ func (f *feed) close() {
 	}
 }
 
-// beginRound reads from all sources, or with loading only from the tables that come first. It
-// reports whether the round can run. moved is true if a reader has advanced.
+// beginRound fills the lanes of the sources that the phase reads, and offers them to the job. ready
+// is true if the round can run: the feed is live, or no chunk can still grow. moved is true if a
+// reader has advanced.
 func (f *feed) beginRound(ctx context.Context, loading bool) (ready, moved bool, _ error) {
 	ready = true
 	if f.live {
@@ -99,7 +104,8 @@ func (s feedSource) fetched() (sum int64) {
 	return sum
 }
 
-// awaited returns the signal of the first stream that lacks rows, or nil.
+// awaited returns the channel that signals new rows for the first stream that the phase reads and
+// whose chunk is not whole yet. It returns nil if there is no such stream.
 func (f *feed) awaited(loading bool) <-chan struct{} {
 	for _, s := range f.sources {
 		for _, l := range s.partitions {
@@ -111,7 +117,9 @@ func (f *feed) awaited(loading bool) <-chan struct{} {
 	return nil
 }
 
-// done reports whether the job has all input, or with loading the initial content of the tables.
+// done reports whether the phase is over. A partition is done once it has ended and the job has
+// taken all its records. While loading, it is also done if it belongs to no lookup table, or if the
+// job has taken its initial content.
 func (f *feed) done(loading bool) bool {
 	for _, s := range f.sources {
 		for p, l := range s.partitions {
@@ -140,7 +148,8 @@ func (f *feed) lane(at record.SourcePartition) *lane {
 	return f.sources[at.Source].partitions[at.Partition]
 }
 
-// Poll implements task.Source.
+// Poll implements task.Source. Each lane gives one chunk per round, or any number if the feed is
+// live.
 func (f *feed) Poll() *record.Batch {
 	for i, s := range f.sources {
 		for p, l := range s.partitions {
@@ -152,6 +161,7 @@ func (f *feed) Poll() *record.Batch {
 	return nil
 }
 
+// take removes the next chunk from a lane, and returns it as a batch of the given partition.
 func (f *feed) take(l *lane, at record.SourcePartition) *record.Batch {
 	b, n := &record.Batch{At: at, Next: l.next}, l.chunk()
 	b.KeepAll(l.queue[:n])

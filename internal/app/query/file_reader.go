@@ -30,10 +30,14 @@ type fileReader struct {
 	// the last row.
 	jumps []jump
 	line  int
-	// damage has the causes of the first damaged rows, by offset.
+	// damage has the causes of the first damaged rows, by offset. A damaged row is one that the
+	// file's reader could not parse, and has passed on for the job to reject; see
+	// rowfile.Row.Damage.
 	damage map[int64]error
 }
 
+// jump is the place in a file of the row with the given offset. The places of the rows up to the
+// next jump follow from it, so messages can name a line without an entry for every row.
 type jump struct {
 	offset int64
 	file   string
@@ -52,6 +56,8 @@ func newFileReader(in *Input, declared []string) (*fileReader, error) {
 
 func (f *fileReader) lanes() []*lane { return []*lane{&f.lane} }
 
+// fill queues the next chunk of the file if the lane needs one. The records get the job's clock as
+// their timestamp.
 func (f *fileReader) fill(_ context.Context, now time.Time) error {
 	l := &f.lane
 	if !l.hungry() {
@@ -77,7 +83,9 @@ func (f *fileReader) fill(_ context.Context, now time.Time) error {
 	return nil
 }
 
-// valueOf returns the value of the record for a row.
+// valueOf returns the value of the record for a row. The rows of a fill section are values already.
+// In other rows, the numbers of CSV cells are made plain, and a table with a key gets the field
+// that tells whether the line deletes its row.
 func (f *fileReader) valueOf(r rowfile.Row) ([]byte, error) {
 	if f.in.filled != nil {
 		return r.Value, nil
@@ -94,7 +102,8 @@ func (f *fileReader) valueOf(r rowfile.Row) ([]byte, error) {
 	return value, err
 }
 
-// withDeleted returns an object with the field tabledef.Deleted. A damaged row stays damaged.
+// withDeleted returns the object with the added field tabledef.Deleted, which is true for a line
+// that deletes its row, and otherwise null. A damaged row stays damaged.
 func withDeleted(object []byte, deleted bool) []byte {
 	if deleted {
 		return rowfile.WithMember(object, `"`+tabledef.Deleted+`":true`)
@@ -102,6 +111,7 @@ func withDeleted(object []byte, deleted bool) []byte {
 	return rowfile.WithMember(object, `"`+tabledef.Deleted+`":null`)
 }
 
+// noteLine records the place of the next row. At maxJumps, it forgets the older half of the jumps.
 func (f *fileReader) noteLine(file string, line int) {
 	if len(f.jumps) == maxJumps {
 		f.jumps = slices.Delete(f.jumps, 0, maxJumps/2)
@@ -127,7 +137,8 @@ func (f *fileReader) noteDamage(cause error) {
 	}
 }
 
-// causeAt returns the reader's own cause for a damaged row, and otherwise ofJob.
+// causeAt returns why the record at offset has failed. For a row that the file's reader could not
+// parse, that is the reader's error. Otherwise it is ofJob, the cause that the job has reported.
 func (s feedSource) causeAt(offset int64, ofJob string) string {
 	if f, ok := s.reader.(*fileReader); ok && f.damage[offset] != nil {
 		return f.damage[offset].Error()

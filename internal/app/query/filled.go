@@ -7,7 +7,9 @@ import (
 	"github.com/weirstream/weir/internal/formats/rowfile"
 )
 
-// filledPass reads the rows with which a job would fill the topic of a source.
+// filledPass is the pass over the rows of a source's fill section: constants, files or a database
+// table (package fill). A job would write them to the source's topic, but a query reads them
+// directly.
 type filledPass struct {
 	pull func() (rowfile.Row, error, bool)
 	stop func()

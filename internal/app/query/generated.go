@@ -22,6 +22,9 @@ type generatedReader struct {
 	keyed bool
 }
 
+// generate returns the reader of a datagen table, and notes in f whether its rows arrive over time
+// and whether they ever end. With Final, the rows are generated without waiting, and an endless
+// table gets an end.
 func (in *inputs) generate(t *tabledef.Table, f *feed) reader {
 	r := &generatedReader{name: t.Name, table: datagen.New(t.Name, t.Generator, in.started), paced: !in.Final}
 	r.keyed = t.LineKey != nil
@@ -39,6 +42,8 @@ func (in *inputs) generate(t *tabledef.Table, f *feed) reader {
 	return r
 }
 
+// fill queues up to one chunk of rows if the lane needs them. A paced table stops at the first row
+// whose time has not come.
 func (r *generatedReader) fill(_ context.Context, now time.Time) error {
 	l := &r.lane
 	if !l.hungry() {

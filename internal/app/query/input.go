@@ -24,18 +24,21 @@ type InputError struct{ error }
 type Input struct {
 	name string
 	warn func(string)
-	// One of content, pipe and filled is set. content returns the bytes from their beginning, and
-	// their count.
+	// One of content, pipe and filled is set. content is for a file, and returns its bytes from the
+	// beginning, and their count. pipe is for a stream. filled yields the rows of a source's fill
+	// section (package fill).
 	content func() (io.ReadCloser, int64, error)
 	pipe    *pipe
 	filled  iter.Seq2[rowfile.Row, error]
-	// notation belongs to the last result of columns. warned is true once its warnings were given.
+	// notation tells how a CSV file writes its numbers, according to the last call of columns.
+	// warned is true once its warnings were given.
 	notation notation
 	warned   bool
 }
 
 // ReadFile returns the input for a JSON or CSV file, which each query reads as it goes. stream
-// replaces the file unless it is nil.
+// replaces the file unless it is nil, and path is then only a name for messages. A stream that has
+// ReadAt and Size can be read any number of times, like a regular file.
 func ReadFile(path string, stream io.Reader, warn func(string)) (*Input, error) {
 	in := &Input{name: path, warn: warn}
 	if sized, ok := stream.(interface {
@@ -104,6 +107,8 @@ func (in *Input) start(declared []string) (pass, error) {
 	return p, nil
 }
 
+// filePass reads a file from its beginning. counter limits nothing: its N falls from MaxInt64 with
+// each byte, which gives the progress.
 type filePass struct {
 	file    io.Closer
 	size    int64
@@ -139,7 +144,8 @@ func (in *Input) inferredNotation() notation {
 	return in.notation
 }
 
-// noteTitle adds a warning if a sample has taken lines for a title.
+// noteTitle adds a warning if the reader has skipped lines above the header of a CSV file, because
+// it took them for a title.
 func (in *Input) noteTitle(p pass) {
 	if file, ok := p.(*filePass); ok && file.rows.TitleLines() > 0 {
 		text := fmt.Sprintf("line %d is read as the header, and the lines above it are skipped; "+
@@ -151,7 +157,9 @@ func (in *Input) noteTitle(p pass) {
 // samplePatience is how long a query that prints changes samples a stream after its first row.
 const samplePatience = 100 * time.Millisecond
 
-// columns infers the columns from the first rows. With patient, it waits for a whole sample.
+// columns infers the columns from the first rows, and sets in.notation. With patient, it waits for
+// a whole sample. Otherwise a stream that has gone quiet is sampled only for samplePatience, so
+// that the query can show its first rows.
 func (in *Input) columns(ctx context.Context, patient bool) ([]syntax.ColumnDef, error) {
 	p, err := in.start(nil)
 	if err != nil {
@@ -176,6 +184,7 @@ func (in *Input) columns(ctx context.Context, patient bool) ([]syntax.ColumnDef,
 		}
 		switch {
 		case errors.Is(err, io.EOF):
+			// A CSV file without rows still has the columns of its header.
 			for _, name := range p.header() {
 				s.note([]byte(name), []byte("null"))
 			}

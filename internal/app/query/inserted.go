@@ -11,6 +11,9 @@ import (
 	"github.com/weirstream/weir/internal/sql/tabledef"
 )
 
+// weir sql writes to no topic. It keeps the rows that a script inserts into a table in memory
+// instead (tabledef.Table.InMemory), and the query reads them like a file.
+
 // insertedRows holds the JSON lines of a table with tabledef.Table.InMemory.
 type insertedRows struct{ lines []byte }
 
@@ -24,7 +27,9 @@ func (r *insertedRows) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// runInserts computes the rows of t, if that table is in memory. Each INSERT runs to its end.
+// runInserts computes the rows of t, if that table is in memory and has no rows yet. Each INSERT
+// runs to its end as a query of its own, which calls runInserts for the tables that it reads. The
+// nil entry in inserted detects a cycle among them.
 func (s *session) runInserts(ctx context.Context, t *tabledef.Table) (err error) {
 	if t == nil || !t.InMemory {
 		return nil
@@ -92,4 +97,5 @@ func InsertsInMemory(ctx context.Context, o Options) bool {
 	return true
 }
 
+// isSkipped reports whether weir sql does not run an INSERT, because its table is not in memory.
 func isSkipped(insert *relation.Output) bool { return !insert.Target.InMemory }

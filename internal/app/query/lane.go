@@ -14,9 +14,11 @@ type lane struct {
 	polled, next, end int64
 	// atEnd is the time before the last fetch if that fetch found the end, and otherwise zero.
 	atEnd time.Time
-	// sight measures the time between such fetches.
+	// sight measures the time between such fetches. Only that time counts towards the idleness of
+	// the partition, so that an outage does not make it idle.
 	sight sight.Meter
-	// ended is true if no record follows the queue.
+	// ended is true if no record follows the queue. paused is true while the job holds the
+	// partition back; see feed.Pause.
 	ended, paused bool
 	// offered is true until the job has taken its chunk of the round.
 	offered bool
@@ -24,9 +26,12 @@ type lane struct {
 	arrived <-chan struct{}
 }
 
+// drained reports whether the job has taken everything that the reader has fetched.
 func (l *lane) drained() bool { return l.polled == l.next }
 
-// hungry reports whether the next chunk may still grow, or may turn out to be the last.
+// hungry reports whether the reader must fetch more. That is so until the input has ended, or a
+// record is queued beyond the next chunk. Before that, the chunk may still grow, or may turn out to
+// be the last.
 func (l *lane) hungry() bool { return !l.ended && l.chunk() == len(l.queue) }
 
 // chunk returns how many of the queued records form the next batch.

@@ -17,7 +17,9 @@ import (
 // maxStandInBytes limits the rows of a file that stands in for a database table.
 const maxStandInBytes = 256 << 20
 
-// standInForDatabase compiles c again with the rows of the files that replace jdbc tables.
+// standInForDatabase lets the lookups in a jdbc table read the file that the user has given for
+// that table, instead of the database. It loads those files, and replaces c.Graph with a graph that
+// has their rows.
 func (s *session) standInForDatabase(ctx context.Context, p *lower.Pipeline, c *config.Config) error {
 	tables := map[string]*tabledef.Table{}
 	for _, l := range p.Lookups {

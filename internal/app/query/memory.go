@@ -61,8 +61,9 @@ func memoryLimit(configured config.Size) uint64 {
 	return limit
 }
 
-// heapExceeds collects the garbage of a heap that is near the limit, and reports whether more than
-// half of the limit stays in use.
+// heapExceeds reports whether more than half of the limit stays in use after a garbage collection.
+// It collects only if the heap, including its garbage (samples[0]), exceeds two thirds of the
+// limit, and otherwise reports false.
 func heapExceeds(limit uint64) bool {
 	samples := []metrics.Sample{{Name: "/memory/classes/heap/objects:bytes"}, {Name: "/gc/heap/live:bytes"}}
 	metrics.Read(samples)

@@ -8,8 +8,8 @@ import (
 	"github.com/weirstream/weir/internal/formats/rowfile"
 )
 
-// A pipe keeps its last keptBytes, in which each row counts with rowOverhead bytes more. That is
-// more than a sample with its last chunk.
+// A pipe keeps the last keptBytes of its rows. Each row counts with its size plus rowOverhead
+// bytes. keptBytes is more than a sample and its last chunk need.
 const keptBytes, rowOverhead = 32 << 20, 64
 
 // pipe is a stream that cannot be read twice. It keeps its last rows, so that a query can start at
@@ -18,16 +18,20 @@ type pipe struct {
 	name    string
 	open    func() (io.ReadCloser, error)
 	started bool
-	// limit is keptBytes.
+	// limit is the size beyond which old chunks are dropped from kept. Only tests change it from
+	// keptBytes.
 	limit int
-	// arrived signals a change of mu by the goroutine, and taken one by the query.
+	// The reading goroutine signals arrived after it has added a row or an error to mu.ahead. The
+	// query signals taken after it has emptied mu.ahead. Input.Close closes closed.
 	arrived, taken, closed chan struct{}
 
 	mu struct {
 		sync.Mutex
+		// ahead has the rows that the query has not taken yet.
 		ahead pipeChunk
 	}
-	// header may be read once a chunk has an error.
+	// header has the columns of a CSV stream. The goroutine sets it at the end of the stream, so
+	// the query may read it once a chunk has an error, such as io.EOF.
 	header []string
 
 	// kept has the last chunks, with size bytes. dropped counts the chunks before them.
@@ -48,6 +52,7 @@ func newPipe(name string, open func() (io.ReadCloser, error)) *pipe {
 	}
 }
 
+// start returns a pass from the first row. The first call starts the reading goroutine.
 func (p *pipe) start(declared []string) pass {
 	if !p.started {
 		p.started = true
@@ -69,6 +74,8 @@ func wake(c chan<- struct{}) {
 	}
 }
 
+// read passes the rows of the stream to mu.ahead, and waits while that chunk is full. It returns
+// the error that has ended the reading, which is io.EOF at the end of the stream.
 func (p *pipe) read(declared []string) error {
 	stream, err := p.open()
 	if err != nil {
@@ -124,6 +131,8 @@ func (p *pipe) take() bool {
 	return true
 }
 
+// pipePass reads the kept chunks of a pipe, and then those that arrive. It fails if the pipe has
+// dropped a chunk that it needs.
 type pipePass struct {
 	pipe *pipe
 	// next is the number of the next chunk.

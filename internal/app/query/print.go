@@ -11,7 +11,8 @@ import (
 	"github.com/weirstream/weir/internal/sql/syntax"
 )
 
-// rows yields a mark and a JSON object for each line of the output.
+// rows yields a mark and a JSON object for each line of the output. The mark is printed before the
+// row, such as the + or - of a change, and may be empty.
 type rows = iter.Seq2[string, []byte]
 
 // result takes the changes of a query and prints them.
@@ -22,7 +23,7 @@ type result interface {
 	show(notes []string) error
 	// complete reports whether further input cannot change the result.
 	complete() bool
-	// stop frees the terminal for messages, and finish prints the rest.
+	// stop frees the terminal for messages. finish prints the rest of the result.
 	stop()
 	finish() error
 }
@@ -64,7 +65,9 @@ func (printed) complete() bool        { return false }
 func (printed) stop()                 {}
 func (p printed) finish() error       { return p.Close() }
 
-// changelog prints each new row after mark. Before that, it prints the replaced row after -.
+// changelog prints each new row after mark. In an updating result, it first prints the row that is
+// replaced or deleted after "- ", and skips an update that changes nothing. current has the row of
+// each key for that.
 type changelog struct {
 	printed
 	mark     string
@@ -122,7 +125,7 @@ func (r *remaining) needed() int {
 	return r.Order.Limit + r.Order.Offset
 }
 
-// prune drops the rows of a stream that are beyond LIMIT.
+// prune sorts the rows of a stream, and drops those that are beyond OFFSET and LIMIT.
 func (r *remaining) prune() {
 	all := make([]sortable, len(r.list))
 	for i, object := range r.list {
@@ -135,10 +138,13 @@ func (r *remaining) prune() {
 	}
 }
 
+// complete reports whether a stream with LIMIT and without ORDER BY has enough rows. With ORDER BY,
+// any later row could still sort first.
 func (r *remaining) complete() bool {
 	return r.Order != nil && len(r.Order.By) == 0 && len(r.list) >= r.needed()
 }
 
+// finish prints the held rows, after it has applied ORDER BY, OFFSET and LIMIT.
 func (r *remaining) finish() error {
 	for _, key := range slices.Sorted(maps.Keys(r.byKey)) {
 		r.list = append(r.list, r.byKey[key])

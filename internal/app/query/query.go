@@ -5,6 +5,16 @@
 // lanes, and prints the results. A lane is filled only while it has at most a chunk, so the memory
 // depends on the state and not on the size of the input. Further goroutines read the streams and
 // watch the memory; see pipe and limitMemory.
+//
+// In this package, a lane is the queue of records between the reader of a partition and the job
+// (lane.go), and a chunk is a batch of records within chunkRows and chunkBytes. A stream, as an
+// input, is one that cannot be read twice, such as the standard input (pipe.go). A pass is one
+// reading of an input. A sample is the rows from which the columns of a table are inferred if the
+// script lists none (sample.go). A query is live if it prints changes while it waits for further
+// records. To lower a script is to translate it into a pipeline file (package lower).
+//
+// A probe is a further output that gets the changes of an aggregate without GROUP BY. It shows
+// whether that aggregate had no input; see session.answer.
 package query
 
 import (
@@ -89,7 +99,8 @@ func (o Options) Close() {
 	}
 }
 
-// session is a run.
+// session is one run of a script, from its check to its last row. text has all parts, joined by
+// separator. script is nil if the check has failed, and report then has the errors.
 type session struct {
 	Options
 	text   syntax.Source
@@ -132,7 +143,8 @@ func Describe(ctx context.Context, o Options) (map[string][]check.DescribedColum
 
 func (s *session) close() { s.inputs.views.close() }
 
-// newSession checks the script. The sessions of one run share views and topics.
+// newSession checks the script. A run may check it several times with different rules for asText
+// (see checked), and those sessions share views and topics.
 func newSession(ctx context.Context, o Options, views jobViews, topics map[string]*topic, asText textRule) *session {
 	s := &session{Options: o, text: o.Parts[0].Text, inputs: inputs{
 		Options: &o, topics: topics, views: views, inserted: map[syntax.Pos]*Input{}, started: time.Now(),
@@ -148,6 +160,8 @@ func newSession(ctx context.Context, o Options, views jobViews, topics map[strin
 	return s
 }
 
+// run prints the result or the EXPLAIN of the last query. It returns the errors of the check
+// instead, if there are any. A script without a query is an error too.
 func (s *session) run(ctx context.Context) error {
 	if s.script != nil && s.script.Last == nil {
 		last := syntax.Pos(len(s.text) - len(strings.TrimLeft(string(s.Parts[len(s.Parts)-1].Text), " \n")))
@@ -205,6 +219,8 @@ func (s *session) compile(local *lower.Local) (*lower.Pipeline, *config.Config, 
 	c, err := config.ParseWith("", text, s.Verbs)
 	if invalid := new(config.InvalidError); errors.As(err, &invalid) {
 		for _, f := range invalid.Faults {
+			// A limit that could not be read stays 0, and ends the query. A limit that is only too
+			// small for a job is fine for a query.
 			if f.Key == "memory.limit" && c.Memory.Limit == 0 { // a size that a job finds too small is fine
 				return nil, nil, &config.InvalidError{Faults: []config.Fault{f}}
 			}
@@ -214,7 +230,13 @@ func (s *session) compile(local *lower.Local) (*lower.Pipeline, *config.Config, 
 	return p, c, s.flush()
 }
 
-// reportFault moves a fault of the lowered file to the script. It ignores those of the environment.
+// reportFault reports a fault of the lowered file at the place in the script that caused it. strict
+// is true if the query is about to run, and false for EXPLAIN.
+//
+// A fault of an operator, or of the file as a whole, is an error. Without strict, the database of a
+// lookup is exempt, because its settings may need another environment. With strict, a fault in any
+// other part of the pipeline is an error too. The remaining faults are warnings if the script has
+// set their key. Otherwise they come from the environment, and are ignored.
 func (s *session) reportFault(p *lower.Pipeline, f config.Fault, strict bool) {
 	at, found := p.Locate(f.Key)
 	switch message, _, _ := strings.Cut(f.Message, " (at character "); {

@@ -85,6 +85,8 @@ type execution struct {
 	committed int64
 }
 
+// run executes the compiled query c, and then prints its warnings. The caller finishes the result,
+// unless run returns an error. The end of ctx is the normal end of a live query, and no error.
 func (e *execution) run(ctx context.Context, c *config.Config) error {
 	defer e.feed.close()
 	if err := e.start(ctx, c.Graph); err != nil {
@@ -94,6 +96,7 @@ func (e *execution) run(ctx context.Context, c *config.Config) error {
 	err := limitMemory(ctx, c.Memory.Limit, e.process)
 	e.status.Clear()
 	e.result.stop()
+	// A live query has failed without being interrupted.
 	if err != nil && ctx.Err() == nil && e.feed.live {
 		_ = e.result.finish() // the rows so far stay visible, and err matters more
 	}
@@ -112,6 +115,7 @@ func (e *execution) run(ctx context.Context, c *config.Config) error {
 	return err
 }
 
+// start opens a reader for each source, chooses how the result is printed, and starts the job.
 func (e *execution) start(ctx context.Context, graph *topology.Graph) (err error) {
 	partitions := topology.Partitions{}
 	fills := graph.Fills()
@@ -159,6 +163,7 @@ func (e *execution) warnOfLaterStart(graph *topology.Graph, r reader) {
 	}
 }
 
+// write takes the output of the job. Every topic but that of the result belongs to a probe.
 func (e *execution) write(topic string, records []record.Record) {
 	for i := range records {
 		if topic == lower.ResultTopic {
@@ -172,6 +177,7 @@ func (e *execution) write(topic string, records []record.Record) {
 // process reads all inputs. The tables come first, so that a lookup finds their last rows.
 func (e *execution) process(ctx context.Context) error {
 	for _, loading := range []bool{true, false} {
+		// All inputs will end, so the job may close its last windows once it has read them.
 		if !loading && !e.feed.endless {
 			e.job.End()
 		}
@@ -234,7 +240,9 @@ func (e *execution) round(ctx context.Context, due bool) error {
 	return nil
 }
 
-// refresh shows the rows so far, the progress, and the first records that were left out.
+// refresh shows the rows so far, the progress, and the warnings about records that were left out. A
+// table that updates in place shows all that itself. Any other live query prints the warnings
+// whenever a new step or cause appears among them.
 func (e *execution) refresh() error {
 	defer func() { e.shown = time.Now() }()
 	progress, behind := e.feed.progress()
@@ -255,7 +263,9 @@ func (e *execution) refresh() error {
 	return nil
 }
 
-// recordError names the clause, and the record unless several records made the failing one.
+// recordError turns a record error of the job into a *RecordError at the clause of the script that
+// has failed. The message also names the input record, unless the failing record was made from
+// several.
 func (e *execution) recordError(failed *task.RecordError) error {
 	at, _ := e.pipeline.Locate("operators." + failed.Operator)
 	if at == 0 {

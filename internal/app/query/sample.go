@@ -20,6 +20,7 @@ const maxFound = 2000
 var columnName = regexp.MustCompile(`^[^\pC\pZ]+( +[^\pC\pZ]+)*$`)
 
 // sample infers columns from JSON objects, in the order in which their members first occur.
+// columns, shapes and cells have an element for each column, and index has its position by name.
 type sample struct {
 	rows, size int
 	columns    []syntax.ColumnDef
@@ -32,7 +33,8 @@ type sample struct {
 
 func (s *sample) full() bool { return s.rows >= sampleRows || s.size >= sampleBytes }
 
-// add notes the members of an object. With untyped, the text of a string decides its type.
+// add notes the members of an object. With untyped, the object is a CSV row. Its members are all
+// strings or null, so the text of a string decides its type.
 func (s *sample) add(text []byte, untyped bool) {
 	s.rows, s.size = s.rows+1, s.size+len(text)
 	if object, err := lazyjson.Value(text); err == nil && object[0] == '{' {
@@ -60,6 +62,7 @@ func (s *sample) noteCell(name, value []byte) {
 	}
 }
 
+// typedCell returns a CSV cell without its quotes if it is a plain number or a boolean.
 func typedCell(value []byte) []byte {
 	if cellLiteral.Match(value) {
 		return bytes.ToLower(value[1 : len(value)-1])
@@ -67,6 +70,8 @@ func typedCell(value []byte) []byte {
 	return value
 }
 
+// note adds a JSON value to the column of that name, which it creates if needed. It ignores a name
+// that cannot be a column, and new names beyond maxFound.
 func (s *sample) note(name, value []byte) {
 	i, known := s.index[string(name)]
 	switch {
@@ -85,6 +90,7 @@ func (s *sample) note(name, value []byte) {
 	s.shapes[i].note(value, 0)
 }
 
+// result returns the columns with their types, and sets s.notation.
 func (s *sample) result() []syntax.ColumnDef {
 	s.notation = newNotation(s.cells)
 	for i, c := range s.columns {
@@ -93,6 +99,8 @@ func (s *sample) result() []syntax.ColumnDef {
 	return s.columns
 }
 
+// kindOf returns the SQL kind of one JSON value. A string that holds a date or a time gets that
+// kind.
 func kindOf(value []byte) types.Kind {
 	switch value[0] {
 	case '{':

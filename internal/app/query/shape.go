@@ -27,7 +27,9 @@ type shape struct {
 	size int
 }
 
-// note takes a valid JSON value.
+// note widens the shape so that it also holds a valid JSON value. Integers mixed with fractions
+// become Double, and any other mix becomes String, which holds every value. depth is 0 for a
+// column, and grows by one for each level of nesting.
 func (s *shape) note(value []byte, depth int) {
 	if s.kind == types.String {
 		return
@@ -81,6 +83,8 @@ func (s *shape) notePart(name, value []byte, depth int) {
 	s.size += s.parts[i].size - before
 }
 
+// result returns the inferred type. It uses STRING where the sample has shown no type: for only
+// nulls, for only empty objects, and for the elements of arrays that were all empty.
 func (s *shape) result() types.Type {
 	var members []types.Member
 	for _, part := range s.parts {
@@ -122,7 +126,9 @@ func kindOfText(value []byte) types.Kind {
 	return types.Timestamp
 }
 
-// sampled returns the columns of a sample for a table. The checker gives timeColumn its type.
+// sampled returns the columns of a sample for a table. A time or a nested value becomes STRING if
+// in.asText selects it. So does timeColumn, the table's event time, to which the checker gives its
+// type. The other times and nested values are also added to in.parsed.
 func (in *inputs) sampled(columns []syntax.ColumnDef, timeColumn string) []syntax.ColumnDef {
 	columns = slices.Clone(columns)
 	for i, c := range columns {

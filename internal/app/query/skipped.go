@@ -12,7 +12,9 @@ type skipped struct {
 	examples map[string]string
 }
 
-// describe returns a line for each step and cause, with the count and an example.
+// describe returns a line for each step and cause, with the count and an example. notices is where
+// the job counts such records. The first example is kept, so that the line does not change with
+// each refresh.
 func (s *skipped) describe(f *feed, notices *notice.Registry) (lines []string) {
 	const failed = "records with an error are left out"
 	kinds := map[notice.Cause]string{

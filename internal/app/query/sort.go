@@ -12,13 +12,17 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
+// The job does not sort. For ORDER BY, it adds a last column to each row, with the list of the
+// values to sort by. This file cuts that column off, and sorts the final rows by it.
+
 // sortable is a row with the values of ORDER BY.
 type sortable struct {
 	object []byte
 	values []row.Value
 }
 
-// cutValues removes the last member of an object, which is the column by.
+// cutValues splits a row into the values of ORDER BY, which are in its last column by, and the
+// object without that column.
 func cutValues(object []byte, by relation.Column) sortable {
 	name := []byte(`,"` + by.Field + `":`)
 	at := bytes.LastIndex(object, name)
@@ -60,6 +64,8 @@ func sortRows(all []sortable, order *syntax.Order) {
 	})
 }
 
+// compareValues compares two values of one ORDER BY expression. d.NullsFirst alone decides where
+// nulls go, also in a descending order.
 func compareValues(a, b row.Value, d syntax.Direction) int {
 	switch {
 	case a.IsNull() && b.IsNull():

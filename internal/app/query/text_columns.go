@@ -21,8 +21,9 @@ func noText(*session, syntax.ColumnDef) bool           { return false }
 func nestedAsText(_ *session, c syntax.ColumnDef) bool { return c.Type.IsNested() }
 func allAsText(*session, syntax.ColumnDef) bool        { return true }
 
-// isUnnamedNested is the textRule for a nested value that only a star can select. Its text also has
-// the members that the sample lacks.
+// isUnnamedNested is the textRule that selects a nested column whose name occurs nowhere in the
+// script. Only SELECT * can read such a column. As text it is printed whole, whereas a ROW would
+// lose the members that the sample lacks.
 func (s *session) isUnnamedNested(c syntax.ColumnDef) bool {
 	name := regexp.MustCompile(`(?i)(^|\W)` + regexp.QuoteMeta(c.Name.Text) + `($|\W)`)
 	return c.Type.IsNested() && !name.MatchString(string(s.text))
@@ -39,6 +40,7 @@ func checked(ctx context.Context, o Options, preferred textRule) (*session, erro
 
 	topics := map[string]*topic{}
 	first := newSession(ctx, o, views, topics, preferred)
+	// Another rule cannot help after a failure, or if no sample has a time or a nested value.
 	if first.inputs.failure != nil || first.inputs.parsed == nil || first.compiles() {
 		return first, first.inputs.failure
 	}
@@ -56,7 +58,8 @@ func checked(ctx context.Context, o Options, preferred textRule) (*session, erro
 	return first, nil
 }
 
-// compiles reports whether the script is valid.
+// compiles reports whether the script is valid. A query that is to run must also lower to a valid
+// pipeline. For EXPLAIN, or without a query, passing the check is enough.
 func (s *session) compiles() bool {
 	if s.script == nil || s.script.Last == nil || s.script.Explain {
 		return s.script != nil
@@ -68,6 +71,7 @@ func (s *session) compiles() bool {
 	return err == nil
 }
 
+// warnOfTimesAsText names the sampled times that the session's rule has turned into strings.
 func (s *session) warnOfTimesAsText() {
 	var names []string
 	for _, c := range s.inputs.parsed {

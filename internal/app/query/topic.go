@@ -47,11 +47,11 @@ type topic struct {
 	cluster *Cluster
 	// dir is where the paths of schema files start.
 	dir string
-	// inspect sets the other fields. schema is nil for plain JSON.
+	// inspected is true once inspect has set schema and columns. schema is nil for plain JSON.
 	inspected bool
 	schema    *serde.Reader
 	columns   []syntax.ColumnDef
-	// table is nil until asTable has sampled the topic.
+	// table is nil until tableOf has sampled the topic.
 	table *topicTable
 }
 
@@ -60,6 +60,8 @@ type mistake struct{ error }
 
 var errNoRegistry = mistake{errors.New("reading avro-confluent needs the registry; give --schema-registry")}
 
+// topic returns the named topic with its current partitions and offsets. An unknown name is a
+// mistake.
 func (c *Cluster) topic(ctx context.Context, name string) (*topic, error) {
 	names, err := c.Topics(ctx)
 	if err != nil {
@@ -114,11 +116,13 @@ func (t *topic) inspect(ctx context.Context) error {
 func (t *topic) schemaFor(ctx context.Context, table *tabledef.Table) (*serde.Reader, error) {
 	catalog := t.cluster.Schemas
 	switch {
+	// A table without options reads whatever the last records of the topic are in.
 	case table.Format == "":
 		err := t.inspect(ctx)
 		return t.schema, err
 	case table.Format != connector.Avro && !table.AvroEvents:
 		return nil, nil
+	// Values without schema IDs need no registry, only the schema that the table names.
 	case t.cluster.Schemas == nil && table.SourceKey("schema.framing") == serde.NoFraming:
 		catalog = serde.NewCatalog(nil, nil) // it starts no lookups, so it needs no Close
 	case t.cluster.Schemas == nil:

@@ -22,18 +22,23 @@ const partitionCheck = 10 * time.Second
 // topicReader delivers the committed records of a topic.
 type topicReader struct {
 	*topic
-	table  *tabledef.Table
+	table *tabledef.Table
+	// follow is true if the reader waits for new records, instead of ending with spans.
 	follow bool
 	// spans has the initial content of each partition.
 	spans      []scan.Span
 	partitions []*lane
 	// keys and values are nil for a format without schemas.
 	keys, values *tail.Decoder
-	checked      time.Time
+	// checked is the time of the last look for added partitions.
+	checked time.Time
 	// startsLater is true if the topic has records before the start of the query.
 	startsLater bool
 }
 
+// newTopicReader returns the reader of a table's topic. follow is true for a query without Final. A
+// table with a bound ('scan.bounded.mode') ends there even so. The start at the latest offset
+// applies only with follow, since the query would otherwise read nothing.
 func newTopicReader(ctx context.Context, t *topic, table *tabledef.Table, follow bool) (reader, error) {
 	r := &topicReader{topic: t, table: table, follow: follow && table.Until == "", checked: time.Now()}
 	if err := r.openDecoders(ctx); err != nil {
@@ -54,6 +59,7 @@ func newTopicReader(ctx context.Context, t *topic, table *tabledef.Table, follow
 	return r, nil
 }
 
+// openDecoders sets r.values and r.keys if the table reads them with a schema.
 func (r *topicReader) openDecoders(ctx context.Context) error {
 	values, err := r.schemaFor(ctx, r.table)
 	if err != nil {
@@ -79,7 +85,8 @@ func (r *topicReader) openDecoders(ctx context.Context) error {
 	return err
 }
 
-// findSpans sets r.spans, within the times at which the table starts and ends.
+// findSpans sets r.spans, within the times at which the table starts and ends. A start or an end
+// that is no time, such as "latest", does not parse and leaves the spans alone.
 func (r *topicReader) findSpans(ctx context.Context) (err error) {
 	r.spans = slices.Clone(r.Spans)
 	if since, invalid := time.Parse(time.RFC3339Nano, r.table.SourceKey("start")); invalid == nil {
@@ -101,6 +108,9 @@ func (r *topicReader) findSpans(ctx context.Context) (err error) {
 func (r *topicReader) lanes() []*lane { return r.partitions }
 func (*topicReader) close()           {}
 
+// fill fetches once for the lanes that need records, and queues them. For a topic that is followed,
+// it also notes whether the fetch has reached the end of each partition, which the job needs to
+// find idle partitions.
 func (r *topicReader) fill(ctx context.Context, now time.Time) error {
 	wanted := make([]scan.Span, len(r.partitions))
 	for p, l := range r.partitions {
@@ -133,6 +143,7 @@ func (r *topicReader) fill(ctx context.Context, now time.Time) error {
 	return r.checkPartitions(ctx)
 }
 
+// enqueue decodes fetched records, and appends each to the lane of its partition.
 func (r *topicReader) enqueue(ctx context.Context, records []*scan.Record) error {
 	for _, decoder := range []*tail.Decoder{r.keys, r.values} {
 		if decoder == nil {

@@ -16,8 +16,8 @@ type topicTable struct {
 }
 
 // tableOf returns the statement that SHOW CREATE TABLE prints for a compacted topic, and nil for a
-// topic that is read as a stream.
-// Its times and nested values may become strings, like those of any sample.
+// topic that is read as a stream. The times and nested values among the columns may become strings,
+// like those of any sample; see sampled.
 func (in *inputs) tableOf(ctx context.Context, t *topic) (_ *syntax.CreateTable, warnings []string) {
 	if t.table == nil {
 		t.table = t.readTable(ctx)
@@ -31,6 +31,9 @@ func (in *inputs) tableOf(ctx context.Context, t *topic) (_ *syntax.CreateTable,
 	return &definition, t.table.warnings
 }
 
+// readTable samples the topic, and decides how it is read. It is a table if it is compacted, its
+// key is known, and CREATE TABLE can express its format. Any other topic is a stream, with a
+// warning if its records may be meant to replace each other.
 func (t *topic) readTable(ctx context.Context) *topicTable {
 	const asStream = "each record counts as a further row, but %s; " +
 		"for the last row of each key, declare the table with 'connector' = 'upsert-kafka'"

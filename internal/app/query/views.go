@@ -30,6 +30,8 @@ func (o Options) ViewNames(ctx context.Context) ([]string, error) {
 // jobViews has the views of a running job under each of their names, for one run.
 type jobViews map[string]*jobView
 
+// findViews asks the job at --address which views it serves. It fetches no rows, and returns nil
+// without a job.
 func findViews(ctx context.Context, o Options) (jobViews, error) {
 	if o.Job == nil {
 		return nil, nil
@@ -71,8 +73,8 @@ func (views jobViews) close() {
 	}
 }
 
-// jobView copies its rows to a temporary file at the first use. So all passes of a query, and both
-// sides of a self-join, read the same checkpoint.
+// jobView is a view that a running job serves. It copies the rows to a temporary file at the first
+// use. So all passes of a query, and both sides of a self-join, read the same checkpoint.
 type jobView struct {
 	viewclient.Description
 	client *viewclient.Client
@@ -81,7 +83,8 @@ type jobView struct {
 	rows   *Input
 }
 
-// declaredColumns returns nil unless the job knows all columns and their types.
+// declaredColumns returns nil unless the job knows all columns and their types. The rows of a view
+// that is Open may have further columns.
 func (v *jobView) declaredColumns() (columns []syntax.ColumnDef) {
 	for _, c := range v.Columns {
 		column, ok := declaredColumn(c)
@@ -93,6 +96,7 @@ func (v *jobView) declaredColumns() (columns []syntax.ColumnDef) {
 	return columns
 }
 
+// declaredColumn parses the SQL type that the job reports for c. ok is false if the job knows none.
 func declaredColumn(c viewclient.Column) (_ syntax.ColumnDef, ok bool) {
 	statements, bad := syntax.Parse(syntax.Source("CREATE TABLE t (c " + c.Type + ")"))
 	if bad != nil {
@@ -124,7 +128,7 @@ func (v *jobView) completed(sampled []syntax.ColumnDef) []syntax.ColumnDef {
 	return columns
 }
 
-// input returns the rows.
+// input returns the rows. The first call downloads them, and warns if they are incomplete or old.
 func (v *jobView) input(ctx context.Context) (_ *Input, err error) {
 	if v.rows != nil {
 		return v.rows, nil

@@ -42,8 +42,10 @@ func (s *Sinks) Latest(ctx context.Context, sink string) ([]admin.SinkRecord, er
 	return newestFirst(partitions), nil
 }
 
-// newestFirst merges the records of partitions. Timestamps come from the input and can go back, so they
-// decide only between partitions. The first record of a key is then its current row.
+// newestFirst merges the records of partitions, each given by ascending offset, into one list that
+// starts with the newest. Timestamps come from the input and can go back, so they decide only
+// between partitions. Within a partition the offset decides, so the first record of a key in the
+// list is its current row.
 func newestFirst(partitions map[int32][]admin.SinkRecord) (list []admin.SinkRecord) {
 	rest := maps.Clone(partitions)
 	last := func(p int32) admin.SinkRecord { return rest[p][len(rest[p])-1] }

@@ -9,6 +9,8 @@ import (
 	"github.com/weirstream/weir/internal/sql/types"
 )
 
+// This file infers the columns of database rows that Debezium has written as JSON without a schema.
+
 // unchangedValue is what Debezium writes for a large value that an update has not changed.
 const unchangedValue = "__debezium_unavailable_value"
 
@@ -24,7 +26,9 @@ var debeziumForms = []struct {
 }
 
 // databaseColumns returns the columns of rows that Debezium has written without a schema, and the
-// number of names that it leaves out. Only a change event proves that no name is data.
+// number of names that it leaves out. ofEvents is true if the rows come from change events. Their
+// names are certainly database columns, so all are kept. From flattened rows, it leaves out the
+// names that may be data.
 func databaseColumns(objects [][]byte, ofEvents bool) (columns []column, omitted int) {
 	for _, all := range observe(objects) {
 		if !ofEvents && all.name != deletedMark && all.mayBeData(len(objects)) {
@@ -43,6 +47,8 @@ func databaseColumns(objects [][]byte, ofEvents bool) (columns []column, omitted
 	return columns, omitted
 }
 
+// databaseColumn is like column, but also recognizes Debezium's encodings: those in debeziumForms,
+// a decimal as a string, and a timestamp as milliseconds, microseconds or nanoseconds since 1970.
 func (s *seen) databaseColumn() column {
 	c := s.column()
 	if s.values == nil {
@@ -73,7 +79,8 @@ func isFlattened(value []byte) bool {
 // deletedMark is the field by which ExtractNewRecordState can mark the last row of a key as deleted.
 const deletedMark = "__deleted"
 
-// Filter returns the condition that leaves out the rows with such a mark, or "".
+// Filter returns the SQL condition that leaves out the rows that deletedMark marks as deleted, or
+// "" if the table has no such column.
 func (t *Table) Filter() string {
 	i := slices.IndexFunc(t.columns, func(c column) bool { return c.Name == deletedMark })
 	switch {

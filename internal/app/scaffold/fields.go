@@ -30,14 +30,17 @@ const (
 
 // seen is what a sample tells about one field.
 type seen struct {
-	name    string
+	name string
+	// records counts the objects that have the field, also as null.
 	records int
 	// values are those that are not null.
 	values [][]byte
-	// kinds has a byte for each kind of value: b, n, s, or o for an object or a list.
+	// kinds has a byte for each kind of value that occurs: b for a boolean, n for a number, s for a
+	// string, and o for an object or a list.
 	kinds []byte
-	// The numbers: any has a fraction, a fraction of other than two digits, an exponent, or is an
-	// integer beyond int64.
+	// Each of these is true if some number is of that sort. fraction: it has a fraction. notCents:
+	// its fraction has other than two digits. exponent: it has an exponent, or more than 100
+	// characters. huge: it is an integer beyond int64.
 	fraction, notCents, exponent, huge bool
 	// words is true if a string is not a decimal number.
 	words bool
@@ -45,6 +48,7 @@ type seen struct {
 
 var decimalText = regexp.MustCompile(`^"-?[0-9]{1,100}(\.[0-9]{1,100})?"$`)
 
+// add notes one valid JSON value of the field.
 func (s *seen) add(value []byte) {
 	s.records++
 	kind := byte('n')
@@ -87,15 +91,19 @@ func snakeCase(name string) string {
 	return strings.ToLower(wordStart.ReplaceAllString(name, "${1}_$2"))
 }
 
+// isMoney reports whether a name suggests an amount of money. total_price does, but price_id does
+// not.
 func isMoney(name string) bool {
 	name = snakeCase(name)
 	return moneyWord.MatchString(name) && !notAnAmount.MatchString(name)
 }
 
-// typeOf returns the type of a field. exact prefers decimal to float, for the rows of a database.
+// typeOf returns the type of a field in a pipeline file. exact prefers decimal to float, for the
+// rows of a database.
 func (s *seen) typeOf(exact bool) string {
 	slices.Sort(s.kinds)
 	switch kinds := string(s.kinds); {
+	// An amount of money must stay exact, whether it is written as 9.5 or as "9.5".
 	case slices.Contains([]string{"n", "s", "ns"}, kinds) && !s.words && isMoney(s.name):
 		return "decimal"
 	case kinds == "b":
@@ -104,6 +112,8 @@ func (s *seen) typeOf(exact bool) string {
 		return "string"
 	case kinds != "n":
 		return "any"
+	// Fractions that always have two digits are taken for cents, and become decimal below. So does
+	// a field with an integer beyond int64, which a float would round.
 	case s.exponent, s.notCents && !exact && !s.huge:
 		return "float"
 	case s.fraction, s.huge:
@@ -112,7 +122,8 @@ func (s *seen) typeOf(exact bool) string {
 	return "int"
 }
 
-// likeData matches a name that may be personal data: an address, or an ID or a phone number.
+// likeData matches a name that may be personal data: an email address, or a name with five or more
+// digits, such as an ID or a phone number.
 var likeData = regexp.MustCompile(`.@.|([0-9][^0-9]*){5}`)
 
 // mayBeData reports whether the name must stay out of a file. objects is the size of the sample.

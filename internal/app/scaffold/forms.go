@@ -10,7 +10,10 @@ import (
 	"github.com/weirstream/weir/internal/sql/types"
 )
 
-// forms tells how the sampled values of a column are written, as far as its type does not keep that.
+// forms is a set of the ways in which the sampled values of a column are written, as far as its
+// type does not keep that. For example, a TIMESTAMP may come from a string with a T, from one with
+// a space, or from a number. The generated job restores the form where it can (inSampledForm), and
+// the script has a comment where it cannot (changes).
 type forms uint8
 
 const (
@@ -20,8 +23,9 @@ const (
 	timeAsNumber
 	decimalAsText
 	decimalAsNumber
-	// readAsText is for a value of a STRING that is no string, and unlistedMember for a name that a ROW lacks.
+	// readAsText is set if a STRING column has a value that is no JSON string.
 	readAsText
+	// unlistedMember is set if an object has a member that its ROW type lacks.
 	unlistedMember
 )
 
@@ -56,6 +60,7 @@ func formsOf(value []byte, t types.Type) forms {
 
 var endsWithOffset = regexp.MustCompile(`[+-]\d\d(:?\d\d)?"$`)
 
+// formsOfTime returns the forms of a timestamp in a JSON string, which is given with its quotes.
 func formsOfTime(text []byte) forms {
 	found := timeWithT
 	if bytes.IndexByte(text, ' ') == len(`"2026-01-31`) {
@@ -67,6 +72,8 @@ func formsOfTime(text []byte) forms {
 	return found
 }
 
+// formsOfParts returns the forms of the elements or members of a value whose type is an ARRAY, a
+// MAP or a ROW.
 func formsOfParts(value []byte, t types.Type) (all forms) {
 	if t.Kind == types.Array {
 		_ = lazyjson.Elements(value, func(element []byte) error { // the array is valid

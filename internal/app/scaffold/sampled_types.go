@@ -13,12 +13,15 @@ import (
 	"github.com/weirstream/weir/internal/sql/types"
 )
 
+// This file infers SQL types from the sampled values of JSON objects that have no schema.
+
 const (
 	// A value with more levels stays JSON text, and an object with more members may be a MAP.
 	maxDepth, maxMembers = 8, 200
 	// doubleDigits is the most significant digits that a program prints for a DOUBLE.
 	doubleDigits = 17
-	// maxMoneyPlaces tells an amount from the result of a computation in floating point.
+	// maxMoneyPlaces is the most digits after the point that an amount of money has. A number with
+	// more is taken for the result of a computation in floating point.
 	maxMoneyPlaces = 8
 )
 
@@ -33,6 +36,8 @@ func sampledColumns(objects [][]byte) (columns []column, omitted int) {
 	return columns, len(all) - len(columns)
 }
 
+// column returns the column of a sampled field, with a note where the reader of the script should
+// check the type. Epoch milliseconds become a timestamp. Epoch seconds stay a number, with a hint.
 func (s *seen) column() column {
 	c := newColumn(s.name, s.sqlType(0))
 	switch {
@@ -61,7 +66,8 @@ func (s *seen) countsSince1970(unit time.Duration) bool {
 	})
 }
 
-// sqlType returns a type that holds all sampled values. STRING holds any value.
+// sqlType returns a type that holds all sampled values. STRING holds any value. depth counts the
+// objects and arrays around the values. See seen.kinds for the letters.
 func (s *seen) sqlType(depth int) types.Type {
 	slices.Sort(s.kinds)
 	switch kinds := string(s.kinds); {
@@ -71,6 +77,7 @@ func (s *seen) sqlType(depth int) types.Type {
 		return types.Of(types.BigInt)
 	case kinds == "n":
 		return s.numberType(types.Double)
+	// The field is an amount of money that is written in quotes, at least sometimes.
 	case (kinds == "s" || kinds == "ns") && !s.words && isMoney(s.name):
 		return s.numberType(types.String)
 	case kinds == "s":
@@ -81,7 +88,9 @@ func (s *seen) sqlType(depth int) types.Type {
 	return types.Of(types.String)
 }
 
-// numberType returns a DECIMAL for amounts and for numbers that a DOUBLE would round.
+// numberType returns a DECIMAL for amounts of money and for numbers that a DOUBLE would round, or
+// STRING if they have too many digits for one. For other numbers, and if any has an exponent, it
+// returns the kind otherwise.
 func (s *seen) numberType(otherwise types.Kind) types.Type {
 	var whole, places int
 	needsAllDigits := false
@@ -89,6 +98,7 @@ func (s *seen) numberType(otherwise types.Kind) types.Type {
 		before, after, _ := bytes.Cut(bytes.Trim(value, `"-`), []byte("."))
 		whole, places = max(whole, len(before)), max(places, len(after))
 		digits := len(bytes.Trim(slices.Concat(before, after), "0"))
+		// From 16 digits before the point, a DOUBLE does not hold every integer.
 		needsAllDigits = needsAllDigits || digits > doubleDigits || len(before) >= doubleDigits-1
 	}
 
@@ -121,6 +131,8 @@ func timeType(values [][]byte) types.Type {
 			found = types.Date
 		}
 
+		// One value rules the type out if it is no time, lies before the year 1, is finer than
+		// nanoseconds, or is of another kind than the values before it.
 		if parts == nil || !ok || at.UTC().Year() < 1 || len(parts[1]) > 9 || kind != types.Invalid && kind != found {
 			return types.Of(types.String)
 		}
@@ -175,6 +187,7 @@ func (s *seen) objectType(depth int) types.Type {
 	return types.Nest(types.Struct, members...)
 }
 
+// mapType returns a MAP whose value type holds the values of all members.
 func (s *seen) mapType(members []*seen, depth int) types.Type {
 	entries := seen{name: s.name}
 	for _, m := range members {

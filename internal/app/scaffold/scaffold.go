@@ -1,5 +1,14 @@
-// Package scaffold writes a first pipeline or SQL script for an existing topic. It has names and types
-// of fields, and never a value of a record or a secret.
+// Package scaffold writes a first pipeline or SQL script for an existing topic. What it writes has
+// names and types of fields, and never a value of a record or a secret.
+//
+// It works from a sample, which is the last records of the topic. Describe returns a Source, from
+// which a pipeline file is written. ReadTable returns a Table, from which a script is written.
+//
+// An envelope is the wrapper that Kafka Connect or Debezium puts around a row (package envelope). A
+// change event is a value in Debezium's envelope. A flattened row is a database row that has lost
+// that envelope, usually to Debezium's ExtractNewRecordState. A framed key or value is one with a
+// schema ID. A name "may be data" if it could be a value that is used as the name of a member, such
+// as an email address; see seen.mayBeData.
 package scaffold
 
 import (
@@ -106,6 +115,8 @@ func countFramed(records []*scan.Record, key bool) (framed int) {
 	return framed
 }
 
+// fromSchema sets the format and the fields from the schema of the values in the registry. If that
+// is the schema of a change event, the fields are those of the row inside it.
 func (s *Source) fromSchema(ctx context.Context, catalog *serde.Catalog, sample []*scan.Record) (err error) {
 	if catalog == nil {
 		return fmt.Errorf("the values of topic %s have schema IDs; give the registry with --schema-registry", s.Topic)
@@ -138,6 +149,7 @@ func (s *Source) describeKeys(ctx context.Context, catalog *serde.Catalog, keys 
 }
 
 // findSchema returns the options under which the registry has the schema of a sample, and its type.
+// The sample does not tell the subject naming strategy or the format, so it tries each of them.
 func findSchema(
 	ctx context.Context, catalog *serde.Catalog, o serde.Options, sample []*scan.Record,
 ) (serde.Options, *schema.Type, error) {
@@ -172,7 +184,8 @@ func findSchema(
 // maxRecordNames limits the event types of a source.
 const maxRecordNames = 100
 
-// recordNames returns the full names of the records or messages in a sample.
+// recordNames returns the sorted full names of the Avro records or Protobuf messages in a sample.
+// It has the decoder add each name to its value, as the field weir.record.
 func recordNames(
 	ctx context.Context, catalog *serde.Catalog, o serde.Options, sample []*scan.Record,
 ) (names []string, err error) {
@@ -194,6 +207,8 @@ func recordNames(
 	return names[:min(len(names), maxRecordNames)], nil
 }
 
+// fromSample sets the format of values without a schema. It is json if most of them are JSON,
+// string if none is binary, and otherwise raw. Only JSON objects give fields.
 func (s *Source) fromSample(ctx context.Context, sample []*scan.Record) error {
 	d, err := tail.NewDecoder(ctx, nil, serde.Options{Format: tail.Auto})
 	if err != nil {
@@ -222,6 +237,8 @@ func (s *Source) fromSample(ctx context.Context, sample []*scan.Record) error {
 	return nil
 }
 
+// fromObjects sets the fields from JSON objects. If most of them have the same envelope, the fields
+// are those of the rows inside, and an object that cannot be unwrapped counts as unfit.
 func (s *Source) fromObjects(objects [][]byte) error {
 	s.hasObjects = true
 	counts := map[string]int{}
@@ -254,12 +271,15 @@ func (s *Source) fromObjects(objects [][]byte) error {
 	return nil
 }
 
-// newUnwrapper accepts the placeholder of an unchanged value, as a table does.
+// newUnwrapper returns an unwrapper for the given kind of envelope. Like a job's table, it accepts
+// the placeholder that Debezium writes for a large value that an update has not changed.
 func newUnwrapper(kind string) (*envelope.Unwrapper, error) {
 	return envelope.New(kind, envelope.Options{Stored: func(string) bool { return true }})
 }
 
-// envelopeOf returns the kind of envelope that a JSON object is, or "".
+// envelopeOf returns the kind of envelope that a JSON object is, or "". Connect's envelope has just
+// a schema, which is no string, and a payload. A change event has op, source, and before or after.
+// It counts as Debezium's also inside Connect's envelope.
 func envelopeOf(object []byte) string {
 	var members, payload map[string]json.RawMessage
 	_ = json.Unmarshal(object, &members) // it is an object

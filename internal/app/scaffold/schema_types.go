@@ -14,10 +14,14 @@ import (
 	"github.com/weirstream/weir/internal/sql/types"
 )
 
+// This file turns a schema into the columns of a table. The schema is from the registry, or is the
+// one that Kafka Connect puts into each JSON value.
+
 // anyDecimal is the type for a decimal whose schema does not limit its digits.
 var anyDecimal = types.DecimalOf(types.MaxPrecision, 18)
 
-// newColumn returns a column with a note on the digits that its type can lose.
+// newColumn returns a column with a note on the digits that its type can lose. A nested type
+// becomes STRING if a script cannot show the name of one of its members.
 func newColumn(name string, t types.Type) column {
 	c := column{Member: types.Member{Name: name, Type: t}}
 	switch {
@@ -40,8 +44,9 @@ func hasColumnNames(t types.Type) bool {
 	})
 }
 
-// schemaColumns returns the columns of a record. They have the types that a table without a list of
-// columns gets, except for those that only such a list can ask for.
+// schemaColumns returns the columns of a record schema. Most get the type that SQL infers for a
+// table that lists no columns (sqlcolumns.Of). The exceptions below get a closer type, which a
+// table has only if it declares it.
 func schemaColumns(record *schema.Type) (columns []column) {
 	for i, def := range sqlcolumns.Of(record) {
 		switch t := record.Fields[i].Type; {
@@ -67,7 +72,8 @@ type connectSchema struct {
 	Items, Keys, Values *connectSchema
 }
 
-// connectColumns returns the columns of the schema inside a value, or nil if it has none.
+// connectColumns returns the columns of the schema inside a value, or nil if it has none. kind is
+// the envelope. In a change event, the columns are the fields of after.
 func connectColumns(value []byte, kind string) (columns []column) {
 	var wrapped struct{ Schema connectSchema }
 	_ = json.Unmarshal(value, &wrapped) // any other value has no fields
@@ -100,6 +106,8 @@ var namedTypes = map[string]types.Type{
 	logical.VariableScaleDecimal:     anyDecimal,
 }
 
+// sqlType returns the SQL type of a Connect schema. The name of a logical type takes precedence
+// over the plain type. An unknown type, and a map whose keys are no strings, become STRING.
 func (s *connectSchema) sqlType() types.Type {
 	if t, isNamed := namedTypes[s.Name]; isNamed {
 		return t

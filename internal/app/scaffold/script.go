@@ -93,7 +93,9 @@ func (t *Table) primaryKey() string {
 	return "PRIMARY KEY (" + strings.Join(names, ", ") + ") NOT ENFORCED"
 }
 
-// watermarkHint is only a comment, because a sample does not tell which time is that of the event.
+// watermarkHint suggests a WATERMARK for a stream that has a timestamp in every row, and otherwise
+// returns "". The hint is only a comment, because a sample does not tell which time is that of the
+// event.
 func (t *Table) watermarkHint() string {
 	if t.eventTime == "" || t.hasPrimaryKey() || t.NeedsPipeline() {
 		return ""
@@ -102,6 +104,8 @@ func (t *Table) watermarkHint() string {
 	return "For windows, add: WATERMARK FOR " + name + " AS " + name + " - INTERVAL '5' SECOND"
 }
 
+// inputOptions returns the WITH clause of the table that reads the topic. If only a pipeline file
+// can decode the topic, the table reads that file's source, which is named input.
 func (t *Table) inputOptions(registry []string) *withClause {
 	w := new(withClause)
 	switch {
@@ -136,6 +140,8 @@ func (t *Table) inputOptions(registry []string) *withClause {
 	return w
 }
 
+// addTopic adds the connector, the topic and the formats. With upsert, the PRIMARY KEY names the
+// columns of the key, so 'key.fields' is left out.
 func (w *withClause) addTopic(topic string, upsert bool, key tableKey, format string) {
 	name, fields := "kafka", strings.Join(key.columns, ";")
 	if upsert {
@@ -190,7 +196,8 @@ func (t *Table) output() string {
 	return w.String()
 }
 
-// selectList returns the text between SELECT and FROM.
+// selectList returns the text between SELECT and FROM. It is a star, unless some column needs a
+// conversion to be written as the sample has it.
 func (t *Table) selectList() string {
 	var items []string
 	converts := false
@@ -213,6 +220,7 @@ var notInTableNames = regexp.MustCompile(`\W`)
 // Script returns a job that copies the rows of t to another topic.
 func (t *Table) Script(c Connection) []byte {
 	name := notInTableNames.ReplaceAllString(t.Topic, "_")
+	// The name must not start with a digit, or be that of the pipeline file's source.
 	if !identifier.MatchString(name) || name == "input" && t.NeedsPipeline() {
 		name = "topic_" + name
 	}

@@ -72,6 +72,8 @@ func ReadTable(ctx context.Context, c *scan.Client, catalog *serde.Catalog, topi
 	return describeTable(ctx, catalog, topic, sample, settings[topic][policy])
 }
 
+// describeTable infers the columns, the key and the event time of a table from a sample, which has
+// its newest record last. It also decides whether a record replaces the row of its key.
 func describeTable(
 	ctx context.Context, catalog *serde.Catalog, topic string, sample []*scan.Record, cleanupPolicy string,
 ) (*Table, error) {
@@ -86,6 +88,8 @@ func describeTable(
 	}
 
 	t := &Table{Source: source, cleanupPolicy: cleanupPolicy}
+	// Flattened rows show by the fields that Debezium adds, or by deletes with the text null. Rows
+	// in Connect's envelope are treated as flattened too.
 	ofDebezium := hasNullText || slices.ContainsFunc(rows, func(r sampledRow) bool { return isFlattened(r.object) })
 	t.isFlattened = t.hasObjects && !t.isDebezium() && (ofDebezium || t.Envelope == envelope.Connect)
 	t.findColumns(rows)
@@ -93,6 +97,7 @@ func describeTable(
 		return nil, fmt.Errorf("the sample of topic %s has no field that can be a column; "+
 			"look at its records with weir tail, and write the table by hand", topic)
 	}
+	// Compaction, rows of a database and deletes each suggest that rows change.
 	t.hasUpserts = t.isCompacted() || ofDebezium ||
 		slices.ContainsFunc(rows, func(r sampledRow) bool { return r.isDelete })
 	t.findKey(rows)
@@ -101,7 +106,8 @@ func describeTable(
 	return t, nil
 }
 
-// withTombstones replaces each keyed value that is the text null, as in a flattened delete.
+// withTombstones returns the sample with a tombstone in place of each record that has a key and the
+// text null as its value, which is how a flattened delete can look. found is true if there was one.
 func withTombstones(sample []*scan.Record) (_ []*scan.Record, found bool) {
 	sample = slices.Clone(sample)
 	for i, r := range sample {
@@ -144,6 +150,7 @@ func (s *Source) decode(ctx context.Context, catalog *serde.Catalog, sample []*s
 	return unwrap(s.Envelope, rows)
 }
 
+// decodeAll returns the decoded value of each record, or its key with o.Key.
 func decodeAll(
 	ctx context.Context, catalog *serde.Catalog, o serde.Options, sample []*scan.Record,
 ) (decoded []tail.Datum, err error) {
@@ -160,6 +167,8 @@ func decodeAll(
 	return decoded, nil
 }
 
+// unwrap takes the keys and the rows out of an envelope of the given kind. It leaves out the events
+// that are invalid or carry no row, and turns a delete event into a row with isDelete.
 func unwrap(kind string, wrapped []sampledRow) (rows []sampledRow, err error) {
 	u, err := newUnwrapper(kind)
 	if err != nil {
@@ -226,7 +235,9 @@ func (t *Table) findColumns(rows []sampledRow) {
 	t.columns = usable
 }
 
-// completeTime returns the first timestamp that every row has, or "". A null event time is a record error.
+// completeTime returns the name of the first timestamp column that is present and not null in every
+// row, or "". No other column is suggested as the event time, because a null event time is a record
+// error.
 func (t *Table) completeTime(rows []sampledRow) string {
 	times := slices.DeleteFunc(slices.Clone(t.columns), func(c column) bool { return !c.Type.IsTimestamp() })
 	for _, r := range rows {

@@ -38,6 +38,7 @@ func (t *Table) findKey(rows []sampledRow) {
 		t.key = tableKey{columns: names, format: format}
 	case len(same) == 1 && same[0].Type.Kind == types.String:
 		t.key = tableKey{columns: []string{same[0].Name}, format: connector.Raw}
+	// The key is the text of an integer column, which the CSV format parses.
 	case len(same) == 1:
 		t.key = tableKey{columns: []string{same[0].Name}, format: connector.CSV}
 	case t.isDebezium(), t.NeedsPipeline(): // these tables take their keys from their rows
@@ -51,6 +52,7 @@ func (t *Table) findKey(rows []sampledRow) {
 }
 
 // keyMembers returns the members and the 'key.format' of keys that are objects, and nil for others.
+// JSON keys count only if all of them have the same members, and a script can list those names.
 func (t *Table) keyMembers(rows []sampledRow) (members []column, format string) {
 	if t.keyType != nil {
 		return schemaColumns(t.keyType), connector.Avro
@@ -103,6 +105,9 @@ func (t *Table) repeatsKey(rows []sampledRow, names []string) bool {
 // columnsEqualToKey returns the strings and integers whose text is the key of every row.
 func (t *Table) columnsEqualToKey(rows []sampledRow) []column {
 	rows = slices.DeleteFunc(slices.Clone(rows), func(r sampledRow) bool { return r.object == nil })
+	// A table reads keys that have a schema as Avro, so they cannot be read as the text of a
+	// column. Change events, and tables behind a pipeline file, take their keys from their rows
+	// instead.
 	hasSchema := t.keyType != nil && !t.NeedsPipeline() && !t.isDebezium()
 	if len(rows) == 0 || hasSchema {
 		return nil
@@ -113,6 +118,7 @@ func (t *Table) columnsEqualToKey(rows []sampledRow) []column {
 	})
 	for _, r := range rows {
 		key, value := string(r.key.Bytes), membersOf(r.object)
+		// The key has been decoded to JSON, so a string has quotes.
 		if t.Envelope != "" || r.key.HasSchema {
 			key = textOf(r.key.Bytes)
 		}
@@ -132,7 +138,8 @@ func (t *Table) addRawKey(kind types.Kind) {
 	t.addKeyColumns([]column{newColumn("record_key", types.Of(kind))}, connector.Raw)
 }
 
-// addKeyColumns puts columns that only the key has before the others.
+// addKeyColumns puts columns that only the key has before the others. It gives their names a prefix
+// if the values have a column of the same name.
 func (t *Table) addKeyColumns(members []column, format string) {
 	t.key = tableKey{format: format, isSeparate: true}
 	for slices.ContainsFunc(members, func(m column) bool { return t.hasColumn(t.key.prefix + m.Name) }) {

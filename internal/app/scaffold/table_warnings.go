@@ -56,6 +56,7 @@ func (t *Table) keyWarnings() []Warning {
 			"the topic has changing rows, but its sampled keys do not tell which columns identify a row",
 			"declare them as the PRIMARY KEY, also in the table that you write to",
 		}}
+	// The topic is certainly a table.
 	case t.isDebezium(), t.isCompacted():
 	case t.hasUpserts:
 		return []Warning{{

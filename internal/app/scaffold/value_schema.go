@@ -9,8 +9,9 @@ import (
 	"github.com/weirstream/weir/internal/formats/schema/serde"
 )
 
-// ValueSchema returns the latest schema of the values in a sample, or nil if they have none.
-// catalog is nil without a registry.
+// ValueSchema returns the latest schema of the values in a sample, or nil unless most of them have
+// a schema ID. For a sample without values, it returns the schema of the topic's subject, or nil if
+// the registry has none. catalog is nil without a registry.
 func ValueSchema(
 	ctx context.Context, catalog *serde.Catalog, topic string, sample []*scan.Record,
 ) (*serde.Reader, error) {

@@ -16,6 +16,9 @@ import (
 	"github.com/weirstream/weir/topology/expression"
 )
 
+// This file writes the pipeline file for a Source. name, text, list, read and section are the
+// functions of its template.
+
 //go:embed pipeline.yaml.tmpl
 var pipelineText string
 
@@ -63,7 +66,8 @@ func (s *Source) UnfitWarning() *Warning {
 // Pipeline returns a pipeline file that copies the fields of s to another topic.
 func (s *Source) Pipeline(c Connection) []byte { return s.pipeline(c, "", false) }
 
-// pipeline has no operators and sinks if it names a script.
+// pipeline returns the pipeline file. With a scriptFile, it has only the source, and names that
+// script in place of operators and sinks. isTable makes the source a table.
 func (s *Source) pipeline(c Connection, scriptFile string, isTable bool) []byte {
 	var b bytes.Buffer
 	// The data has every name that the template uses, and a buffer takes every write.

@@ -61,7 +61,8 @@ type Decoder struct {
 	// schemas is nil if no record can be decoded with a schema. always is true if every record is.
 	schemas *serde.Decoder
 	always  bool
-	woken   chan struct{}
+	// woken gets a value when the lookup of a schema has ended.
+	woken chan struct{}
 }
 
 // NewDecoder returns a decoder for o.Format, which is one of Formats. It decodes each record with
@@ -71,8 +72,11 @@ func NewDecoder(ctx context.Context, catalog *serde.Catalog, o serde.Options) (d
 	d.always = slices.Contains(serde.Formats(), o.Format)
 	var reader *serde.Reader
 	switch {
+	// No record is decoded with a schema: the format rules that out, or there is no registry in
+	// which to look up a schema ID.
 	case o.Format == "raw", fixedwidth.IsFormat(o.Format), catalog == nil && !d.always:
 		return d, nil
+	// The schema cannot come from the records' IDs, so it is loaded now, as o describes it.
 	case d.always && (catalog == nil || o.IsLocal() || o.Framing == serde.NoFraming):
 		if catalog == nil {
 			d.catalog = serde.NewCatalog(nil, nil) // it starts no lookups, so it needs no Close
@@ -81,6 +85,7 @@ func NewDecoder(ctx context.Context, catalog *serde.Catalog, o serde.Options) (d
 			return nil, err
 		}
 	default:
+		// Each record that has a schema ID is decoded with the schema of that ID.
 		reader = catalog.OpenReader(serde.Options{Topic: o.Topic, Key: o.Key, TypeField: o.TypeField})
 	}
 	d.use(reader)
@@ -124,6 +129,8 @@ func dataOf(r *scan.Record, key bool) []byte {
 	return r.Value
 }
 
+// usesSchema reports whether the key or the value of r is decoded with a schema. A null never is.
+// In a format without schemas, such as Auto, only data that seems to have a schema ID is.
 func (d *Decoder) usesSchema(r *scan.Record) bool {
 	return d.schemas != nil && dataOf(r, d.key) != nil && (d.always || Framed(r, d.key))
 }

@@ -70,6 +70,8 @@ func interleave(records []*scan.Record) []*scan.Record {
 	return records
 }
 
+// print decodes and writes a batch of records, and flushes Out. Keys are decoded only if they are
+// shown.
 func (p *Printer) print(ctx context.Context, records []*scan.Record) error {
 	withKeys := p.JSON || p.ShowKeys
 	if err := p.Values.Prepare(ctx, records); err != nil {
@@ -96,6 +98,8 @@ func (p *Printer) print(ctx context.Context, records []*scan.Record) error {
 	return p.Out.Flush()
 }
 
+// decode returns the key or the value of r, and warns if it cannot be decoded. part is "key" or
+// "value".
 func (p *Printer) decode(d *Decoder, part string, r *scan.Record) Datum {
 	datum := d.Decode(r)
 	if datum.Err == nil {
@@ -110,6 +114,7 @@ func (p *Printer) decode(d *Decoder, part string, r *scan.Record) Datum {
 	return datum
 }
 
+// textLine returns the selected columns and the value of a record, separated by tabs.
 func (p *Printer) textLine(r *scan.Record, key, value Datum) (line []byte) {
 	if p.ShowPositions {
 		line = fmt.Appendf(line, "%d/%d\t%s\t", r.Partition, r.Offset, r.Timestamp.UTC().Format(timeLayout))
@@ -139,6 +144,8 @@ func appendText(dst []byte, d Datum) []byte {
 	return append(dst, printable.Text(string(d.Bytes))...)
 }
 
+// jsonLine returns a record as one JSON object. It omits a negative timestamp, which Kafka uses for
+// a record without one.
 func jsonLine(r *scan.Record, key, value Datum) []byte {
 	line := fmt.Appendf(lazyjson.AppendQuoted([]byte(`{"topic":`), []byte(r.Topic)), `,"partition":%d,"offset":%d`,
 		r.Partition, r.Offset)

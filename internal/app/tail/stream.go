@@ -24,6 +24,7 @@ func Named(spec *topology.Spec, g *topology.Graph, name string) (Stream, error) 
 	var names []string
 	var streams []Stream
 	for i, s := range spec.Sources {
+		// Such a source has no topic to read.
 		if g.Sources[i].File != nil {
 			continue
 		}
@@ -37,6 +38,8 @@ func Named(spec *topology.Spec, g *topology.Graph, name string) (Stream, error) 
 		}
 	}
 	for i, s := range spec.Sinks {
+		// A sink with topic_from has no single topic. It counts only if name is a topic that it may
+		// write. Its own name is an error, unless a source has that name too.
 		if sink := &g.Sinks[i]; sink.Route != nil {
 			if s.Name == name && !sink.Writes(name) && !slices.Contains(names, name) {
 				return Stream{}, fmt.Errorf("sink %s has topic_from, expected the name of one of its topics", name)
@@ -74,7 +77,8 @@ func (e *UnknownError) Error() string {
 		e.Name, strings.Join(e.Known, ", "))
 }
 
-// formatOf returns the format of a sink that names none.
+// formatOf returns the format of a sink that names none. That is the format of its inputs, or Auto
+// if they differ or are raw.
 func formatOf(s *topology.SinkNode) string {
 	first := s.Inputs[0].Format
 	if first.String() == "raw" ||
@@ -84,6 +88,9 @@ func formatOf(s *topology.SinkNode) string {
 	return first.String()
 }
 
+// newStream returns the stream of a source or a sink. keys has its further keys in the pipeline
+// file, such as key_format and schema. The record keys of Debezium events default to the format of
+// the values.
 func newStream(topic, format string, keys []verb.Arg) Stream {
 	if format == "csv" { // rows are shown as they are, which is also what weir produce takes
 		format = "string"
@@ -98,6 +105,7 @@ func newStream(topic, format string, keys []verb.Arg) Stream {
 	return s
 }
 
+// options returns the options for decoding, from a section schema or key_schema of a pipeline file.
 func options(topic, format string, section verb.Arg) serde.Options {
 	o := serde.Options{
 		Topic: topic, Format: cmp.Or(format, Auto), Subject: section.Get("subject").Text,

@@ -31,7 +31,8 @@ type version struct {
 	number  int
 }
 
-// subject copies the newest versions of a subject, and the one that the pipeline names.
+// subject copies the newest versions of a subject, and the version named, which the pipeline asks
+// for. named may be empty or "latest".
 func (c *copier) subject(ctx context.Context, subject, named string) error {
 	numbers, err := c.from.Versions(ctx, subject)
 	if err == nil && len(numbers) == 0 {
@@ -40,6 +41,8 @@ func (c *copier) subject(ctx context.Context, subject, named string) error {
 	if err != nil {
 		return err
 	}
+	// The highest versions come first. A named version beyond the limit replaces the last one
+	// within it.
 	if number, _ := strconv.Atoi(named); slices.Index(numbers, number) >= maxVersions {
 		numbers[maxVersions-1] = number
 	}

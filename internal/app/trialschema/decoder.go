@@ -75,6 +75,8 @@ func (s *Schemas) Decode(ctx context.Context, topic string, r record.Record) rec
 	if sink := s.local.Config.Graph.SinkOf(topic); sink != nil && s.topics[topic] == nil {
 		topic = sink.TopicLabel()
 	}
+	// Several decoders may apply, as when two sinks write one topic. The first that succeeds wins.
+	// done[true] is for the key, and done[false] for the value.
 	plain, done := r, map[bool]bool{}
 	for _, d := range slices.Concat(s.topics[topic], s.steps[rejectedBy(&r)]) {
 		data := &plain.Value
@@ -104,6 +106,8 @@ func rejectedBy(r *record.Record) string {
 	return ""
 }
 
+// decode returns the key of r as text, or its value as JSON. It waits until the schema is looked
+// up. Only a key has a decoder for a format without schemas.
 func (d *decoder) decode(ctx context.Context, r *record.Record) ([]byte, error) {
 	switch {
 	case fixedwidth.IsFormat(d.format):

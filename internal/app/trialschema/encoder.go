@@ -72,6 +72,8 @@ func (e *Encoder) Encode(r *record.Record, raw Raw) error {
 	return nil
 }
 
+// key replaces the text in r.Key with its encoding in the key format. Without a format, the key
+// stays as it is.
 func (e *Encoder) key(r *record.Record) (err error) {
 	switch {
 	case e.keyFormat == "":
@@ -104,6 +106,7 @@ func (e *Encoder) plainValue(r *record.Record) (err error) {
 	return nil
 }
 
+// encodeFixed encodes the text of a number or another value in a format of package fixedwidth.
 func encodeFixed(format string, text []byte) ([]byte, error) {
 	if !fixedwidth.IsInteger(format) {
 		return fixedwidth.Encode(nil, format, text)
@@ -116,6 +119,7 @@ func encodeFixed(format string, text []byte) ([]byte, error) {
 	return fixedwidth.EncodeInt(nil, format, n)
 }
 
+// addID adds the header with the schema ID of t, if its framing puts the ID into a header.
 func addID(r *record.Record, t *eventType) {
 	if h, ok := t.encoder.Header(); ok {
 		r.Headers = append(slices.Clip(r.Headers), h)

@@ -21,6 +21,7 @@ import (
 func (s *Schemas) fill(ctx context.Context, parts []part, o Options) error {
 	parts = slices.DeleteFunc(slices.Clone(parts), func(p part) bool { return !p.registered() })
 	copied := slices.DeleteFunc(slices.Clone(parts), func(p part) bool { return len(o.Files[p.name]) > 0 })
+	// The configured registry must not or cannot be read, so columns stand in where they can.
 	if o.Offline || o.ColumnsSuffice && s.lacksRegistrySettings() {
 		var err error
 		if copied, err = s.deriveFromColumns(ctx, copied); err != nil {

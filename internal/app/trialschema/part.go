@@ -19,6 +19,7 @@ type part struct {
 	writer *serde.Writer
 }
 
+// partsOf returns the parts of all sources and sinks. It leaves out the formats without schemas.
 func partsOf(g *topology.Graph) (parts []part) {
 	add := func(p part, section string) {
 		switch {
@@ -47,14 +48,16 @@ func partsOf(g *topology.Graph) (parts []part) {
 
 func hasSchema(o serde.Options) bool { return slices.Contains(serde.Formats(), o.Format) }
 
-// derives reports whether Weir makes the schema of p.
+// derives reports whether Weir makes the schema of p from the rows of its sink. It does so unless
+// the sink gives a schema as a file or as text, or names a version in the registry.
 func (p *part) derives() bool { return p.sink && !p.IsLocal() && p.Version == "" }
 
 // registered reports whether p expects its schema in a registry.
 func (p *part) registered() bool { return !p.IsLocal() && !p.derives() }
 
-// subjects returns the subjects of p. With a subject for each record, their values are the names of
-// the records. It returns none for options that are invalid, which the compiler reports.
+// subjects returns a map whose keys are the subjects of p. If each record has a subject of its own,
+// the value is the name of that record, and otherwise it is empty. The map is empty for invalid
+// options, which the compiler reports.
 func (p *part) subjects() map[string]string {
 	if subject, err := p.SubjectOf(""); err == nil {
 		return map[string]string{subject: ""}

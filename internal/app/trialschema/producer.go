@@ -57,6 +57,7 @@ func (p *producer) value(text []byte) (encoded []byte, t *eventType, err error) 
 // json checks the syntax of a value. If the schema is a string, its quotes are optional.
 func (p *producer) json(text []byte) ([]byte, error) {
 	value, err := lazyjson.Value(text)
+	// A JSON value that starts with n is null, which stays a tombstone.
 	quoted := len(value) > 0 && (value[0] == '"' || value[0] == 'n')
 	if p.types[0].writer.Type().Kind == schema.String && !quoted {
 		return lazyjson.AppendQuoted(nil, text), nil

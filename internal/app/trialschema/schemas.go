@@ -1,10 +1,14 @@
 // Package trialschema lets weir dev and weir test run pipelines with schemas and key formats on
-// plain records, whose values are JSON and whose keys are text.
+// plain records, whose values are JSON and whose keys are text. Such a local run is a trial.
 //
 // Start fills an embedded registry with the schemas that the pipeline needs. They come from files,
 // or are copied from the configured registry, which is only read. An Encoder then acts as the
 // producer of a source's topic, the job runs its real decoders and encoders, and Decode acts as the
 // consumer of its results. NewEncoder returns an Encoder for a real topic and its real registry.
+//
+// A part is the keys or the values of one source or sink, in a format with schemas. An event type
+// is one of the Avro records or Protobuf messages that a source expects. The type field is a member
+// of a plain value that names its event type.
 package trialschema
 
 import (
@@ -74,6 +78,8 @@ func Start(ctx context.Context, local *config.Local, o Options) (*Schemas, error
 	return s, nil
 }
 
+// start fills the embedded registry if the pipeline needs one, prepares the encoder of each source
+// and the decoders of each sink, and registers the schemas of the sinks.
 func (s *Schemas) start(ctx context.Context, o Options) error {
 	c := s.local.Config
 	parts := partsOf(c.Graph)

@@ -37,6 +37,8 @@ func Resolve(version, commit string) (string, string) {
 	return resolve(version, cmp.Or(commit, builtCommit(info)))
 }
 
+// resolve returns the version and the commit, without its dirtySuffix. An empty version becomes
+// Number with the commit as build metadata, and an empty commit becomes "unknown".
 func resolve(version, commit string) (string, string) {
 	commit, dirty := strings.CutSuffix(commit, dirtySuffix)
 	own := Number

@@ -81,6 +81,7 @@ func (l *Live) Put(key, object []byte) {
 		}
 		l.recent, l.recentSize, l.total = append(l.recent, bytes.Clone(object)), l.recentSize+len(object), l.total+1
 	}
+	// A key was added or deleted, so the cached first keys are out of date.
 	if l.byKey != nil && l.total != len(l.byKey) {
 		l.total, l.first = len(l.byKey), nil
 	}
@@ -139,6 +140,7 @@ func compareKeys(a, b string) int {
 func (l *Live) Draw(notes []string) error {
 	width, height := l.size()
 	width-- // a character in the last column makes some terminals wrap
+	// The 3 lines are the header, the empty line below the rows, and the count.
 	objects, count := l.visible(max(height-len(notes)-3, 1))
 	table := [][]string{headerOf(l.columns)}
 	for _, object := range objects {
@@ -161,7 +163,8 @@ func (l *Live) Draw(notes []string) error {
 	return err
 }
 
-// fit aligns a table, and cuts its widest columns until it has at most the given width.
+// fit aligns a table, and cuts its widest columns until it has at most the given width. It cuts no
+// column below narrowest cells, so the lines may still be too wide.
 func fit(table [][]string, width int) (lines []string) {
 	const narrowest = 8
 	var l layout

@@ -54,7 +54,8 @@ func (p *Printer) Indent() {
 	}
 }
 
-// Row adds a JSON object after a mark. Flush and Close return any error.
+// Row adds a JSON object after a mark, which is a prefix such as the "+ " or "- " of a change, or
+// is empty. Flush and Close return any error.
 func (p *Printer) Row(mark string, object []byte) {
 	var line []string
 	if !p.json {
@@ -84,6 +85,8 @@ func (p *Printer) Close() error {
 	return p.err
 }
 
+// print writes and empties the page. The first page of a table starts with the header. After a
+// write has failed, nothing more is written.
 func (p *Printer) print() {
 	if !p.json && p.header != nil {
 		p.page, p.header = slices.Insert(p.page, 0, p.header), nil
@@ -104,6 +107,7 @@ func (p *Printer) print() {
 // layout has the width of each column, in cells of the terminal.
 type layout struct{ widths []int }
 
+// gap is the number of spaces between two columns.
 const gap = 2
 
 func (l *layout) widen(lines [][]string) {
@@ -127,6 +131,7 @@ func (l *layout) appendLine(dst []byte, line []string) []byte {
 	return dst
 }
 
+// cells returns the text of each member of a row, in the order of the columns.
 func cells(object []byte) (line []string) {
 	_ = lazyjson.Members(object, func(_, value []byte) error { // the sink has written a valid object
 		line = append(line, cell(value))

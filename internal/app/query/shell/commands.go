@@ -32,6 +32,8 @@ const help = `A statement ends with a semicolon, and may have several lines.
 Tab completes, Ctrl-R searches the history, Ctrl-C ends a query, and Ctrl-D ends the shell.
 `
 
+// command runs a statement that only the shell knows, such as SHOW, DESCRIBE or DROP. It returns
+// errQuit for QUIT.
 func (s *Shell) command(ctx context.Context, part query.Part, c *syntax.Command) error {
 	switch c.Action {
 	case syntax.ShowTables, syntax.ShowViews:
@@ -74,6 +76,7 @@ const (
 // isRemote reports whether the columns of a kind are looked up only for a statement that names it.
 func isRemote(kind string) bool { return kind == topicKind || kind == jobKind }
 
+// declaredKinds has the kind of a table or a view of the session, by the command that drops it.
 var declaredKinds = map[syntax.Action]string{syntax.DropTable: tableKind, syntax.DropView: viewKind}
 
 // tables returns the kind of each name that a query can read. After an error it lacks the topics,
@@ -99,7 +102,8 @@ func (s *Shell) tables(ctx context.Context) (map[string]string, error) {
 	return kinds, errors.Join(err, viewsErr)
 }
 
-// resolve returns the name that matches exactly, or else the only one that differs in case.
+// resolve returns the key of kinds that matches name exactly. An unquoted name also matches the
+// only key that differs from it in case.
 func resolve(name syntax.Name, kinds map[string]string) (string, *syntax.Error) {
 	known := slices.Sorted(maps.Keys(kinds))
 	alike := slices.DeleteFunc(slices.Clone(known), func(k string) bool { return !strings.EqualFold(k, name.Text) })
@@ -130,6 +134,7 @@ func (s *Shell) print(columns []string, rows [][]string) error {
 	return p.Close()
 }
 
+// show runs SHOW TABLES, or with onlyViews SHOW VIEWS, which includes the views of the job.
 func (s *Shell) show(ctx context.Context, onlyViews bool) error {
 	kinds, err := s.tables(ctx)
 	if err != nil {
@@ -187,6 +192,7 @@ func (s *Shell) columns(ctx context.Context, name, kind string) (map[string][]ch
 	return query.Describe(ctx, o)
 }
 
+// describe runs DESCRIBE: it prints the columns of a table, a view, a file or a topic.
 func (s *Shell) describe(ctx context.Context, part query.Part, given syntax.Name) error {
 	kinds, err := s.tables(ctx)
 	if err != nil {
@@ -215,6 +221,8 @@ func (s *Shell) describe(ctx context.Context, part query.Part, given syntax.Name
 	return s.print([]string{"name", "type", "role"}, rows)
 }
 
+// drop runs DROP TABLE or DROP VIEW. It refuses if the remaining definitions would become invalid,
+// which means that a view reads the dropped name.
 func (s *Shell) drop(ctx context.Context, part query.Part, c *syntax.Command) error {
 	kinds, _ := s.tables(ctx) // the topics serve only a message
 	name, unknown := resolve(c.Name, kinds)

@@ -17,7 +17,8 @@ import (
 // completionPatience limits the wait for the brokers after Tab.
 const completionPatience = 5 * time.Second
 
-// completer caches the names for the statement that is being typed.
+// completer completes names and keywords after Tab. It caches the names for the statement that is
+// being typed: kinds is the result of Shell.tables, and columns has the columns of each table.
 type completer struct {
 	kinds   map[string]string
 	columns map[string][]check.DescribedColumn
@@ -34,12 +35,15 @@ func (c *completer) complete(
 	ctx context.Context, s *Shell, earlier syntax.Source, before, after string,
 ) (head string, words []string) {
 	word := lastWord.FindString(before)
+	// The cursor is inside a quoted name, so the word starts at the opening quote.
 	if strings.Count(before, "`")%2 == 1 {
 		word = before[strings.LastIndexByte(before, '`'):]
 	}
 	head = strings.TrimSuffix(before, word)
+	// table is true where a table name is expected, and member after a dot.
 	table, member := beforeTable.MatchString(string(earlier)+head), strings.HasSuffix(head, ".")
-	if strings.TrimSpace(before) == "" || word == "" && !table && !member { // pasted text is indented with tabs
+	// With nothing to complete, Tab inserts a space, because pasted text may be indented with tabs.
+	if strings.TrimSpace(before) == "" || word == "" && !table && !member {
 		return before, []string{" "}
 	}
 	ctx, cancel := context.WithTimeout(ctx, s.patience)
@@ -84,7 +88,8 @@ func (c *completer) columnNames(ctx context.Context, s *Shell, statement []strin
 	return names
 }
 
-// matchingNames quotes all names if one needs it, because the editor inserts their common prefix.
+// matchingNames returns the names that start with word, without those that would disturb the
+// terminal. It quotes all of them if one needs it, because the editor inserts their common prefix.
 // For the same reason, names in another case count only if no name has the typed case.
 func matchingNames(word string, names []string) (found []string) {
 	prefix, quote := strings.CutPrefix(word, "`")

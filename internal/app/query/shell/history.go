@@ -36,6 +36,7 @@ type history struct {
 	warn func(string)
 }
 
+// check turns the history off, with a warning, if err is not nil.
 func (h *history) check(err error) {
 	if err != nil {
 		h.path = ""
@@ -86,8 +87,9 @@ var (
 	credentials = regexp.MustCompile(`://[^'/]*@`)
 )
 
-// mayHoldSecret reports true for a statement on one line that has any other option. It also does for
-// text that does not parse, such as a mistyped option or a pasted password.
+// mayHoldSecret reports whether a statement, given on one line, must stay out of the history file.
+// That is so if it has an option that is not in plainOptions, or a URL with a user. It is also so
+// for text that does not parse, such as a mistyped option or a pasted password.
 func mayHoldSecret(line syntax.Source) bool {
 	command, bad := syntax.ParseCommand(line)
 	var statements []syntax.Statement

@@ -25,7 +25,8 @@ type pending struct {
 	text strings.Builder
 	// started is true if text has more than comments.
 	started bool
-	splits  int
+	// splits counts the lines with a semicolon since the last complete statement; see maxSplits.
+	splits int
 }
 
 // add returns the statements that a line completes. HELP and QUIT need no semicolon.
@@ -54,7 +55,8 @@ func (p *pending) add(line string) (statements []syntax.Source, err error) {
 
 func (p *pending) source() syntax.Source { return syntax.Source(p.text.String()) }
 
-// await returns the result of a blocking read, unless ctx ends first. The read then stays behind.
+// await returns the result of a blocking read, unless ctx ends first. The read cannot be
+// interrupted, so its goroutine then keeps running.
 func await[T any](ctx context.Context, read func() (T, error)) (none T, _ error) {
 	var value T
 	done := make(chan error, 1)
@@ -98,6 +100,7 @@ func (s *Shell) Pipe(ctx context.Context, name string, in io.Reader) error {
 	return nil
 }
 
+// statementReader splits piped input into statements. ended is true once the input has ended.
 type statementReader struct {
 	in      *bufio.Reader
 	pending pending
@@ -109,6 +112,8 @@ func (r *statementReader) next() (statements []syntax.Source, _ error) {
 	for statements == nil {
 		line, err := r.in.ReadSlice('\n')
 		r.ended = errors.Is(err, io.EOF)
+		// A line that fills the buffer is longer than any script, so add rejects it with
+		// errTooLong.
 		if err != nil && !r.ended && !errors.Is(err, bufio.ErrBufferFull) {
 			return nil, err
 		}

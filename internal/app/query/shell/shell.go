@@ -23,9 +23,11 @@ var errQuit = errors.New("quit")
 // modeKey is the setting that chooses between following topics and reading them to their end.
 const modeKey = "execution.runtime-mode"
 
-// definition is a CREATE, an ALTER, an INSERT or a SET.
+// definition is a CREATE, an ALTER, an INSERT or a SET, which the shell puts before each later
+// query.
 type definition struct {
-	// removedBy is DropTable, DropView or Reset, and name is the argument of that command.
+	// removedBy is the command that removes the definition: DropTable, DropView, DropFunction or
+	// Reset. name is the argument of that command.
 	removedBy syntax.Action
 	name      string
 	part      query.Part
@@ -35,7 +37,7 @@ type definition struct {
 type Shell struct {
 	options     query.Options
 	definitions []definition
-	// final is options.Final at the start.
+	// final is options.Final at the start, which RESET restores.
 	final bool
 	// warned has the warnings about the definitions, which are printed only once.
 	warned map[string]bool
@@ -66,11 +68,13 @@ func (s *Shell) script(definitions []definition, last query.Part) query.Options 
 	return o
 }
 
+// mistake returns the error for e, with its line and column in the statement part.
 func mistake(part query.Part, e *syntax.Error) error {
 	return &config.InvalidError{Faults: []config.Fault{part.Fault(*e)}}
 }
 
-// execute runs one statement.
+// execute runs one statement. A command such as SHOW or DROP is handled by the shell itself, and a
+// definition is kept for later. Anything else runs as a script after the definitions.
 func (s *Shell) execute(ctx context.Context, part query.Part) error {
 	if command, bad := syntax.ParseCommand(part.Text); bad != nil {
 		return mistake(part, bad)
@@ -135,6 +139,8 @@ func (s *Shell) index(ctx context.Context, part query.Part, on syntax.Name) erro
 	return s.amend(ctx, part, on)
 }
 
+// set runs a SET. The runtime mode is kept in options.Final. Any other key becomes a definition,
+// which replaces an earlier SET of that key.
 func (s *Shell) set(ctx context.Context, part query.Part, o *syntax.Option) error {
 	var report syntax.Report
 	value, ok := connector.Expand(*o, &report)

@@ -44,6 +44,8 @@ func (s *Shell) showCreate(ctx context.Context, part query.Part, given syntax.Na
 	return err
 }
 
+// tableOfTopic returns a CREATE TABLE that is inferred from a sample of the topic. It warns where
+// that table would lose data or could not run as a job.
 func (s *Shell) tableOfTopic(ctx context.Context, topic string) (string, error) {
 	c := s.options.Cluster
 	t, err := scaffold.ReadTable(ctx, c.Client, c.Schemas, topic)
