@@ -24,6 +24,8 @@ const topicsPerDiscovery = 1000
 
 // discoveryInterval returns the time between two checks for new partitions or topics. configured is
 // kafka.partition_discovery, and topics is the number of topics that the last check has listed.
+// urgent is true if a delay does harm, as it does with event time. The interval is then at most
+// timedDiscovery, which grows in proportion for more than topicsPerDiscovery topics.
 func discoveryInterval(configured time.Duration, urgent bool, topics int) time.Duration {
 	interval := cmp.Or(configured, consumer.DefaultDiscovery)
 	if urgent {
@@ -40,6 +42,7 @@ func discoveryInterval(configured time.Duration, urgent bool, topics int) time.D
 func (a *attempt) watchPartitions(ctx context.Context) {
 	var topics []string
 	for i := range a.Plan.Sources {
+		// For any other source with a topic, the running consumer adds new partitions itself.
 		if s := &a.Plan.Sources[i]; (s.Time.IsEventTime() || s.Table) && s.Topic != "" {
 			topics = append(topics, s.Topic)
 		}

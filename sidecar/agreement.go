@@ -11,17 +11,20 @@ import (
 // that a coordinator without a majority commits nothing. Committed is replicated afterward, in the
 // background, while the next checkpoint proceeds. The coordinator's commits never overlap.
 type agreement struct {
+	// agree returns once a quorum has the commands. It is membership.Replicate.
 	agree func(context.Context, ...raftcoord.Command) error
 	// last is the latest replication of Committed, or nil before the first.
 	last atomic.Pointer[word]
 }
 
-// word is one background replication. err is valid once told is closed.
+// word is the outcome of one background replication of Committed. told is closed when the
+// replication has ended, and err is valid from then on.
 type word struct {
 	told chan struct{}
 	err  error
 }
 
+// prepared replicates step, after the Committed of the previous checkpoint has been replicated.
 func (a *agreement) prepared(ctx context.Context, step raftcoord.Prepared) error {
 	if err := a.heard(ctx); err != nil {
 		return err
@@ -29,6 +32,7 @@ func (a *agreement) prepared(ctx context.Context, step raftcoord.Prepared) error
 	return a.agree(ctx, step)
 }
 
+// committed starts to replicate step, and does not wait. heard returns the result.
 func (a *agreement) committed(ctx context.Context, step raftcoord.Committed) {
 	w := &word{told: make(chan struct{})}
 	a.last.Store(w)

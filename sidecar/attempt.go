@@ -31,15 +31,19 @@ import (
 type attempt struct {
 	services
 	membership membership
-	// Point is complete once recovery has succeeded.
+	// Point is where the attempt starts: its number, its plan, and in Base the restored checkpoint.
+	// It is complete once recovery has succeeded.
 	restore.Point
-	team        worker.Team
-	txns        *txsink.Transactions
-	written     written
-	idleness    finalIdleness
-	cursors     *deliver.Cursors
+	team worker.Team
+	txns *txsink.Transactions
+	// written collects the last output offsets of each transaction, for its commit.
+	written  written
+	idleness finalIdleness
+	cursors  *deliver.Cursors
+	// tables has the content of the sources that read a file.
 	tables      *tablefiles.Set
 	checkpoints *checkpoints
+	// spans times the phases of each checkpoint, for traces, metrics and the status.
 	spans       *phasetrace.Checkpoints
 	coordinator *coordinator.Coordinator
 	began       time.Time
@@ -47,14 +51,22 @@ type attempt struct {
 	took steps
 	// bound is nil in a job without --until.
 	bound *bounded.Tracker
-	// tracker is nil in a job without transactions.
-	tracker   *repair.Tracker
+	// tracker follows how far the outputs are written, and how far a repair has come. It is nil in
+	// a job without transactions.
+	tracker *repair.Tracker
+	// databases finds out whether the tombstones of a repair may have deleted other rows in a
+	// database.
 	databases *repair.Databases
-	quiet     repair.QuietPeriods
-	unsorted  repair.UnsortedInput
-	// handsOver is true if the attempt is the pause before another revision rebuilds the job.
+	// quiet notes where the event time of a partition leaps, and unsorted where its records are far
+	// out of order. A later repair needs both, when Kafka may have deleted those records.
+	quiet    repair.QuietPeriods
+	unsorted repair.UnsortedInput
+	// handsOver is true if the attempt is the pause before another revision rebuilds the job; see
+	// services.owesPause. It has nothing to do with the handover of an instance in handover.go.
 	handsOver bool
-	// unmerged is true if the attempt repeats one that has failed on a merged row.
+	// unmerged is true if the attempt repeats one that has failed on a merged row, which is a row
+	// that stands for several changes. This attempt merges no changes, so its error names the input
+	// record.
 	unmerged bool
 	// draining is true once drain was called.
 	draining atomic.Bool
@@ -91,7 +103,9 @@ func (a *attempt) build() (err error) {
 	return err
 }
 
-// deploy has all workers restore at the same time.
+// deploy has all workers restore at the same time. If there are several, it first writes a marker
+// to the checkpoint store. Each worker must find that marker, which proves that they share one
+// store.
 func (a *attempt) deploy(ctx context.Context) error {
 	d, err := worker.SpecOf(a.settings, a.kafka, &a.Point)
 	if err != nil {
@@ -119,7 +133,7 @@ func (a *attempt) deploy(ctx context.Context) error {
 	return nil
 }
 
-// deployWorkers waits until all workers are ready, or one has failed or is cut off.
+// deployWorkers waits until all workers are ready, or one has failed or is cut off from a broker.
 func (a *attempt) deployWorkers(ctx context.Context, d control.Deploy) error {
 	watcher, ctx := errgroup.WithContext(ctx)
 	workers, deploying := errgroup.WithContext(ctx)
@@ -132,7 +146,8 @@ func (a *attempt) deployWorkers(ctx context.Context, d control.Deploy) error {
 	return watcher.Wait()
 }
 
-// report handles a report from a subtask.
+// report passes a subtask's report to each component that tracks a part of it, and then to the
+// coordinator.
 func (a *attempt) report(ctx context.Context, r control.Report) error {
 	if a.settings.ExactlyOnce() && r.Acknowledges() {
 		a.written.add(r.Identity, r.Written)
@@ -178,7 +193,9 @@ func (a *attempt) Trigger(b record.Barrier) {
 // errDrained ends the group of an attempt whose last checkpoint is committed.
 var errDrained = errors.New("drained")
 
-// work runs until the attempt is drained (nil) or fails.
+// work runs the workers, the coordinator and the watchers until the attempt is drained (nil) or
+// fails. Each watcher looks for one reason to drain or abort the attempt, or to request a
+// checkpoint.
 func (a *attempt) work(ctx context.Context) error {
 	g, ctx := errgroup.WithContext(ctx)
 	returned := a.watchdog.Watch(ctx)

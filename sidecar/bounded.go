@@ -13,6 +13,10 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/topics/bounded"
 )
 
+// This file ends a bounded run. Once its last results are committed and delivered, the coordinator
+// writes a completion record to the checkpoint store. Every instance that finds that record exits,
+// also one that is started later.
+
 const (
 	// boundPoll is the time between two checks of a bounded run's progress. Once the input is read,
 	// it is also the time between two checkpoints, for finishHaste at most.
@@ -64,12 +68,14 @@ type completion struct {
 	settings *Settings
 	catalog  *checkpoint.Catalog
 	revision string
-	found    atomic.Bool
+	// found is true once this instance has read or written the completion record.
+	found atomic.Bool
 	// cancel ends the function that await runs. It is set before that function starts.
 	cancel context.CancelCauseFunc
 }
 
-// await calls run, and cancels it when the record exists. c may be nil.
+// await calls run, and cancels it when the completion record exists. A cluster member polls the
+// store for it, because another instance may write it. c may be nil.
 func (c *completion) await(ctx context.Context, run func(context.Context) error) error {
 	if c == nil {
 		return run(ctx)
@@ -135,6 +141,7 @@ func (a *attempt) watchBound(ctx context.Context) error {
 			a.status.NoteDrain(a.Number, "the bounded run has reached its end")
 			a.drain()
 			return nil
+		// All input is read, and the phase or the checkpoint to flush is new to the workers.
 		case now.Remaining == 0 && (now.Phase != before.Phase || now.Flush > before.Flush):
 			for _, w := range a.team.Workers {
 				w.Flush(now.Flush)

@@ -27,21 +27,26 @@ import (
 // checkpoint.
 type checkpoints struct {
 	attempt *attempt
+	// journal stores the small state changes of all subtasks together; see tailBytes.
 	journal *statestore.Journal
-	plans   topology.PlanTexts
-	latest  chan record.CheckpointID
+	// plans caches the description of the plan that each manifest stores.
+	plans topology.PlanTexts
+	// latest passes the newest committed checkpoint to the collecting goroutine.
+	latest chan record.CheckpointID
 	// unread holds stored positions that this attempt does not read. Each manifest carries them
 	// over unchanged.
-	unread  []record.Position
-	done    sync.WaitGroup
-	cancel  context.CancelFunc
+	unread []record.Position
+	done   sync.WaitGroup
+	cancel context.CancelFunc
+	// staying limits the rate of the warning that a collection has failed, and lagging that of the
+	// warning that collection is too slow.
 	staying seldom.Log
 	lagging seldom.Log
 	// listed is when the collecting goroutine last began to list a versioned bucket.
 	listed time.Time
 	// pruned is when the collecting goroutine last deleted the old automatic savepoints.
 	pruned time.Time
-	// size is that of the state files in the last manifest.
+	// size is the number of bytes in the state files of the last manifest.
 	size atomic.Int64
 	// replaced is set if another instance has started the job, which stops this one. A job without
 	// transactions has no fencing to detect that.
@@ -83,6 +88,7 @@ func tailBytes(s *Settings, stores int) int {
 	return min(max(total/max(stores, 1), minTail), maxTail)
 }
 
+// putJournalFile writes a file of the journal to the checkpoint store, and retries a failed write.
 func (c *checkpoints) putJournalFile(ctx context.Context, name string, content []byte) (file record.Blob, err error) {
 	a := c.attempt
 	err = a.writes.Write(ctx, "the state changes in "+name, func(ctx context.Context) (err error) {
@@ -92,7 +98,8 @@ func (c *checkpoints) putJournalFile(ctx context.Context, name string, content [
 	return file, err
 }
 
-// Prepare implements coordinator.Checkpoints.
+// Prepare implements coordinator.Checkpoints. It checks that the checkpoint may still be committed,
+// adds the small state changes to the journal, and writes the manifest.
 func (c *checkpoints) Prepare(ctx context.Context, done coordinator.Complete) (manifest record.Blob, err error) {
 	a := c.attempt
 	if other := c.replaced.Load(); other != nil {
@@ -104,6 +111,9 @@ func (c *checkpoints) Prepare(ctx context.Context, done coordinator.Complete) (m
 			return record.Blob{}, err
 		}
 	}
+	// A former output is a topic that an edit has removed while results were still waiting for it.
+	// The first checkpoint commits those results. They must not overwrite newer rows of another
+	// producer.
 	if done.Checkpoint == a.Base.Checkpoint+1 && a.settings.ExactlyOnce() {
 		if err := a.FormerOutputs.CheckOrder(ctx, a.settings, done.Identity); err != nil {
 			return record.Blob{}, stored.InScript(a.settings, a.Transitions, err)
@@ -135,13 +145,16 @@ func (c *checkpoints) Prepare(ctx context.Context, done coordinator.Complete) (m
 	return manifest, err
 }
 
-// Committed implements coordinator.Checkpoints.
+// Committed implements coordinator.Checkpoints. It tells the other components of the commit, and
+// hands the checkpoint to the collecting goroutine.
 func (c *checkpoints) Committed(n record.CheckpointID, manifest record.Blob) {
 	c.attempt.status.NoteCommit(checkpoint.Ref{Checkpoint: n, Location: manifest.Name})
 	c.attempt.membership.SetCheckpoint(manifest.Name, c.size.Load())
 	c.attempt.bound.Committed(n)
 	c.attempt.tracker.Committed(n)
-	if a := c.attempt; len(a.FormerOutputs) > 0 && !a.draining.Load() { // each transaction would need those topics
+	// The former outputs (see Prepare) have their last records. Each further transaction of this
+	// attempt would still need those topics, so a new attempt starts without them.
+	if a := c.attempt; len(a.FormerOutputs) > 0 && !a.draining.Load() {
 		a.status.NoteDrain(a.Number, "the former outputs have their last records")
 		a.drain()
 	}
@@ -186,6 +199,8 @@ func (c *checkpoints) collect(ctx context.Context) {
 	}
 }
 
+// collectUpTo deletes what the committed checkpoint n has made obsolete: older checkpoints, a
+// claimed savepoint, and old automatic savepoints. It first tells the workers of the commit.
 func (c *checkpoints) collectUpTo(ctx context.Context, n record.CheckpointID) {
 	for _, w := range c.attempt.team.Workers {
 		w.Committed(n)
@@ -205,6 +220,8 @@ func (c *checkpoints) collectUpTo(ctx context.Context, n record.CheckpointID) {
 	if err != nil && ctx.Err() == nil {
 		c.staying.Warn(s.Logger, "could not delete the files of older checkpoints", "error", err)
 	}
+	// The listing has shown checkpoints of a newer run. A single instance without transactions has
+	// neither fencing nor Raft, so this is how it learns that another instance has replaced it.
 	if found.Newer != "" && !s.ExactlyOnce() && s.Cluster == nil {
 		c.replaced.Store(&AnotherInstanceError{
 			Job: s.Job, Evidence: "it has stored newer checkpoints, as run " + found.Newer, Fenced: true, Stays: true,
@@ -235,7 +252,8 @@ func (c *checkpoints) mayList(now time.Time) bool {
 	return true
 }
 
-// pruneAutomatic runs at the start of an attempt, which can add such a savepoint, and then once an hour.
+// pruneAutomatic deletes old automatic savepoints. It does so in the first collection of an
+// attempt, because a start can add such a savepoint, and then once an hour.
 func (c *checkpoints) pruneAutomatic(ctx context.Context) {
 	if time.Since(c.pruned) < time.Hour {
 		return
@@ -268,7 +286,8 @@ func (c *checkpoints) close() {
 }
 
 // deleteClaimed deletes a claimed savepoint once a checkpoint that no longer needs it is committed.
-// An automatic one stays, because a restart would write it again and take it for a new savepoint.
+// A savepoint is claimed if the job was restored from it with --claim. An automatic one stays,
+// because a restart would write it again and take it for a new savepoint.
 func (a *attempt) deleteClaimed(ctx context.Context) {
 	if a.Claimed == nil || checkpoint.IsAutomatic(a.Claimed.Name) {
 		return

@@ -33,6 +33,7 @@ func FromConfig(c *config.Config, version string, logger *slog.Logger) (Settings
 		}
 	}
 	memory := osprocess.MemoryLimit(c, logger)
+	// Whether parallelism was left unset is noted before Within adapts the settings to the memory.
 	fitsTopics := c.Parallelism == 0
 	c = c.Within(memory)
 	s := Settings{
@@ -70,6 +71,7 @@ func FromConfig(c *config.Config, version string, logger *slog.Logger) (Settings
 		AllowUnverified: c.Kafka.AllowUnverified,
 	}
 	if c.Checkpoint.Guarantee == "at_least_once" {
+		// A job without transactional IDs writes without transactions.
 		s.Checkpoint.Transactions = 0
 	}
 	for _, w := range c.Warnings {
@@ -119,6 +121,7 @@ func Connection(c *config.Config) kafka.Options {
 		if o.Remotes == nil {
 			o.Remotes = map[string]kafka.Remote{}
 		}
+		// The topics of another cluster are listed only if the pattern of a source refers to it.
 		listed := slices.ContainsFunc(c.Spec.Sources, func(s topology.SourceSpec) bool {
 			of, _ := c.ClusterOf(s.TopicPattern)
 			return of == in

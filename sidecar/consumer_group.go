@@ -20,14 +20,17 @@ import (
 type groupHistory struct {
 	catalog *checkpoint.Catalog
 	group   string
-	// start is that of the attempt. It is zero until recovery has succeeded.
+	// start is where the attempt starts. It is zero until recovery has succeeded.
 	start *restore.Point
 }
 
 // newestCheckpoints limits the manifests that Checkpointed reads.
 const newestCheckpoints = 16
 
-// Checkpointed implements txsink.GroupHistory.
+// Checkpointed implements txsink.GroupHistory. It returns the positions of the restored checkpoint,
+// and those of the newest checkpoints of earlier attempts, each only for the job's own Kafka
+// cluster. It skips this attempt's checkpoints, because the attempt marks the offsets that it
+// commits as its own.
 func (h groupHistory) Checkpointed(ctx context.Context) ([][]record.Position, error) {
 	refs, err := h.catalog.List(ctx)
 	if err != nil {

@@ -11,7 +11,8 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/topics/inputs"
 )
 
-// deletionChecks is the number of checks for deleted topics in the time that a topic may be gone.
+// deletionChecks is the number of checks for deleted topics within Timeouts.Missing, which is how
+// long a topic may be gone before the consumer fails the attempt.
 const deletionChecks = 12
 
 // lastCheckTimeout limits the check for deleted topics at the end of an attempt.
@@ -21,7 +22,7 @@ const lastCheckTimeout = 2 * time.Second
 type matchedTopic struct {
 	name     string
 	deletion inputs.Deletion
-	// noted is true while the topic is gone and deletion is stored.
+	// noted is true while the topic is gone and deletion is in the checkpoint store.
 	noted bool
 }
 
@@ -46,6 +47,7 @@ func (a *attempt) watchDeletions(ctx context.Context) {
 				return
 			case err != nil:
 				failing.Warn(s.Logger, "cannot check for a deleted topic, trying again", "topic", t.name, "error", err)
+			// The topic has stayed away for long enough that the job believes in its deletion.
 			case t.noted && time.Since(t.deletion.Since) >= inputs.ConfirmAfter(s.Timeouts.Missing):
 				confirmed = t.name
 			}
@@ -79,6 +81,7 @@ func (a *attempt) noteLastDeletions(ctx context.Context, topics []*matchedTopic,
 	}
 }
 
+// matchedTopics returns the topics of the plan that a pattern has selected, and their names.
 func (a *attempt) matchedTopics(ctx context.Context) (topics []*matchedTopic, names []string) {
 	for _, source := range a.Plan.Sources {
 		if node := inputs.Node(a.settings.Graph, source.Name); node == nil || node.TopicPattern == "" {
@@ -94,7 +97,9 @@ func (a *attempt) matchedTopics(ctx context.Context) (topics []*matchedTopic, na
 	return topics, names
 }
 
-// forgetOldDeletions keeps only the deletions that another attempt from the same checkpoint needs.
+// forgetOldDeletions removes stored deletions that are not needed any more. It keeps those of the
+// sources that the restored checkpoint has and the plan lacks, because another attempt may start
+// from the same checkpoint.
 func (a *attempt) forgetOldDeletions(ctx context.Context) {
 	var needed []string
 	for _, p := range a.Base.Positions {

@@ -25,7 +25,8 @@ func DeliverOnce(ctx context.Context, s Settings, partitions int32) (warnings []
 			cursors = append(cursors, record.Position{Source: sink.Name, Topic: sink.Topic, Partition: p, LeaderEpoch: -1})
 		}
 	}
-	// Without partition counts, no sink writes to its database.
+	// Without partition counts, no sink writes to its database. The group is that of a job with one
+	// subtask, so it delivers all partitions.
 	group := deliver.NewGroup(&s, nil, cursors, nil, 1, []int{0})
 	ctx, stop := context.WithCancel(ctx)
 	ended := make(chan error, 1)

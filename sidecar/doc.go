@@ -34,4 +34,11 @@
 // of each checkpoint writes a commit record. A repair is a rebuild or a rollback that replays the
 // input and then corrects the output topics (internal/state/repair). A bounded run is a job with
 // --until, which ends at fixed input offsets.
+//
+// To drain an attempt is to end it with a final checkpoint. The job also does that to start a new
+// attempt with other workers, partitions or topics. To preload is to download the state of a
+// subtask to an instance before the subtask moves there. To collect checkpoints is to delete the
+// files that no kept checkpoint needs. The catalog is the API of the checkpoint store, and a run is
+// the name under which an attempt stores its files there. A cursor is the next offset that a sink
+// delivers from its topic to a destination, such as a service (internal/deliver).
 package sidecar

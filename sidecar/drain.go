@@ -25,7 +25,8 @@ func (a *attempt) watchBlocked(ctx context.Context) error {
 	tick := time.NewTicker(drainPatience)
 	defer tick.Stop()
 	for {
-		overdue := a.draining.Load() // at the next tick
+		// This is read before the wait, so a drain counts as overdue only after a whole tick.
+		overdue := a.draining.Load()
 		select {
 		case <-ctx.Done():
 			return nil

@@ -16,7 +16,8 @@ import (
 // A handover is a graceful shutdown after which Run waits for Stop. The instance has left the
 // cluster by then, so lookups of state learn of later commits from the ledger.
 
-// departure tracks how an instance leaves its job.
+// departure tracks how an instance leaves its job. begin, markExit and drain close the channels
+// begun, exit and draining, and may be called repeatedly.
 type departure struct {
 	// begun is closed by StartHandover and by Stop. exit is closed by Stop only.
 	begun, exit     chan struct{}
@@ -82,6 +83,8 @@ func (j *Job) depart(ctx context.Context, err error) error {
 	if d.isHandover() && errors.Is(err, errStoppedEarly) {
 		err, j.ending = nil, "this instance had not started to process"
 	}
+	// The process stays up after a handover even if the drain did not complete, since nothing is
+	// lost then. Any other error ends Run at once.
 	_, undrained := errors.AsType[*StopError](err)
 	stays := d.isHandover() && (err == nil || undrained)
 	if stays {
@@ -100,6 +103,8 @@ func (j *Job) depart(ctx context.Context, err error) error {
 	}
 }
 
+// noteHandover shows in the status and the log that the instance has left the job. err is nil if
+// the drain has completed.
 func (j *Job) noteHandover(err error) {
 	outcome := cmp.Or(err, errors.New(j.ending))
 	j.setPeers(noPeers{})
@@ -107,7 +112,8 @@ func (j *Job) noteHandover(err error) {
 	j.settings.Logger.Info("this instance has handed over and waits for SIGTERM", "outcome", outcome)
 }
 
-// commitForReads returns the checkpoint that lookups of state should use.
+// commitForReads returns the checkpoint that lookups of state should use. An instance that has left
+// the job hears of no more commits, so it asks the ledger.
 func (j *Job) commitForReads(ledger *ops.CommitPoller) (checkpoint.Ref, error) {
 	if closed(j.departure.done) {
 		if ref, err := ledger.Last(); err == nil {

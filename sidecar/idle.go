@@ -33,7 +33,10 @@ type loggedPulse struct {
 func (p *loggedPulse) Send(ctx context.Context) error {
 	err := p.pulse.Send(ctx)
 	switch {
+	// The pulse has succeeded, or was canceled.
 	case err == nil || errors.Is(ctx.Err(), context.Canceled):
+	// The brokers refuse the pulse in a way that a retry cannot fix, as for a missing ACL. A
+	// timeout, or the pulse of another instance, is no reason for this warning.
 	case ctx.Err() == nil && !errors.Is(err, txsink.ErrOtherPulse) &&
 		kafka.Classify(kafka.InitProducerID, err) == kafka.Stop:
 		p.warn(fmt.Sprintf(

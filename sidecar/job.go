@@ -43,7 +43,8 @@ type Job struct {
 	graphWarnings *topology.Warnings
 	// deferred is nil unless the instance has joined its cluster without a topic that it needs.
 	deferred *preflight.Deferred
-	// view is noPeers until the instance has joined a cluster.
+	// view is this instance's view of the other instances. It is noPeers until the instance has
+	// joined a cluster.
 	view atomic.Pointer[peerView]
 	// ending is the outcome of a graceful shutdown.
 	ending string
@@ -51,7 +52,7 @@ type Job struct {
 	left *leftovers
 	// reads answers lookups of state. It is set once connect has succeeded.
 	reads *reads.Reader
-	// views is nil until Views is called.
+	// views serves the views of the pipeline. It is nil until Views is called.
 	views      atomic.Pointer[viewServer]
 	startViews sync.Once
 	// credentials and trends are watched while Run runs.
@@ -64,22 +65,28 @@ type services struct {
 	settings *Settings
 	metrics  *admin.Metrics
 	status   *status.Tracker
-	writes   *storeio.Writes
-	cleanup  *storeio.Cleanup
-	backups  *backup.Scheduler
+	// writes retries failed writes to the checkpoint store, and cleanup tracks the deletion of old
+	// files from it.
+	writes  *storeio.Writes
+	cleanup *storeio.Cleanup
+	// backups takes the scheduled savepoints.
+	backups *backup.Scheduler
+	// rollback provides the warnings about a rollback or a repair for the status.
 	rollback *rollbackwatch.Watcher
+	// watchdog reports work that does not return after its context has ended; see Hangs.
 	watchdog osprocess.Watchdog
+	// shutdown is closed when a graceful shutdown should drain the attempt.
 	shutdown osprocess.Shutdown
 	// job reports the status of all instances.
 	job interface{ Status() admin.Status }
-	// lease is held while Run runs.
+	// lease is the lock on the state directory. It is held while Run runs.
 	lease *statedir.Lease
 	// kafka and catalog are set once connect has succeeded.
 	kafka   *kafka.Cluster
 	catalog *checkpoint.Catalog
 	// completion is nil in a job without --until.
 	completion *completion
-	// lastOrders holds the last result of readOrders, or nil.
+	// lastOrders holds the stored request for a rebuild as readOrders has last read it, or nil.
 	lastOrders *atomic.Pointer[repair.Orders]
 }
 
@@ -171,6 +178,8 @@ func (j *Job) Metrics() *admin.Metrics { return j.metrics }
 // *StopError. Run also returns nil when a bounded run has Finished. Run is called once.
 func (j *Job) Run(ctx context.Context) error {
 	err := j.run(ctx)
+	// A requested stop has ended with an error that another attempt could have overcome. That is
+	// reported as an incomplete stop, and not as a failure of the job.
 	if err != nil && ctx.Err() == nil && closed(j.departure.begun) && !failure.IsFinal(err) {
 		err = j.unfinished(err)
 	}
@@ -204,6 +213,8 @@ func (j *Job) unclaim() {
 	}
 }
 
+// run locks the state directory, starts the background watchers, connects, and runs attempts. Run
+// turns its result into the outcome of a stop or a handover.
 func (j *Job) run(ctx context.Context) (err error) {
 	if err := j.Claim(); err != nil {
 		return err
@@ -259,6 +270,7 @@ func (j *Job) runAttempts(ctx context.Context) (err error) {
 		return err
 	}
 	for {
+		// ErrRejoin means that the instance has discarded its Raft log, and joins again.
 		if err := j.runMember(ctx, host, advertise); !errors.Is(err, raftcoord.ErrRejoin) || ctx.Err() != nil {
 			return err
 		}

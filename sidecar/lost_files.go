@@ -10,6 +10,11 @@ import (
 	"github.com/weirstream/weir/task"
 )
 
+// Files can vanish from the checkpoint store while the job runs, and a restart would then fail.
+// This file finds such losses while the running job can still repair them. The journal holds the
+// small state changes of all subtasks, and the tables are the stored copies of the files that
+// sources read.
+
 // watchStoredFiles checks the manifest, the journal, the in-flight records and the tables of the last
 // checkpoint until ctx ends. Each worker checks the files of its own state. It returns nil.
 func (a *attempt) watchStoredFiles(ctx context.Context) error {
@@ -17,7 +22,9 @@ func (a *attempt) watchStoredFiles(ctx context.Context) error {
 	return nil
 }
 
-// replaceLostFiles stores lost tables again. The next checkpoint replaces the other files.
+// replaceLostFiles stores lost tables again. Only the next checkpoint can replace the other files.
+// If any remain, replaceLostFiles therefore wakes the coordinator, which skips checkpoints while
+// the job is idle.
 func (a *attempt) replaceLostFiles(ctx context.Context) (loss storeio.Loss, _ error) {
 	last := a.coordinator.Status().Last
 	if last.Checkpoint == 0 {
@@ -38,6 +45,8 @@ func (a *attempt) replaceLostFiles(ctx context.Context) (loss storeio.Loss, _ er
 			continue
 		}
 		current := a.coordinator.Status().Last.Checkpoint == last.Checkpoint // otherwise it may have been collected
+		// A file that the journal still uses is lost in any case. Any other file is lost only if no
+		// newer checkpoint has been committed meanwhile.
 		if a.checkpoints.journal.NoteLost(blob) || current {
 			loss.Note(blob.Name, storeio.ErrNoCopy)
 		}
@@ -48,7 +57,8 @@ func (a *attempt) replaceLostFiles(ctx context.Context) (loss storeio.Loss, _ er
 	return loss, nil
 }
 
-// lostFiles returns the missing files of a checkpoint, except those of single stores.
+// lostFiles returns the missing files of a checkpoint, except those of the subtasks' state stores,
+// which the workers check. A manifest that is damaged counts as missing.
 func (a *attempt) lostFiles(ctx context.Context, manifest record.Blob) ([]record.Blob, error) {
 	files := checkpoint.Manifest{TableFiles: a.tables.Stored()}
 	var lost []record.Blob

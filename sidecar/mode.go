@@ -35,9 +35,11 @@ type membership interface {
 	NeedsRebalance(worker.Team) (string, <-chan struct{})
 	// DrainBlocked reports whether the attempt should be aborted because it cannot be drained.
 	DrainBlocked(worker.Team) bool
-	// CutOff returns an error if the attempt should be aborted because a worker lacks a broker.
+	// CutOff returns an error if the attempt should be aborted because a worker cannot reach a
+	// broker.
 	CutOff(worker.Team) error
-	// TransferIfOutvoted returns an error if the next attempt belongs to another revision.
+	// TransferIfOutvoted returns an error if the next attempt belongs to another revision. This
+	// instance is then outvoted: the cluster has chosen a pipeline that it does not have.
 	TransferIfOutvoted(context.Context) error
 	// Outvoted reports whether TransferIfOutvoted would do so.
 	Outvoted() bool
@@ -54,6 +56,8 @@ type membership interface {
 type peerView interface {
 	// JobStatus extends the status that own returns to the whole job.
 	JobStatus(own func() admin.Status) admin.Status
+	// Peers describes the connections of this instance to the others, or returns nil without a
+	// cluster. coordinates is true during an attempt that this instance coordinates.
 	Peers(coordinates bool) *admin.Peers
 	// FillOwnOutages adds the outages of services that only probes have found.
 	FillOwnOutages(own *admin.Status)
@@ -61,6 +65,7 @@ type peerView interface {
 	// instances have the state of this one.
 	PlansMoves() bool
 	AwaitPreloads(context.Context)
+	// Describe returns the members of the cluster. The bool is false if this instance is in none.
 	Describe() (admin.Cluster, bool)
 	Remove(ctx context.Context, instance string) (admin.Removal, error)
 }

@@ -14,6 +14,10 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
+// This file has the operations on a job's stored state that Weir's commands use: savepoints,
+// comparisons, transactions and the forcing of a new cluster. It forwards to internal packages,
+// which the commands cannot import.
+
 type (
 	// Comparison lists what a start from a checkpoint or savepoint would do with each operator.
 	Comparison = ops.Comparison

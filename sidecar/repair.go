@@ -12,12 +12,18 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/state/repair"
 )
 
+// This file has the coordinator's part in a repair, whose rules are in internal/state/repair. A
+// repair has up to three phases: the old pipeline pauses, the new one replays the input, and the
+// job corrects the output topics. An attempt runs only one phase. The orders are the request for a
+// rebuild, which weir rebuild writes to the checkpoint store.
+
 // The time between two looks at the request and the progress grows from minRepairPoll to maxRepairPoll, or to
 // maxRequestPoll in a job without a repair.
 const minRepairPoll, maxRepairPoll, maxRequestPoll = 100 * time.Millisecond, 500 * time.Millisecond, 5 * time.Second
 
 // watchRepair shows the progress of a repair, and drains the attempt when another phase is due.
 func (a *attempt) watchRepair(ctx context.Context) error {
+	// A job without transactions, or a bounded run, cannot be repaired.
 	if a.tracker == nil || a.Bound != nil {
 		return nil
 	}
@@ -39,6 +45,8 @@ func (a *attempt) watchRepair(ctx context.Context) error {
 		r := a.tracker.Progress()
 		orders.HandsOver = a.handsOver
 		orders.Earlier = a.EarlierRevisions
+		// The attempt ends if another phase is due, if it was started as the pause for another
+		// revision but has no repair under way, or if a rollback waits for a restart.
 		if orders.EndsAttempt(r) || a.handsOver && r == nil || a.owesRollback(ctx) {
 			a.status.NoteDrain(a.Number, "a repair begins or ends a phase")
 			a.drain()
@@ -56,7 +64,9 @@ func (a *attempt) watchRepair(ctx context.Context) error {
 	return nil
 }
 
-// noteCompactionLags lets a later rollback rely on the compaction lags that the outputs have now.
+// noteCompactionLags stores the min.compaction.lag.ms that the outputs have now. A later rollback
+// needs earlier rows of those topics, and can rely on a lag only from the time at which it was
+// seen.
 func (a *attempt) noteCompactionLags(ctx context.Context) {
 	limited, cancel := context.WithTimeout(ctx, maxRequestPoll)
 	defer cancel()
@@ -101,7 +111,8 @@ func (s *supervisor) handOver(ctx context.Context) error {
 	return s.membership.TransferIfOutvoted(ctx)
 }
 
-// readOrders is repair.ReadOrders, and keeps the result in s.lastOrders.
+// readOrders reads the request for a rebuild from the checkpoint store, and keeps it in
+// s.lastOrders. own is the revision of this instance.
 func (s *services) readOrders(ctx context.Context, own string) (repair.Orders, error) {
 	orders, err := repair.ReadOrders(ctx, s.catalog, own)
 	if err == nil {
@@ -134,6 +145,8 @@ func (s *services) owesPause(ctx context.Context) bool {
 	})
 
 	owes := false
+	// The request alone tells whether a pause can be due at all. Only then is Kafka asked whether
+	// the last checkpoint is this revision's, and whether it has paused already.
 	if orders := s.lastOrders.Load(); orders != nil && orders.OwesPause(nil) {
 		err = s.retryFor(ctx, pausePatience, func(ctx context.Context) error {
 			last, err := ops.LastCommitted(ctx, *s.settings, s.catalog) // a restarted instance has seen no commit

@@ -13,7 +13,8 @@ type (
 	RetireOptions = retire.Options
 )
 
-// PlanRetirement changes nothing. It fails for a running job. The caller closes the result.
+// PlanRetirement lists what a stopped job has created, so that the caller can remove it. It changes
+// nothing itself, and fails for a running job. The caller closes the result.
 func PlanRetirement(ctx context.Context, s Settings, o RetireOptions) (*Retirement, error) {
 	return retire.Survey(ctx, &s, o)
 }

@@ -23,8 +23,10 @@ func (j *Job) revisionCheck() func(context.Context) error {
 	}
 }
 
-// afterPreflight returns a function that calls coordinate once the deferred checks have passed. It
-// waits for a missing topic unless an instance with another revision could run the job meanwhile.
+// afterPreflight returns a function that calls coordinate once the deferred checks have passed.
+// Those are the checks of the start (package preflight) that failed because a topic was missing.
+// The function waits for such a topic, unless this instance is stopping, or an instance with
+// another revision could run the job meanwhile.
 func (j *Job) afterPreflight(node *cluster.Node, coordinate func(context.Context) error) func(context.Context) error {
 	alone := func() bool { return !j.shutdown.Requested() && !node.SeesOtherRevision() }
 	return func(ctx context.Context) error {

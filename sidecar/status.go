@@ -23,6 +23,7 @@ import (
 // Status implements admin.Job: the whole job, as far as this instance knows of the others.
 func (j *Job) Status() admin.Status {
 	s := j.peers().JobStatus(j.Own)
+	// This member of a cluster knows of no running attempt.
 	if j.settings.Cluster != nil && len(s.Members) == 0 {
 		s.Revision = "" // the job may run another pipeline than this instance has
 	}
@@ -151,6 +152,8 @@ func guarantee(s *Settings) string {
 	return "at_least_once"
 }
 
+// fillCheckpoints adds the last commit, the checkpoints in progress and the open transactions to s.
+// Until the attempt has committed a checkpoint, the last commit is the one that it has restored.
 func (a *attempt) fillCheckpoints(s *admin.Status, c coordinator.Status) {
 	if last := c.Last; last.Checkpoint > 0 {
 		s.Checkpoints.Committed = &admin.Committed{

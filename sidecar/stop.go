@@ -21,9 +21,10 @@ func (j *Job) Ending() string { return j.ending }
 
 // leftovers describe an attempt that could not be drained.
 type leftovers struct {
+	// checkpoint is the last one that is known to be committed.
 	checkpoint record.CheckpointID
 	// waiting describes the checkpoint that did not commit, and open the outcome of its
-	// transactions.
+	// transactions. Both are parts of the message of a StopError.
 	waiting, open string
 }
 
@@ -44,7 +45,8 @@ func (j *Job) drainDeadline() time.Time {
 	return j.departure.begunAt.Add(j.drainTime())
 }
 
-// maxDrainReserve is the most of drainTime that a preload leaves for the final checkpoint.
+// maxDrainReserve limits the part of drainTime that is kept for the final checkpoint, and that the
+// wait for preloads must not use. A job that calls services keeps half as much again.
 const maxDrainReserve = 20 * time.Second
 
 // beginStop begins a stop. The drain begins at once unless state must be preloaded first.
@@ -76,7 +78,9 @@ func (j *Job) awaitPreloads(ctx context.Context) {
 	}
 }
 
-// boundStop returns a context that ends when a stop has not been carried out in time.
+// boundStop returns a context that ends when a stop has not been carried out in time. Its goroutine
+// also leads the stop: it waits for the preloads, and then starts the drain. A stop before the
+// instance has connected ends the context at once.
 func (j *Job) boundStop(ctx context.Context) (context.Context, context.CancelFunc) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	go func() {
@@ -104,7 +108,8 @@ func (j *Job) boundStop(ctx context.Context) (context.Context, context.CancelFun
 	return ctx, func() { cancel(nil) }
 }
 
-// unfinished explains a stop that was not completed.
+// unfinished turns the error that has ended a stop into a *StopError. If the shutdown timeout has
+// passed, the cause says what the job was waiting for.
 func (j *Job) unfinished(err error) error {
 	if known := (*StopError)(nil); errors.As(err, &known) {
 		return err
@@ -128,6 +133,8 @@ const abandonWithin = 5 * time.Second
 // for an administrator. If another instance has taken over, it has already ended them, and its own
 // transactions have other identities.
 func (a *attempt) abandon(ctx context.Context) {
+	// Without a coordinator or without transactions, the attempt has opened none. After the end of
+	// ctx, no request could be sent.
 	if a.coordinator == nil || !a.settings.ExactlyOnce() || ctx.Err() != nil {
 		return
 	}

@@ -44,7 +44,9 @@ func (j *Job) openStore(ctx context.Context) (*checkpoint.Catalog, error) {
 	return storeio.Open(ctx, &s)
 }
 
-// shareKafkaHistory gives all Kafka clients of an instance one history, including that of the store.
+// shareKafkaHistory gives all Kafka clients of an instance one kafka.History, including the client
+// of a checkpoint store in a topic. What one client learns, such as a timeout or a refused login,
+// then holds for all.
 func shareKafkaHistory(s *Settings) {
 	s.Kafka = s.Kafka.WithNewHistory(s.Logger)
 	if s.Checkpoint.Store.Kafka != nil {

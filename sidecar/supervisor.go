@@ -25,7 +25,10 @@ import (
 type supervisor struct {
 	services
 	membership membership
+	// duplicates looks for another active instance of the job that is not in this cluster.
 	duplicates *duplicate.Detector
+	// resolver plans each attempt, ends the transactions of the previous one, and finds the
+	// checkpoint to restore.
 	resolver   *restore.Resolver
 	lastCommit func() (checkpoint.Ref, error)
 	// restartDelay goes on growing when this instance coordinates again after it has stepped down.
@@ -34,9 +37,10 @@ type supervisor struct {
 	worked *attempt
 	// left describes an attempt that could not be drained in time.
 	left *leftovers
-	// unmerged is true if the last attempt has failed on a merged row.
+	// unmerged is true if the last attempt has failed on a merged row, which is a row that stands
+	// for several changes. The next attempt then merges no changes.
 	unmerged bool
-	// copier serves fillTopics.
+	// copier writes the rows of the sources with fill to their topics; see fillTopics.
 	copier filling.Copier
 }
 
@@ -51,7 +55,14 @@ func newSupervisor(v services, m membership, lastCommit func() (checkpoint.Ref, 
 	return &supervisor{services: v, membership: m, duplicates: duplicates, resolver: resolver, lastCommit: lastCommit}
 }
 
-// run runs attempts until one is drained for a shutdown (nil), ctx ends, or an error is final.
+// run runs attempts until one is drained for a shutdown (nil), ctx ends, or an error is final. It
+// also returns an error when this instance should step down as the coordinator, or when an attempt
+// fails during a shutdown.
+//
+// The next attempt starts at once after a drain, after an error for which repeatsAtOnce has a
+// reason, and after the loss of a member in an attempt that had committed. An ephemeral cluster
+// that meets another cluster of the job waits until that one is gone. After any other error there
+// is a pause, which grows until an attempt commits.
 func (s *supervisor) run(ctx context.Context) error {
 	unwatch := inputwatch.Start(ctx, inputwatch.Options{
 		Settings: s.settings, Kafka: s.kafka, Catalog: s.catalog, Lease: s.lease, LastCommit: s.lastCommit,
@@ -134,8 +145,9 @@ func (s *supervisor) run(ctx context.Context) error {
 // repeatsAtOnce returns the line for the log if err only calls for an attempt that is set up in
 // another way. Otherwise it returns "".
 //
-// The error of a merged row is repeated even during a stop. It names no record, and its row may not
-// last, so it must not end the job. The stop then drains the new attempt.
+// The attempt is repeated after the error of a merged row even during a stop. That error names no
+// record, and a later change may have replaced the row, so the error must not end the job. The stop
+// then drains the new attempt.
 func (s *supervisor) repeatsAtOnce(err error) string {
 	needsOtherWorkers := errors.Is(err, errDrainBlocked) || errors.Is(err, cluster.ErrCutOff)
 	switch {
@@ -148,7 +160,7 @@ func (s *supervisor) repeatsAtOnce(err error) string {
 }
 
 // explain adds the likely cause to the error of an attempt: the limit of open files, the copy of an
-// input, or another job with the same name.
+// input (fill.go), or another job with the same name. fenced is the result of timesFenced.
 func (s *supervisor) explain(ctx context.Context, a *attempt, err error, fenced int) error {
 	err = s.explainCopy(err)
 	if hint := osprocess.FileLimitHint(err); hint != "" {
@@ -174,7 +186,8 @@ func timesFenced(before int, a *attempt, err error) int {
 	return before + 1
 }
 
-// pause waits before another attempt.
+// pause waits before another attempt. If a shutdown interrupts the wait, it returns cause, the
+// error of the last attempt.
 func (s *supervisor) pause(ctx context.Context, pause time.Duration, cause error) error {
 	s.settings.Logger.Error("the attempt failed; restarting", "pause", pause, "error", cause)
 	s.status.SetCause(admin.Recovering, cause)
@@ -188,10 +201,13 @@ func (s *supervisor) pause(ctx context.Context, pause time.Duration, cause error
 	}
 }
 
-// once runs one attempt.
+// once runs one attempt, and returns it also after an error. After a drain, it delivers the last
+// results for a shutdown, and stores the completion record of a bounded run that is complete. If a
+// stop has timed out, it aborts the open transactions.
 func (s *supervisor) once(ctx context.Context) (*attempt, error) {
 	s.status.SetState(admin.Recovering, "")
 	s.writes.Reset()
+	// The deferred calls run in reverse, so the watchdog also reports an a.close that hangs.
 	closing, over := context.WithCancel(ctx)
 	returned := s.watchdog.Watch(closing)
 	defer returned()

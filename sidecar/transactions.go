@@ -13,7 +13,8 @@ import (
 	"github.com/weirstream/weir/txsink"
 )
 
-// buildTransactions makes the transactions, which recovery needs.
+// buildTransactions sets a.txns. It runs before build, because recovery needs a.txns to end the
+// transactions of the previous attempt.
 func (a *attempt) buildTransactions() {
 	s := a.settings
 	ids := map[string]record.TopicID{}
@@ -62,7 +63,8 @@ func (t *transactions) CommitOffsets(ctx context.Context, id record.Identity, po
 	return t.Transactions.CommitOffsets(ctx, id, inputs.Local(positions))
 }
 
-// Commit implements coordinator.Transactions.
+// Commit implements coordinator.Transactions. It commits only after Raft has replicated that the
+// checkpoint is prepared; see agreement.
 func (t *transactions) Commit(
 	ctx context.Context, p barrier.Permit, manifest record.Blob, c coordinator.Complete,
 ) error {
@@ -89,7 +91,8 @@ func (t *transactions) Release(ctx context.Context, slot int, id record.Identity
 	return t.Transactions.Release(ctx, slot, id)
 }
 
-// Abort implements coordinator.Transactions.
+// Abort implements coordinator.Transactions. It also waits until Kafka has completed the abort. A
+// slot is the index of one of the job's transactional IDs.
 func (t *transactions) Abort(ctx context.Context, slot int, _ record.Identity) error {
 	if err := t.Transactions.Abort(ctx, slot); err != nil {
 		return err

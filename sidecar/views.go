@@ -62,7 +62,9 @@ func (j *Job) startedViews() viewServer {
 	return nil
 }
 
-// viewSnapshots may precede the connection to the store. A view uses the store only after it knows a commit.
+// viewSnapshots returns the options with which views save and load their snapshots. It may be
+// called before the checkpoint store is open, so the store is passed as a function. A view calls
+// that only after it knows a commit.
 func (j *Job) viewSnapshots() follow.Snapshots {
 	return follow.Snapshots{
 		Store:        snapshots.NewStore(j.settings.Checkpoint.Store, func() *checkpoint.Catalog { return j.catalog }),
@@ -77,7 +79,8 @@ type jobCommits struct {
 	job *Job
 	// ledger is nil until the instance has connected.
 	ledger *ops.CommitPoller
-	// waits is jobstatus.InputWaits as of the last call of Reported, or nil.
+	// waits has, by source, how long its input had been held up at the last call of Reported. It is
+	// nil before the first call.
 	waits atomic.Pointer[map[string]time.Duration]
 }
 
@@ -89,7 +92,8 @@ func (c *jobCommits) inputWait(source string) time.Duration {
 	return 0
 }
 
-// NextCommit implements commits.Job.
+// NextCommit implements commits.Job. It returns nil once the instance has left the job, because it
+// then hears of no more commits.
 func (c *jobCommits) NextCommit() <-chan struct{} {
 	if closed(c.job.departure.done) {
 		return nil
@@ -111,7 +115,8 @@ func (c *jobCommits) Reported() (checkpoint.Ref, time.Time) {
 	return checkpoint.Ref{Checkpoint: record.CheckpointID(last.ID), Location: last.Manifest}, last.IdleAt
 }
 
-// Ledger implements commits.Job.
+// Ledger implements commits.Job. It returns the zero Ref and no error if the job has committed
+// nothing yet.
 func (c *jobCommits) Ledger(ctx context.Context) (checkpoint.Ref, error) {
 	j := c.job
 	if !j.status.Connected() {

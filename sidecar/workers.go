@@ -24,6 +24,7 @@ func (a *attempt) assignSubtasks(ctx context.Context) (err error) {
 		in.Members = append(in.Members, m.ID)
 	}
 	members := in.Members
+	// The coordinator is the first member. It still coordinates, but gets no subtasks.
 	if a.team.CoordinatorExcluded {
 		in.Members = members[1:]
 	}
@@ -38,7 +39,8 @@ func (a *attempt) assignSubtasks(ctx context.Context) (err error) {
 		raftcoord.Restored{Attempt: a.Number, Checkpoint: a.Base.Checkpoint})
 }
 
-// preloadableSize returns the size of the restored files, or 0 if they are not a checkpoint's.
+// preloadableSize returns the size of the restored state files, which other instances may preload.
+// It returns 0 if the attempt restores a savepoint.
 func (a *attempt) preloadableSize() int64 {
 	if a.FromSavepoint {
 		return 0
@@ -67,6 +69,7 @@ func (a *attempt) writtenTo() [][]string {
 func (a *attempt) awaitStop(done <-chan struct{}) {
 	for {
 		reason, changed := a.membership.NeedsRebalance(a.team)
+		// The pause before a rebuild (attempt.handsOver) is not interrupted for a rebalance.
 		if reason != "" && !a.handsOver {
 			a.settings.Logger.Info("taking a checkpoint to rebalance the subtasks", "attempt", a.Number, "because", reason)
 			a.status.NoteDrain(a.Number, "rebalance, because "+reason)

@@ -6,9 +6,11 @@
 // it, so each of those has one owner in every assignment. The assignment is balanced: no instance
 // has two subtasks more than another. It is sticky: a subtask stays where it was, with its state,
 // unless balance moves it. A subtask that moves goes to an instance that holds its files, if
-// possible. Among those it is one in which few instances write to the same broker: a broker
-// verifies the first writes of a transaction one at a time, so each further writer waits. It
-// depends on nothing but its input.
+// possible.
+//
+// Among the assignments that meet those goals, Assign looks for one in which few instances write to
+// the same broker. A broker verifies the first writes of a transaction one at a time, so each
+// further writer waits. The result depends on nothing but the input.
 package assign
 
 import (
@@ -18,13 +20,14 @@ import (
 
 // Input is what an assignment is made of.
 type Input struct {
-	// Subtasks is their number.
+	// Subtasks is the number of subtasks of the job.
 	Subtasks int
 	// Members are the instances that take part, in any order; at least one.
 	Members []string
 	// Before is the instance that each subtask ran in last, "" where it ran nowhere; nil at first.
 	Before []string
-	// Brokers are those that lead output partitions of each subtask; nil where that is not known.
+	// Brokers has, for each subtask, the brokers that lead its output partitions. It is nil if they
+	// are not known.
 	Brokers [][]string
 	// Holdings are the files that each member has; nil where that is not known.
 	Holdings map[string]Holding
@@ -58,11 +61,14 @@ type assignment struct {
 	// before and of are the previous and the current member of each subtask. load is the number of
 	// subtasks of each member.
 	before, of, load []int
-	// costs tells what it takes to restore each subtask at each member.
+	// costs[subtask][member] is what it takes to restore the subtask at the member; see
+	// restoreCosts.
 	costs   [][]int
 	writers writers
 }
 
+// newAssignment returns an assignment in which no subtask has a member yet. A subtask whose
+// previous instance is no member any more counts as having run nowhere.
 func newAssignment(in Input) *assignment {
 	a := &assignment{members: slices.Compact(slices.Sorted(slices.Values(in.Members)))}
 	a.load = make([]int, len(a.members))
@@ -91,7 +97,8 @@ func (a *assignment) put(subtask, member int) {
 	a.writers.count(subtask, member, +1)
 }
 
-// keep leaves subtasks where they were, up to each member's share. The members that had most keep the larger shares.
+// keep leaves subtasks where they were, up to each member's share. If the subtasks do not divide
+// evenly, some shares are larger by one, and go to the members that had most.
 func (a *assignment) keep() {
 	had := make([][]int, len(a.members))
 	for subtask, m := range a.before {
@@ -144,8 +151,9 @@ func (a *assignment) gather() {
 	}
 }
 
-// try moves subtask x to member toX and y to toY. It undoes the moves unless they lower the cost,
-// and reports whether it kept them.
+// try moves subtask x to member toX and y to toY, and reports whether it has kept the moves. It
+// keeps them only if they lower writers.cost and do not raise the cost of restoring. To move a
+// single subtask, the caller passes it as both x and y.
 func (a *assignment) try(x, toX, y, toY int) bool {
 	fromX, fromY := a.of[x], a.of[y]
 	if fromX == toX || a.costs[x][toX]+a.costs[y][toY] > a.costs[x][fromX]+a.costs[y][fromY] {

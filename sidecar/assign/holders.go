@@ -10,8 +10,9 @@ type Holding struct {
 	Partial []int `json:"partial,omitempty"`
 }
 
-// restoreCosts returns the cost of each subtask at each member. One download costs more than all
-// moves to current copies together, and two partial downloads cost more than a whole one.
+// restoreCosts returns the cost of restoring each subtask at each member, which is 0 where the
+// subtask ran before. The weights make one download cost more than all moves to current copies
+// together, and two partial downloads more than a whole one.
 func (a *assignment) restoreCosts(holdings map[string]Holding) [][]int {
 	const current = 1
 	partial, whole := 3*len(a.of), 4*len(a.of)
@@ -38,9 +39,13 @@ func (a *assignment) restoreCosts(holdings map[string]Holding) [][]int {
 // edge with the subtask nobody lets a chain of transfers begin or end.
 type transfer struct{ from, to, subtask, cost int }
 
-// preferHolders makes a balanced assignment the cheapest balanced one, by cancelling negative
-// cycles. Exchanges of two subtasks are not enough: a new coordinator must find an assignment
-// without downloads whenever its predecessor has prepared one.
+// preferHolders turns a balanced assignment into the balanced one with the lowest cost of
+// restoring. It treats the members as a graph whose edges are the possible moves. A cycle of moves
+// with a negative cost keeps the balance and is an improvement, so it applies such cycles until
+// none is left.
+//
+// Exchanges of two subtasks are not enough: a new coordinator must find an assignment without
+// downloads whenever its predecessor has prepared one.
 func (a *assignment) preferHolders() {
 	for {
 		cycle := negativeCycle(len(a.members)+1, a.transfers())

@@ -2,7 +2,8 @@ package assign
 
 import "slices"
 
-// writers counts who writes to which broker.
+// writers counts which members write to which brokers, so that assignment.gather can keep the
+// number of writers of each broker low.
 type writers struct {
 	// brokers lists the distinct broker indexes of each subtask. all is the total number of
 	// brokers.
@@ -17,6 +18,7 @@ type writers struct {
 	most int
 }
 
+// newWriters numbers the brokers, and returns the counts of an assignment without any subtasks.
 func newWriters(in Input, members int) writers {
 	w := writers{brokers: make([][]int, in.Subtasks)}
 	number, all := map[string]int{}, 0
@@ -36,7 +38,7 @@ func newWriters(in Input, members int) writers {
 	return w
 }
 
-// count adds a subtask to what a member writes, or takes it away.
+// count adds a subtask to a member if change is +1, and takes it away if change is -1.
 func (w *writers) count(subtask, member, change int) {
 	for _, b := range w.brokers[subtask] {
 		n := &w.subtasks[member*w.all+b]

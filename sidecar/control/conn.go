@@ -28,7 +28,8 @@ const (
 
 // Conn carries messages over a connection. Its creator calls Run, any goroutine Send.
 type Conn struct {
-	conn    net.Conn
+	conn net.Conn
+	// silence is the heartbeat timeout.
 	silence time.Duration
 	queue   chan Message
 }
@@ -64,6 +65,7 @@ func (c *Conn) Send(m Message) error {
 func (c *Conn) Run(ctx context.Context, handle func(Message) error) error {
 	defer c.conn.Close()
 	g, both := errgroup.WithContext(ctx)
+	// A deadline in the past interrupts a blocked read or write.
 	stop := context.AfterFunc(both, func() { _ = c.conn.SetDeadline(time.Unix(1, 0)) })
 	defer stop()
 	g.Go(func() error { return c.write(both) })
@@ -113,6 +115,9 @@ func (p pieces) renew(set func(time.Time) error) error {
 	return context.Cause(p.ctx)
 }
 
+// write sends the queued messages until ctx ends or a write fails. It also sends an empty message
+// as a heartbeat at each tick. It flushes only when the queue is empty, so that messages share a
+// write.
 func (c *Conn) write(ctx context.Context) error {
 	w := bufio.NewWriter(pieces{c, ctx})
 	period := exchange.SignsOfLife(c.silence)

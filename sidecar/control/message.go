@@ -13,6 +13,9 @@ import (
 )
 
 // Message is one control message. Exactly one field is set, or none in a heartbeat.
+//
+// Instances of different releases meet during a roll. A peer.Level constant names an addition to
+// the protocol, which is used only with an instance that has announced that level.
 type Message struct {
 	// The coordinator sends Deploy, Begin, Resume, Trigger, Committed, End and View.
 	Deploy    *Deploy    `json:"deploy,omitempty"`
@@ -21,7 +24,8 @@ type Message struct {
 	Trigger   *Trigger   `json:"trigger,omitempty"`
 	Committed *Committed `json:"committed,omitempty"`
 	End       *End       `json:"end,omitempty"`
-	// Flush occurs only in a bounded run, whose revision no older binary has.
+	// Flush occurs only in a bounded run. It needs no level, because a binary that does not know it
+	// cannot have the revision of such a run.
 	Flush *Flush `json:"flush,omitempty"`
 	// The worker sends Ready, Report, Failed and Leave.
 	Ready  *Ready  `json:"ready,omitempty"`
@@ -53,9 +57,11 @@ type Deploy struct {
 	Kafka string `json:"kafka,omitempty"`
 	// KafkaClusters has the IDs of the other clusters that sources read, by their names.
 	KafkaClusters map[string]string `json:"kafka_clusters,omitempty"`
-	// Widths has the number of written partitions of each output topic that has more.
+	// Widths has, for each output topic that has grown, the number of partitions that the job goes
+	// on writing, so that no key moves to another partition.
 	Widths topology.Partitions `json:"widths,omitempty"`
-	// Partitions, Subtasks and Groups are what the plan is made of, Plan is its digest.
+	// The worker builds the plan from Partitions, Subtasks and Groups, the number of key groups.
+	// Plan is the digest of the coordinator's plan, which the worker's must match.
 	Partitions topology.Partitions `json:"partitions"`
 	Subtasks   int                 `json:"subtasks"`
 	Groups     int                 `json:"groups"`
@@ -69,7 +75,8 @@ type Deploy struct {
 	// Features has the ways to store state that were chosen for this attempt; see
 	// topology.StateFeature.
 	Features map[topology.StateFeature][]string `json:"features,omitempty"`
-	// FormerOutputs is for topology.Plan.SetFormerOutputs. Plan covers it.
+	// FormerOutputs has the topics that an edit has removed while records were still waiting for
+	// them; see topology.Plan.SetFormerOutputs. The digest in Plan covers it.
 	FormerOutputs topology.Partitions `json:"former_outputs,omitempty"`
 	// StartingWatermarks has, by name, the watermarks at which added sources start. An empty map
 	// differs from none.
@@ -96,14 +103,16 @@ type Deploy struct {
 	// Inherited is true if an upsert topic had records before the job first wrote it, or if an edit
 	// has dropped state.
 	Inherited bool `json:"inherited,omitempty"`
-	// Merges allows the worker to merge changes; see topology.Plan.Unmerged. A coordinator that sets
-	// it repeats the attempt without it after a Fault with Merged.
+	// Merges allows the worker to merge several changes of a row into one; see
+	// topology.Plan.Unmerged. After a Fault with Merged, the coordinator repeats the attempt with
+	// Merges false.
 	Merges bool `json:"merges,omitempty"`
-	// Seeks are the requests that the job has applied. The worker leaves out their skipped records.
+	// Seeks are the --seek requests that the job has applied. The worker leaves out the records
+	// that they skip.
 	Seeks []checkpoint.Seek `json:"seeks,omitempty"`
 	// InFlight locates the in-flight records of the checkpoint.
 	InFlight []record.InFlight `json:"in_flight,omitempty"`
-	// Cursors has an entry for each partition of each sink that delivers.
+	// Cursors has the next offset to deliver, for each partition of each sink that delivers.
 	Cursors []record.Position `json:"cursors,omitempty"`
 	// TableFiles has an entry for each source with a file.
 	TableFiles []checkpoint.TableFile `json:"table_files,omitempty"`
@@ -112,12 +121,14 @@ type Deploy struct {
 	// ReportIdle asks the subtasks to report when they are idle. An instance that does not know this
 	// field never does, and the job then takes every checkpoint.
 	ReportIdle bool `json:"report_idle,omitempty"`
-	// TailBytes is the size up to which changes of the state go to the journal instead of being
-	// uploaded. A coordinator without a journal leaves it 0.
+	// TailBytes is the size up to which a state store sends its changes to the coordinator instead
+	// of uploading them. The coordinator stores them together, in its journal. A coordinator
+	// without a journal leaves it 0.
 	TailBytes int `json:"tail_bytes,omitempty"`
 	// Ends has the end offsets of a bounded run, by the names of the plan's sources.
 	Ends map[string][]int64 `json:"ends,omitempty"`
-	// Repair is nil unless one is under way. Ends then has its cut, and Producers the job's producer IDs.
+	// Repair is the rollback or rebuild that is under way, or nil. Ends then has the offsets at
+	// which its replay stops, and Producers the job's producer IDs.
 	Repair    *checkpoint.Repair `json:"repair,omitempty"`
 	Producers []int64            `json:"producers,omitempty"`
 	// The job reads the input between ReplayStarts and ReplayEnds for the second time.
@@ -162,9 +173,9 @@ type Committed struct {
 	Manifest string `json:"manifest,omitempty"`
 }
 
-// Flush says that a bounded run has read its input, so the worker stops its wall-clock timers. Unless
-// Checkpoint is 0, it has the last results. The worker makes those durable in the destinations, and
-// then sets Report.Flushed.
+// Flush says that a bounded run has read its input, so the worker stops its wall-clock timers.
+// Checkpoint is 0 while results are still due, and otherwise the checkpoint with the last results.
+// The worker makes those durable in the destinations, and then sets Report.Flushed.
 type Flush struct {
 	Attempt    record.Attempt      `json:"attempt"`
 	Checkpoint record.CheckpointID `json:"checkpoint"`
@@ -233,8 +244,8 @@ type Report struct {
 	Tallies map[string]checkpoint.Tally `json:",omitempty"`
 	// Lateness counts the subtask's records since its previous acknowledgement.
 	Lateness checkpoint.Lateness `json:",omitzero"`
-	// Redriven is true if a replay has left out a redriven record whose original is in another
-	// topic.
+	// Redriven is true if a replay has left out a redriven record, which is a dead letter that was
+	// sent to the input again, and the original of that record is in another topic.
 	Redriven bool `json:",omitempty"`
 }
 
@@ -269,7 +280,8 @@ type Fault struct {
 	Unlinked string `json:"unlinked,omitempty"`
 	// Record is zero unless one input record has caused the error.
 	Record FailedRecord `json:"record,omitzero"`
-	// Merged is task.RecordError.Merged.
+	// Merged is true if the failing row may stand for several changes, so that the error names no
+	// input record; see Deploy.Merges.
 	Merged bool `json:"merged,omitempty"`
 }
 
@@ -289,7 +301,8 @@ func (m Message) Concerns(n record.Attempt) bool {
 	return !about || n > 0 && of == n
 }
 
-// about returns the attempt that the message is about, if it is about one.
+// about returns the attempt to which the message belongs, and reports whether it belongs to one. An
+// End that ends the whole job or answers a Leave belongs to none, so it applies in any attempt.
 func (m Message) about() (record.Attempt, bool) {
 	switch {
 	case m.Begin != nil:
@@ -314,7 +327,8 @@ func (m Message) about() (record.Attempt, bool) {
 	return 0, false
 }
 
-// decode reads one message. What this version does not know is an error: the sides speak the same version.
+// decode reads one message. An unknown kind of message is an error, because a peer sends only the
+// kinds that this instance's level includes. Unknown fields within a message are ignored.
 func decode(text []byte) (Message, error) {
 	var parts map[string]json.RawMessage
 	if err := json.Unmarshal(text, &parts); err != nil {

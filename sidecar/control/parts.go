@@ -14,8 +14,8 @@ import (
 // A Deploy that exceeds one frame is sent in parts: one message for each of its States, and then the
 // Deploy without them. Every smaller message is one frame, which earlier releases can read.
 
-// maxFrames times the limit of a frame bounds all parts of a Deploy together. That is 1.5 GiB, and a
-// checkpoint's manifest has at most 1 GiB.
+// maxFrames limits the total size of the parts of a Deploy, as a multiple of the limit of one
+// frame. That is 1.5 GiB, which suffices because a checkpoint's manifest has at most 1 GiB.
 const maxFrames = 6
 
 var errFrameSize = errors.New("a control message is too large")
@@ -62,7 +62,8 @@ func putFrame(w io.Writer, m Message, limit int) error {
 	return err
 }
 
-// readWhole reads a message that put has written with the given limit.
+// readWhole reads a message that put has written with the given limit. It joins the parts of a
+// large Deploy, and rejects parts that are followed by anything but a Deploy without States.
 func readWhole(r io.Reader, limit int) (Message, error) {
 	var states []record.StateHandle
 	// Each part also counts with the memory of a decoded handle, which bounds the number of tiny parts.

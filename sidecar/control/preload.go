@@ -5,8 +5,9 @@ import (
 	"github.com/weirstream/weir/sidecar/assign"
 )
 
-// Preload tells an instance which files to keep in its cache. It replaces the previous Preload. The
-// zero value means that the coordinator plans no moves.
+// Preload tells an instance which state files to download and keep in its cache, so that subtasks
+// can later move to it with little pause. It replaces the previous Preload. The zero value means
+// that the coordinator plans no moves.
 type Preload struct {
 	// Attempt is the running attempt, and Owners has the instance of each of its subtasks.
 	Attempt record.Attempt `json:"attempt,omitempty"`

@@ -1,6 +1,8 @@
 package control
 
-// TargetKind classifies what an instance probes.
+// TargetKind classifies the targets of probes. A probe is a check whether an instance can reach
+// something that subtasks need, or whether its disk has space. The coordinator compares the results
+// to move subtasks away from an instance that is cut off (sidecar/internal/monitor/probe).
 type TargetKind string
 
 // The kinds. Brokers and destinations are probed only on demand.
@@ -23,6 +25,7 @@ type Probe struct {
 	Error string `json:"error,omitempty"`
 	// Steady is true if all probes have failed, or all have succeeded, for cluster.service_timeout.
 	Steady bool `json:"steady,omitempty"`
-	// Probation is true from a steady failure until the target has answered for long enough.
+	// Probation is true from a steady failure until the target has answered for long enough. It
+	// keeps subtasks from returning to the instance too early.
 	Probation bool `json:"probation,omitempty"`
 }
