@@ -37,7 +37,8 @@ func New(name string, g *connector.Generator, start time.Time) *Table {
 	return &Table{Generator: *g, name: name, random: random, start: start.UTC()}
 }
 
-// Bound gives an endless table an end, and then calls warn.
+// Bound limits an endless table to sampleRows rows, and passes a message about that to warn. It
+// does nothing for a table that has an end.
 func (t *Table) Bound(warn func(string)) {
 	if t.Rows == connector.Endless {
 		t.Rows = sampleRows
@@ -49,7 +50,7 @@ func (t *Table) Bound(warn func(string)) {
 // Ended reports whether all rows have been made.
 func (t *Table) Ended() bool { return t.made >= t.Rows }
 
-// Due returns the time of the next row.
+// Due returns the time of the next row. The rows are spaced evenly, at t.PerSecond rows a second.
 func (t *Table) Due() time.Time {
 	seconds, rest := t.made/t.PerSecond, t.made%t.PerSecond
 	return t.start.Add(time.Duration(seconds)*time.Second + time.Duration(rest*int64(time.Second)/t.PerSecond))
@@ -120,6 +121,8 @@ func (t *Table) number(f *connector.Generated) string {
 	return new(big.Rat).SetFrac(n, unit).FloatString(f.Scale)
 }
 
+// text returns f.Length random hexadecimal digits, or from 1 to f.Length of them if f.Varies is
+// set.
 func (t *Table) text(f *connector.Generated) []byte {
 	const digits = "0123456789abcdef"
 	length := f.Length
@@ -158,7 +161,8 @@ func (t *Table) appendMap(dst []byte, f *connector.Generated) []byte {
 	return append(dst, '}')
 }
 
-// memberName returns a key of a MAP as a JSON string.
+// memberName returns a random key of a MAP as a JSON string, because JSON has no other member
+// names. A timestamp is written in RFC 3339.
 func (t *Table) memberName(f *connector.Generated) []byte {
 	key := t.appendValue(nil, f)
 	if key[0] == '"' {

@@ -57,7 +57,8 @@ func (r Result) OK() bool { return r.Verdict.OK() && r.Sales.OK() }
 
 const (
 	// poison is the share of page views that are not JSON and become dead letters.
-	poison      = 0.0005
+	poison = 0.0005
+	// drainWithin is how long the checks wait for outstanding results after the input has ended.
 	drainWithin = time.Minute
 	stopWithin  = 20 * time.Second
 	replication = 3
@@ -141,7 +142,8 @@ func run(ctx context.Context, o Options, p pipeline) (r Result, err error) {
 	return check(ctx, o, p, &victim{Instance: i}, orders)
 }
 
-// check feeds the running instance, kills it again and again, and judges its output.
+// check feeds the running instance, kills it again and again, and judges its output. The kills, the
+// check of the page views and the check of the orders run concurrently.
 func check(ctx context.Context, o Options, p pipeline, v *victim, orders *sales.Check) (r Result, err error) {
 	view := newView(o, &v.kills)
 	defer view.end()

@@ -35,6 +35,8 @@ func servePage(ctx context.Context, address func() string) (*page, error) {
 	return p, nil
 }
 
+// restarting answers a request that could not be forwarded, and has the browser try again in a
+// second.
 func restarting(w http.ResponseWriter, _ *http.Request, _ error) {
 	w.Header().Set("Refresh", "1")
 	http.Error(w, "the demo has killed the instance, and it is starting again", http.StatusServiceUnavailable)

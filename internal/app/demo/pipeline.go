@@ -15,7 +15,7 @@ import (
 //go:embed pipeline.yaml
 var pipelineText string
 
-// pipeline is what the pipeline file is made from.
+// pipeline holds the values for the template pipeline.yaml, which also calls its exported methods.
 type pipeline struct {
 	Job     string
 	Brokers []string
@@ -44,7 +44,8 @@ func (pipeline) Disorder() time.Duration { return sales.Disorder }
 
 const partitions = 4
 
-// partitions returns the topics in the form of verify.CreateTopics.
+// partitions returns the partition count of each topic, for verify.CreateTopics. The count 0 asks
+// for a compacted topic with one partition, as the ledger needs.
 func (p pipeline) partitions() map[string]int32 {
 	t, s := p.Topics, p.Sales
 	all := map[string]int32{t.Ledger: 0, t.DeadLetters: 1}

@@ -14,11 +14,13 @@ import (
 // view shows the demo's progress. On a terminal it redraws one block. Otherwise it prints plain
 // lines.
 type view struct {
-	o       Options
-	kills   *atomic.Int64
-	start   time.Time
-	shown   time.Time
-	lines   int
+	o     Options
+	kills *atomic.Int64
+	start time.Time
+	// shown is the time of the last update, and lines is the height of the block that it drew.
+	shown time.Time
+	lines int
+	// last is the latest progress, and effects has the samples of the last rateOver, oldest first.
 	last    verify.Progress
 	effects []sample
 }
@@ -65,6 +67,8 @@ func (v *view) end() {
 	v.show()
 }
 
+// show prints the latest progress. On a terminal, it first moves the cursor up and erases the
+// previous block.
 func (v *view) show() {
 	if !v.o.Live {
 		fmt.Fprintf(v.o.Out,
@@ -101,7 +105,8 @@ func (v *view) block() string {
 		fmt.Sprintf("  verdict so far      %s\n", wrong)
 }
 
-// paint colours text where colours are wanted.
+// paint styles text if the output shows colors. code is the number of an ANSI style: 2 is dim, 31
+// red, 32 green and 33 yellow.
 func (v *view) paint(code, text string) string {
 	if !v.o.Color {
 		return text

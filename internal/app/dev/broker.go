@@ -11,8 +11,9 @@ import (
 // The partitions of a live topic share topicBytes, but each keeps at least minPartitionBytes.
 const topicBytes, minPartitionBytes = 128 << 20, 1 << 20
 
-// liveRetention returns the topic settings that limit the memory of a live job. Each partition has
-// additional room for the input files, because all their records may have one key.
+// liveRetention returns the topic settings that limit the memory of a live job. Beyond its share of
+// topicBytes, each partition has room for all input files, because their records may all have the
+// same key and so go to one partition.
 func (o Options) liveRetention() map[string]string {
 	share, files := max(topicBytes/int(o.Partitions), minPartitionBytes), 0
 	for _, in := range o.Inputs {

@@ -1,6 +1,10 @@
 // Package dev reads files of records and runs a pipeline on them. Run uses the engine of weir test
 // (package offline) and returns the output. Options.Fill writes the records to an embedded broker
 // instead, for the job of weir playground.
+//
+// An input file has either plain values or envelopes. An envelope is a JSON object that describes a
+// whole record, such as {"key":"k","value":{"a":1}}. A live job is the real job of weir playground,
+// which runs on the embedded broker.
 package dev
 
 import (
@@ -58,7 +62,9 @@ type JobError struct {
 	Summary []SummaryLine
 }
 
-// Error returns the job's message, after the position of the record that caused it.
+// Error returns the job's message, after the position of the record that caused it. If a row from
+// an input file lacks its key, the likely cause is that --input reads only values, so the message
+// tells how to give keys.
 func (e *JobError) Error() string {
 	text := "the job ended: " + e.Cause.Error()
 	if r, ok := errors.AsType[*task.RecordError](e.Cause); ok && e.Place != "" &&
@@ -99,6 +105,8 @@ func (o Options) Explain(r embedded.Record) (DeadLetter, bool) {
 		headers[h.Key] = string(h.Value)
 		if h.Key == "weir.error" {
 			place := o.place(headers["weir.topic"], headers["weir.partition"], headers["weir.offset"])
+			// The record is from no input file, so its position in Kafka must do. A negative offset
+			// means that no single input record is the cause.
 			if at := headers["weir.offset"]; place == "" && at != "" && at[0] != '-' {
 				place = headers["weir.topic"] + "/" + headers["weir.partition"] + "/" + at
 			}

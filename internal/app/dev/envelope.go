@@ -29,8 +29,9 @@ var envelopeMembers = map[string]string{
 	"topic":     "", "offset": "", "tstype": "", "broker": "", "key_schema_id": "", "value_schema_id": "",
 }
 
-// addEnvelopes adds records that are written as JSON objects. A record without a partition goes
-// where Kafka's default partitioner would put it.
+// addEnvelopes adds the records that envelopes describe. A record keeps the partition that its
+// envelope names, unless repartition is true. Otherwise a record with a key goes where Kafka's
+// default partitioner would put it, and the others are assigned round-robin.
 func (in *Input) addEnvelopes(pieces []piece, partitions int32, repartition bool) error {
 	for _, p := range pieces {
 		r, raw, err := parseEnvelope(p.text)
@@ -80,8 +81,10 @@ func parseEnvelope(text []byte) (r embedded.Record, raw trialschema.Raw, err err
 	return r, rawParts(members), nil
 }
 
-// rawParts tells which parts of a record an envelope has as bytes of the topic: those in base64, and
-// the strings of kcat, which writes payload instead of value.
+// rawParts tells whether the key and the value of an envelope are already the bytes that the topic
+// should hold, so that they must not be encoded. That holds for a member in base64, and for a
+// string in the output of kcat. That output is recognized by its member payload, which kcat writes
+// instead of value.
 func rawParts(members []member) (raw trialschema.Raw) {
 	kcat := slices.ContainsFunc(members, func(m member) bool { return m.name == "payload" })
 	for _, m := range members {
@@ -128,7 +131,8 @@ func setPart(r *embedded.Record, m member) (err error) {
 	return err
 }
 
-// wholeNumber also reads 2.0 and 1.7e12, which tools with only floats write.
+// wholeNumber parses an integer. It also reads 2.0 and 1.7e12, which tools with only floats write.
+// It refuses magnitudes from 2^53 on, where a float64 no longer holds every integer.
 func wholeNumber(text string) (n int64, ok bool) {
 	f, err := strconv.ParseFloat(text, 64)
 	if err != nil || f != math.Trunc(f) || math.Abs(f) >= 1<<53 {
@@ -138,7 +142,8 @@ func wholeNumber(text string) (n int64, ok bool) {
 }
 
 // parseTimestamp reads milliseconds since 1970 or a time of package timetext. The Kafka client
-// converts times to nanoseconds, which overflow in 2262.
+// converts times to nanoseconds, which overflow in 2262. Later times are therefore refused, as are
+// those before 1970.
 func parseTimestamp(text string) (time.Time, error) {
 	at, _, ok := timetext.Parse(text)
 	if ms, whole := wholeNumber(text); whole {

@@ -26,6 +26,7 @@ const (
 
 // File describes an input file.
 type File struct {
+	// Path names the file. The extensions .tsv and .json affect how it is split; see parse.
 	Path string
 	// Stream, unless it is nil, is read in place of the file. Path is then only its name in messages.
 	Stream io.Reader
@@ -148,12 +149,14 @@ func isBlank(text []byte) bool { return len(bytes.TrimLeft(text, whitespace)) ==
 // withoutFence removes a Markdown code fence around text. The line numbers stay the same.
 func withoutFence(text []byte) []byte {
 	inner, closed := bytes.CutSuffix(bytes.TrimRight(text, whitespace), []byte("\n```"))
+	// The line break after the opening fence stays, so that the fence still counts as a line.
 	if start := bytes.IndexByte(inner, '\n'); closed && start >= 0 && bytes.HasPrefix(inner, []byte("```")) {
 		return inner[start:]
 	}
 	return text
 }
 
+// addValues adds each piece as the value of a record without a key.
 func (in *Input) addValues(pieces []piece, partitions int32) error {
 	for _, p := range pieces {
 		r := embedded.Record{Partition: in.nextPartition(partitions), Value: p.text}
@@ -167,7 +170,9 @@ func (in *Input) addValues(pieces []piece, partitions int32) error {
 // nextPartition assigns records to partitions round-robin.
 func (in *Input) nextPartition(partitions int32) int32 { return int32(len(in.records)) % partitions }
 
-// given marks the parts of a record that the file has in their final form.
+// given marks the parts of a record that the file has in their final form. A key or a value that
+// Raw marks is not encoded. partition is true if the record keeps the partition that the file
+// names.
 type given struct {
 	trialschema.Raw
 	partition bool

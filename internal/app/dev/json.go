@@ -11,8 +11,9 @@ import (
 // splitJSON splits JSON Lines, pretty-printed values or one JSON array into records.
 //
 // An array is unpacked if it is the whole file and either spans several lines or document is set.
-// An array on one line is otherwise a record of JSON Lines. A damaged array is an error if
-// document is set. Other invalid JSON becomes a record, which the pipeline's on_error handles.
+// An array on one line is otherwise a record of JSON Lines. A damaged array is an error if document
+// is set. Other invalid JSON becomes a record, which the pipeline's on_error handles. document is
+// true for a .json file and for a file of envelopes.
 func (in *Input) splitJSON(text []byte, document bool) ([]piece, error) {
 	text = withoutFence(text)
 	content := bytes.Trim(text, whitespace)
@@ -69,8 +70,9 @@ func (in *Input) splitArray(text []byte) ([]piece, error) {
 	return pieces, err
 }
 
-// splitValues returns one piece per line, except that it joins the lines of a pretty-printed
-// object or array.
+// splitValues returns one piece per line, except that it joins the lines of a pretty-printed object
+// or array. A valid value ends where the JSON parser says. For a damaged one, the indentation
+// decides, so that it becomes one invalid record instead of many.
 func splitValues(text []byte) []piece {
 	var pieces []piece
 	// scanned is the offset up to which a failed attempt to join lines has read. No new attempt
@@ -119,6 +121,7 @@ func opensValue(line []byte) bool {
 func indentedBlock(text []byte) []byte {
 	indent := func(line []byte) int { return len(line) - len(bytes.TrimLeft(line, " \t")) }
 	first := firstLine(text)
+	// A pretty-printer puts the opening bracket on a line of its own.
 	if len(bytes.Trim(first, whitespace)) > 1 {
 		return first
 	}

@@ -36,6 +36,8 @@ func Run(ctx context.Context, o Options, engine offline.Options) (*Result, error
 	return nil, context.Cause(ctx)
 }
 
+// run does the work of Run. It plans the pipeline before it starts the job, so that a pipeline
+// which does not fit the partitions fails with a planError.
 func (o Options) run(ctx context.Context, engine offline.Options) (*Result, error) {
 	engine.Start, engine.Partitions = time.Now(), o.partitions()
 	engine.EveryUpdate = true // with its single checkpoint, the run would show only the final rows
@@ -93,7 +95,8 @@ func (o Options) partitions() topology.Partitions {
 	return counts
 }
 
-// byPartition returns the records of each partition. A record without a timestamp gets now.
+// byPartition returns the records of each partition. The argument is the timestamp for records that
+// have none.
 func (in *Input) byPartition(now time.Time) [][]record.Record {
 	partitions := make([][]record.Record, len(in.lines))
 	for p, lines := range in.lines {

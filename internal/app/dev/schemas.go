@@ -8,7 +8,8 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
-// Encode gives an input record the formats of its source. e may be nil.
+// Encode converts the key and the value of an input record to the formats of its source, such as
+// Avro. It leaves the parts that raw marks as they are. With a nil e, it changes nothing.
 func Encode(e *trialschema.Encoder, r *embedded.Record, raw trialschema.Raw) error {
 	if e == nil {
 		return nil
@@ -19,7 +20,8 @@ func Encode(e *trialschema.Encoder, r *embedded.Record, raw trialschema.Raw) err
 	return err
 }
 
-// Decode turns the records of an output topic into plain records.
+// Decode decodes the records of an output topic in place, with o.Schemas. Without schemas it
+// changes nothing.
 func (o Options) Decode(ctx context.Context, topic string, records []embedded.Record) {
 	for i := 0; o.Schemas != nil && i < len(records); i++ {
 		setContent(&records[i], new(o.Schemas.Decode(ctx, topic, contentOf(&records[i]))))

@@ -9,8 +9,11 @@ import (
 )
 
 // addRows adds the lines of a .tsv file: a key, a tab and a value. A line without a tab is a value.
+// If any JSON value has a spreadsheet's quoting, the whole file is taken to come from a
+// spreadsheet, and its cells are unquoted. Each kind of likely mistake gets one warning.
 func (in *Input) addRows(rows []piece, f File, partitions int32) error {
 	spreadsheet := f.JSON && slices.ContainsFunc(rows, hasQuotedJSON)
+	// The empty string stands for no problem, which needs no warning.
 	warned := map[string]bool{"": true}
 	for _, row := range rows {
 		r := embedded.Record{Partition: in.nextPartition(partitions), Value: row.text}
@@ -60,6 +63,7 @@ func hasQuotedJSON(row piece) bool {
 func unquoteCell(cell []byte) []byte {
 	inner, opened := bytes.CutPrefix(cell, []byte(`"`))
 	inner, closed := bytes.CutSuffix(inner, []byte(`"`))
+	// In a quoted cell, every inner quote is doubled.
 	if !opened || !closed || bytes.Count(inner, []byte(`"`)) != 2*bytes.Count(inner, []byte(`""`)) {
 		return cell
 	}

@@ -84,13 +84,14 @@ type causes map[string]*Cause
 // add counts a dead letter. The example is the first one that has not been redriven.
 func (all causes) add(l *letter, redriven bool) {
 	c := all.of(l)
+	// If all earlier dead letters were redriven, the first one that was not replaces the example.
 	if c.Count == 0 || c.Count == c.Redriven && !redriven {
 		c.Example = Example{
 			Position: l.at, Origin: l.origin, Error: l.message,
 			Key: clip.Middle(string(l.record.Key), exampleBytes), Value: clip.Middle(string(l.record.Value), exampleBytes),
 		}
 	}
-	// JSON has no form for years beyond 9999.
+	// The limit is the end of the year 9999, because JSON has no form for later times.
 	at := time.UnixMilli(min(max(l.timestamp.UnixMilli(), 0), 253402300799999)).UTC()
 	if c.Count == 0 || at.Before(c.First) {
 		c.First = at
@@ -113,6 +114,8 @@ func (all causes) add(l *letter, redriven bool) {
 	}
 }
 
+// of returns the cause of l, and adds it if it is new. Once there are maxCauses, all new ones share
+// the entry otherCauses.
 func (all causes) of(l *letter) *Cause {
 	id, pattern := causeOf(l)
 	step := l.step

@@ -11,4 +11,7 @@
 // A run first fences earlier runs with the job's one transactional ID, and then reads the progress
 // topic up to its high watermark. It ends at its first error, because its progress in memory is
 // then ahead of the topic.
+//
+// Siblings are dead letters that have the same origin. A cause is a group of dead letters with the
+// same step and a similar error; see Cause.
 package dlq

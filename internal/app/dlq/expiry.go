@@ -29,7 +29,8 @@ func (r *run) restartsGroup(ctx context.Context, input string) string {
 }
 
 // hasInputBefore reports whether the job may have read a record that is older than the given time.
-// It reports true if the brokers cannot tell.
+// That is so if a pending dead letter is older, or if the records of an input partition since that
+// time do not begin at offset 0. It also reports true if the brokers cannot tell.
 func (r *run) hasInputBefore(ctx context.Context, at time.Time) bool {
 	if at.UnixMilli() <= 0 {
 		return false
@@ -60,6 +61,7 @@ func (f *flow) shortestTTL(topic string) (operator string, ttl time.Duration) {
 		}
 	}
 
+	// Find the shortest TTL among the operators that were reached. A TTL of 0 stands for none.
 	for i := range f.graph.Operators {
 		o := &f.graph.Operators[i]
 		own := summaryTTL(o)

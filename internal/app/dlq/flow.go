@@ -60,6 +60,10 @@ func newFlow(g *topology.Graph, existing ...string) (*flow, error) {
 	return f, nil
 }
 
+// traitsOf returns the traits of a step by its role. Steps that only time, order, route or number
+// records pass them on as they are. Steps that convert a record may change it. Neither kind keeps a
+// trace of the record. A step with an unknown role is assumed to keep state and to have several
+// results.
 func (f *flow) traitsOf(s *topology.Step) traits {
 	switch s.Role {
 	case topology.RoleVerb:
@@ -82,6 +86,8 @@ func (f *flow) traitsOf(s *topology.Step) traits {
 	return traits{remembers: true, expands: true}
 }
 
+// traitsOfVerb derives the traits of an operator's main step from what its verb declares. The step
+// chooses if it has at most one result for a record, and branches follow it.
 func (f *flow) traitsOfVerb(s *topology.Step) traits {
 	declared := f.declared(s.Owner)
 	single := declared.Results == verb.OneAtMost
@@ -113,7 +119,8 @@ type failure struct {
 func failureOf(l *letter) failure { return failure{l.step, l.reason} }
 
 // named returns the steps and outputs that a dead letter may mean by name. A sink and an operator
-// can have the same name.
+// can have the same name. A dead letter may be older than the renaming of its operator, so the
+// former name of an operator counts too.
 func (f *flow) named(name string) (nodes []topology.Target) {
 	names := []string{name}
 	owner := stepname.Owner(name)
@@ -147,6 +154,7 @@ const maxReadings = 64
 func (f *flow) processed(topic string, failures []failure) string {
 	readings := []map[topology.Target]bool{{}}
 	for _, fail := range failures {
+		// Only a node that the records of topic reach can have failed.
 		nodes := slices.DeleteFunc(f.named(fail.step), func(n topology.Target) bool {
 			return f.walk(topic, nil, nil).copies[n] == 0
 		})
@@ -158,6 +166,8 @@ func (f *flow) processed(topic string, failures []failure) string {
 		for _, node := range nodes {
 			for _, r := range readings {
 				r = maps.Clone(r)
+				// If several failures are at one node, it is free of traces only if none of them
+				// left one.
 				stopped, seen := r[node]
 				r[node] = f.stops(node, fail.reason) && (stopped || !seen)
 				if other, found := f.failsAlike(node); found {
@@ -197,7 +207,10 @@ func (f *flow) failsAlike(node topology.Target) (other topology.Target, found bo
 	return topology.Target{Kind: topology.ToStep, Index: i}, i >= 0
 }
 
-// stops reports whether a record that node has rejected has left no trace there.
+// stops reports whether a record that node has rejected has left no trace there. An output has not
+// written a record that it rejects. After an error in a step, that depends on whether the step is
+// atomic. A late record is set aside before it has an effect, provided that the step has a policy
+// for late records (Lates). For any other reason, stops assumes a trace.
 func (f *flow) stops(node topology.Target, reason deadletter.Reason) bool {
 	if node.Kind == topology.ToOutput {
 		return true
@@ -218,6 +231,7 @@ func (f *flow) stops(node topology.Target, reason deadletter.Reason) bool {
 func (f *flow) notChosen(topic string, failed map[topology.Target]bool) (closed []topology.Target) {
 	copies := f.walk(topic, nil, nil).copies
 	for i, t := range f.traits {
+		// If several copies of the record reach the route, they may take different branches.
 		if !t.chooses || copies[topology.Target{Kind: topology.ToStep, Index: i}] != 1 {
 			continue
 		}

@@ -40,13 +40,16 @@ func (p Position) compare(q Position) int {
 // letter is a dead letter with its headers read.
 type letter struct {
 	record *scan.Record
-	at     Position
+	// at is the position of the dead letter itself.
+	at Position
 	// origin has no topic if no single input record caused the dead letter.
 	origin Position
-	// job is empty in the dead letters of releases that wrote no topic ID either.
+	// job and step name where the record failed, and message is the error. job is empty in the dead
+	// letters of early releases, which wrote no topic ID either.
 	job, step, message string
 	reason             deadletter.Reason
-	location           scriptnames.Location
+	// location is the place of the step in a SQL script, or zero.
+	location scriptnames.Location
 	// own are the headers that the record had before it failed.
 	own []scan.Header
 	// timestamp is the one that the record had when it failed.

@@ -64,6 +64,8 @@ type snapshot struct {
 	done   *progress
 }
 
+// snapshot describes the dead-letter topics, and reads the progress topic. If that topic does not
+// exist, nothing has been redriven yet.
 func (q *Queue) snapshot(ctx context.Context) (*snapshot, error) {
 	s := &snapshot{done: newProgress()}
 	for _, name := range q.Topics {
@@ -97,6 +99,8 @@ func (q *Queue) each(ctx context.Context, s *snapshot, visit func(*letter)) (for
 			if read%showEvery == 0 {
 				q.Show(fmt.Sprintf("reading %s: %d of at most %d records", t.Name, read, most))
 			}
+			// Jobs may share a dead-letter topic. The dead letters of early releases name no job,
+			// and count as this job's.
 			if l, ok := parseLetter(t, r); ok && (l.job == "" || l.job == q.Graph.Job) {
 				visit(&l)
 			} else {

@@ -55,7 +55,8 @@ const maxWords = 8 << 20
 // name the ID of its input topic, so that its offset could belong to an earlier topic of that name.
 // For such a dead letter, progress holds the position of the dead letter itself.
 type progress struct {
-	// bits has a sparse bitmap for each partition, which is a Position with offset 0.
+	// bits has a sparse bitmap of offsets for each partition; see locate. words counts the 64-bit
+	// words of all bitmaps.
 	bits  map[Position]map[int64]uint64
 	words int
 	// entries is the number of entries that have been read or written.
@@ -66,6 +67,8 @@ type progress struct {
 
 func newProgress() *progress { return &progress{bits: map[Position]map[int64]uint64{}} }
 
+// locate returns where progress.bits holds p: the key of its partition, which is p with offset 0,
+// the index of the word, and the mask of the bit in that word.
 func locate(p Position) (partition Position, word int64, bit uint64) {
 	word, bit = p.Offset>>6, 1<<(p.Offset&63)
 	p.Offset = 0
@@ -103,6 +106,8 @@ var errProgressLost = errors.New("records of it were deleted, so it no longer te
 // read adds the entries of t below the offset end.
 func (g *progress) read(ctx context.Context, c *scan.Client, t *scan.Topic, end int64) error {
 	err := c.Each(ctx, t, scan.Only(0, scan.Span{From: max(g.next, t.Spans[0].From), To: end}), g.apply)
+	// The topic once had records and all are gone, so apply had no entry in which to notice the
+	// gap.
 	if err == nil && g.entries == 0 && t.Spans[0].From > 0 {
 		err = errProgressLost
 	}

@@ -51,6 +51,7 @@ func (e *UnknownCauseError) Error() string {
 
 // pending is a selected dead letter that has not been redriven.
 type pending struct {
+	// at is the position of the dead letter, and origin is that of its input record.
 	at, origin Position
 	kind       *kind
 	// timestamp and hash identify the input record if the dead letter has no topic ID.
@@ -62,6 +63,7 @@ type pending struct {
 
 // kind is what many dead letters have in common. They share one such value, which saves memory.
 type kind struct {
+	// cause is the ID of the Cause, and topic is the input topic.
 	cause, topic string
 	failure      failure
 	// preserved is true if the failed step gets the key, value and headers of the input record.
@@ -79,11 +81,14 @@ type run struct {
 	Options
 	flow   *flow
 	report *Report
-	done   *progress
+	// done has what has been redriven so far.
+	done *progress
 	// topics has the dead-letter topics, the input topics and the target.
-	topics  map[string]*scan.Topic
+	topics map[string]*scan.Topic
+	// configs and kinds are the caches of the methods settings and kindOf.
 	configs map[string]topicConfig
 	kinds   map[kind]*kind
+	// pending is sorted by origin once collect has returned.
 	pending []pending
 }
 
@@ -116,7 +121,8 @@ func (r *run) collect(ctx context.Context) error {
 	for _, t := range s.topics {
 		r.topics[t.Name] = t
 	}
-	// The inputs are described after the queue, so their ends lie behind every origin.
+	// The inputs are described after the queue, so every origin lies below the end offset of its
+	// partition.
 	if err := r.describeInputs(ctx); err != nil {
 		return err
 	}
@@ -179,6 +185,7 @@ func (r *run) admit(l *letter, cause string) {
 	p := pending{
 		at: l.at, origin: l.origin, kind: r.kindOf(l, cause), timestamp: l.timestamp.UnixMilli(), hash: contentHash(l.record),
 	}
+	// The topic of the kind is the same name. Using that string saves a copy for each dead letter.
 	p.origin.Topic, p.isCopy = p.kind.topic, p.kind.preserved && !l.altered
 	switch {
 	case !r.retained(p.origin) && !r.mayCopy(&p):
@@ -225,6 +232,8 @@ func (r *run) retained(origin Position) bool {
 // It must be an exact copy, and the user must have accepted that risk.
 func (r *run) mayCopy(p *pending) bool { return p.isCopy && slices.Contains(r.Accept, Copies) }
 
+// skipGone counts a dead letter whose input record is gone. The reason tells the user whether the
+// dead letter could be sent in its place.
 func (r *run) skipGone(p *pending) {
 	if p.isCopy {
 		r.report.skip(copyable, p.at)
@@ -260,7 +269,8 @@ func (r *run) settings(ctx context.Context, topic string) kafka.Settings {
 	return c.settings
 }
 
-// outgoing returns the record to write for the input record of p.
+// outgoing returns the record to write for the input record of p. It has the same partition, modulo
+// the partition count of the target. Its weir.* headers are replaced by one that names the origin.
 func (r *run) outgoing(p *pending, original *scan.Record) *scan.Record {
 	topic := r.topics[r.target(p.origin)]
 	headers := slices.DeleteFunc(slices.Clone(original.Headers), func(h scan.Header) bool {

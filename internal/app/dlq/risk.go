@@ -42,7 +42,9 @@ type Risk struct {
 	Reason string `json:"reason"`
 }
 
-// assess adds the risks of the pending dead letters to the report. They are sorted by origin.
+// assess adds the risks of the pending dead letters to the report, counted by cause. r.pending must
+// be sorted by origin, so that the siblings, which are the dead letters of one input record, are
+// adjacent and can be judged together.
 func (r *run) assess(ctx context.Context) {
 	counts, byTopic, byFailures := map[Risk]int{}, map[string][]Risk{}, map[string]string{}
 	for rest := r.pending; len(rest) > 0; {
@@ -52,6 +54,7 @@ func (r *run) assess(ctx context.Context) {
 		}
 		siblings := rest[:n]
 		rest = rest[n:]
+		// The risks are those of writing a record to its own input topic again.
 		if r.target(origin) != origin.Topic {
 			continue
 		}
@@ -112,7 +115,9 @@ func (r *run) processed(cache map[string]string, siblings []pending) string {
 	return reason
 }
 
-// replayed returns a reason for the risk Duplicates if a replay may have read the record at origin, or "".
+// replayed returns a reason for the risk Duplicates if a rebuild or a rollback may have read the
+// record at origin again, or "". The record may have succeeded then. While a rebuild is requested,
+// its positions may not be known yet, so any record may be affected.
 func (r *run) replayed(origin Position) string {
 	covers := func(end record.Position) bool {
 		sameTopic := end.Topic == origin.Topic && !end.TopicID.Replaces(origin.TopicID)
@@ -142,7 +147,8 @@ func (r *run) risksOfTopic(ctx context.Context, topic string) (risks []Risk) {
 	return risks
 }
 
-// overwrites returns why an old record of an input topic may replace a newer one, or "".
+// overwrites returns why an old record of an input topic may replace a newer one, or "". That can
+// happen in a table of the pipeline, and in a compacted input or output topic.
 func (r *run) overwrites(ctx context.Context, input string) (reason string) {
 	const older = "so an old record can replace a newer one with the same key"
 	if table := r.flow.table(input); table != "" {
@@ -153,6 +159,9 @@ func (r *run) overwrites(ctx context.Context, input string) (reason string) {
 		if strings.Contains(policy, "compact") {
 			return "topic " + topic + " is compacted, " + older
 		}
+		// The brokers do not tell the policy, so the topic may be compacted, unless it does not
+		// exist. The search goes on, because a topic that is known to be compacted is the better
+		// reason.
 		if policy == "" && reason == "" && !r.absent(ctx, topic) {
 			reason = "topic " + topic + " may be compacted, " + older + "; " + kafka.WhyNoSettings(r.configs[topic].err)
 		}

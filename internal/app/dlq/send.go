@@ -25,7 +25,8 @@ type sender struct {
 	*run
 	// writer is nil in a dry run.
 	writer *writer
-	// sent has the positions that are not written again: run.done, or with Again those of this run.
+	// sent has the positions that must not be written again. It is run.done, except with
+	// Options.Again, where it has only the positions of this run.
 	sent *progress
 	// limits has the size limit of each target topic.
 	limits map[string]int
@@ -120,6 +121,8 @@ func (s *sender) fetch(
 	var fetched Position // the records cover its partition up to its offset
 	for i := range letters {
 		at := position(&letters[i])
+		// Fetch until the records cover the wanted offset. One fetch often serves many dead
+		// letters.
 		for at.Topic != fetched.Topic || at.Partition != fetched.Partition || at.Offset >= fetched.Offset {
 			t := s.topics[at.Topic]
 			cursor := s.Client.Cursor(t, scan.Only(at.Partition, scan.Span{From: at.Offset, To: t.Spans[at.Partition].To}))

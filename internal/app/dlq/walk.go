@@ -50,6 +50,8 @@ func (w *walk) send(targets []topology.Target, n int, changed bool) {
 			continue
 		}
 		w.copies[t], w.changed[t] = min(before+n, many), wasChanged || changed
+		// Go on only if something is new at t, and a copy leaves it. The following nodes have the
+		// earlier copies already, so they get only the difference.
 		if (w.copies[t] != before || w.changed[t] != wasChanged) && w.passing(t, w.copies[t]) > 0 {
 			w.pass(t, w.passing(t, w.copies[t])-w.passing(t, before))
 		}

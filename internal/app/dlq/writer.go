@@ -31,8 +31,10 @@ var ErrFenced = errors.New("another weir dlq redrive of this job has started, or
 type writer struct {
 	client     *kgo.Client
 	connection kafka.Options
-	topic      string
-	done       *progress
+	// topic is the progress topic, whose name is also the transactional ID.
+	topic string
+	done  *progress
+	// close closes client, and may be called more than once.
 	close      func()
 	unanswered *unanswered
 }
@@ -92,6 +94,7 @@ func (w *writer) commit(ctx context.Context, records []*scan.Record, marks []Pos
 	if err := w.transact(ctx, append(records, entry)); err != nil {
 		aborting, cancel := context.WithTimeout(ctx, abortTimeout)
 		defer cancel()
+		// A fenced producer can no longer end its transaction.
 		if !errors.Is(fenced(err), ErrFenced) {
 			_ = w.client.EndTransaction(aborting, kgo.TryAbort) // otherwise the brokers abort it at its timeout
 		}
@@ -101,10 +104,13 @@ func (w *writer) commit(ctx context.Context, records []*scan.Record, marks []Pos
 	return nil
 }
 
+// transact writes records in one transaction and commits it. If that takes longer than
+// transactionTimeout, it closes the client. After an error, the transaction may still be open.
 func (w *writer) transact(ctx context.Context, records []*scan.Record) error {
 	ctx, cancel := context.WithTimeout(ctx, transactionTimeout)
 	defer cancel()
-	// The client retries a record that it has sent for as long as it is open.
+	// The client retries a record that it has sent for as long as it is open, so only closing it
+	// ends the wait.
 	stop := context.AfterFunc(ctx, w.close)
 	defer stop()
 	if err := w.client.BeginTransaction(); err != nil {
@@ -153,6 +159,8 @@ func (r *run) progressTopic(ctx context.Context) (t *scan.Topic, err error) {
 	return t, nil
 }
 
+// createProgressTopic creates the progress topic, with as many replicas as the first dead-letter
+// topic, and waits until the brokers describe it.
 func (r *run) createProgressTopic(ctx context.Context, name string) (t *scan.Topic, err error) {
 	cluster := r.Client.Cluster
 	// The progress should survive whatever the dead letters survive.
@@ -165,6 +173,7 @@ func (r *run) createProgressTopic(ctx context.Context, name string) (t *scan.Top
 		Name: name, Partitions: 1, Replicas: int16(len(like.Partitions[0].Replicas)),
 		Settings: kafka.Settings{cleanupPolicy: "compact"},
 	})
+	// TOPIC_ALREADY_EXISTS is no failure: another run may have just created the topic.
 	if refused, ok := errors.AsType[*kafka.Error](err); err != nil &&
 		(!ok || int16(refused.Code) != kerr.TopicAlreadyExists.Code) {
 		return nil, fmt.Errorf("%w; create it yourself, with 1 partition and cleanup.policy=compact", err)

@@ -17,11 +17,13 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// columns has the SQL types of a source, which declares its fields as any.
+// columns has the SQL types of a source that comes from a script. The compiled source may declare
+// its fields with the type any, which would not tell what to generate.
 type columns struct {
 	// fields are in the value of a record, and key has the members of its key.
 	fields, key map[string]types.Type
-	// rawKey is true if the key is the text of its only member. unique is true for a table.
+	// rawKey is true if the key is the text of its only member. unique is true if the source is a
+	// table, which has one row for each key.
 	rawKey, unique bool
 	// csvKey has the members of a CSV key in order, and is otherwise nil.
 	csvKey []types.Member
@@ -31,8 +33,9 @@ type columns struct {
 	rawValue string
 }
 
-// columnsOf takes the columns from the table of a script. If table is nil, as for the file of an
-// EXPLAIN, it takes them from the expressions.
+// columnsOf takes the columns from the CREATE TABLE of a script. table is nil if there is no
+// script, as for the pipeline file that EXPLAIN prints. The types then come only from the SQL
+// expressions of the pipeline and the options of the source.
 func columnsOf(spec *topology.Spec, source *topology.SourceSpec, table *tabledef.Table) columns {
 	c := columns{unique: source.Table == "true"}
 	c.fields, c.key = statedTypes(spec, source)
@@ -66,7 +69,8 @@ func columnsOf(spec *topology.Spec, source *topology.SourceSpec, table *tabledef
 	return c
 }
 
-// refine gives the untyped fields of a record their SQL types.
+// refine gives the untyped fields of a record their SQL types. A decimal without a precision counts
+// as untyped.
 func (c columns) refine(record *schema.Type) {
 	for i, f := range record.Fields {
 		t, known := c.fields[f.Name]
@@ -76,8 +80,10 @@ func (c columns) refine(record *schema.Type) {
 	}
 }
 
-// keyOf returns the key for a row, which may be nil. In a table it sets the key columns of the row,
-// so that they take turns among the values that other fields have.
+// keyOf returns the key for a row, which may be nil. A key column that the row lacks gets its value
+// from values.keyPart. In a table, so does every key column of a known type, and that value
+// replaces the one in the row. The keys of a table thus cycle through the values that the fields of
+// other sources have, so that joins match.
 func (c columns) keyOf(row map[string]any, v *values) ([]byte, error) {
 	key := map[string]any{}
 	for i, name := range slices.Sorted(maps.Keys(c.key)) {

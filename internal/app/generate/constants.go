@@ -19,7 +19,7 @@ type constants struct {
 	// converts to a time.
 	parsedAs   map[string]*schema.Type
 	epochUnits map[string]string
-	// origins has the first name of each field that SQL has renamed.
+	// origins maps the new name of a field that SQL has renamed to its name in the source.
 	origins map[string]string
 }
 
@@ -31,6 +31,7 @@ var (
 		`(\[[^\]]*\]|` + literal.String() + `)`)
 )
 
+// constantsOf searches the event times of all sources and the expressions of all operators.
 func constantsOf(spec *topology.Spec) constants {
 	c := constants{
 		texts: map[string][]string{}, numbers: map[string][]float64{}, parsedAs: map[string]*schema.Type{},
@@ -49,6 +50,7 @@ func constantsOf(spec *topology.Spec) constants {
 	return c
 }
 
+// add notes the comparisons of a field with a literal or a list, in an expression that is not SQL.
 func (c constants) add(expression string) {
 	for _, m := range comparison.FindAllStringSubmatch(expression, -1) {
 		// The groups are the field, the operator and the operand.

@@ -7,7 +7,9 @@ import (
 	"strings"
 )
 
-// marshal returns a value in the format of the source, before any schema is applied.
+// marshal returns a value in the format of the source, before any schema is applied. If the source
+// expects the envelope of Debezium or Kafka Connect, marshal wraps the value in it. For Debezium,
+// the op r marks a row of a snapshot.
 func (s *Source) marshal(value any) ([]byte, error) {
 	if row, isRow := value.(map[string]any); isRow && s.format == "csv" {
 		return s.csvRow(row), nil
@@ -23,6 +25,8 @@ func (s *Source) marshal(value any) ([]byte, error) {
 	return json.Marshal(value)
 }
 
+// csvRow returns the fields of row in their declared order, with the separator and the decimal mark
+// of the source.
 func (s *Source) csvRow(row map[string]any) []byte {
 	dialect := s.options.Get("csv")
 	separator := cmp.Or(dialect.Get("separator").Text, ",")

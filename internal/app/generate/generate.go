@@ -25,7 +25,8 @@ import (
 
 // Source makes the records of one source. One goroutine uses it.
 type Source struct {
-	format  string
+	format string
+	// typ is the type of the values. It is nil if they have no structure, as with plain text.
 	typ     *schema.Type
 	encoder *trialschema.Encoder
 	values  values
@@ -60,6 +61,8 @@ func New(spec *topology.Spec, index int, table *tabledef.Table, encoder *trialsc
 	return s, nil
 }
 
+// declaredType returns the record type for the fields that a source declares, with types such as
+// int or decimal(10,2). A field of another type gets the kind schema.Any; see columns.refine.
 func declaredType(fields []topology.NamedText) *schema.Type {
 	kinds := map[string]schema.Kind{
 		"bool": schema.Bool, "int": schema.Int, "float": schema.Float, "decimal": schema.Decimal, "string": schema.String,
@@ -77,7 +80,8 @@ func declaredType(fields []topology.NamedText) *schema.Type {
 	return t
 }
 
-// Next returns n encoded records with the event time now, for a topic with the given partitions.
+// Next returns n encoded records for a topic with the given number of partitions. All have the
+// given time as their event time and their Kafka timestamp.
 func (s *Source) Next(n int, now time.Time, partitions int32) ([]embedded.Record, error) {
 	records := make([]embedded.Record, n)
 	s.values.now = now.UTC()
@@ -91,7 +95,8 @@ func (s *Source) Next(n int, now time.Time, partitions int32) ([]embedded.Record
 	return records, nil
 }
 
-// fill sets the key and the value.
+// fill sets the encoded key and value of the next record. The value of a source without a type is a
+// random number or word in the format of the source.
 func (s *Source) fill(r *embedded.Record) (err error) {
 	s.values.serial++
 	var value any

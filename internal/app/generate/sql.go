@@ -16,10 +16,13 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// A script compiles to a pipeline whose expressions have the form sql("..."). This file reads those
+// expressions, to learn the types of the fields and the values that the queries look for.
+
 var sqlForm = regexp.MustCompile(`\bsql\(("(?:[^"\\]|\\.)*")`)
 
-// sqlParts returns all parts of each sql("...") in text, outermost first. It leaves out an expression
-// that does not state the types of its fields.
+// sqlParts returns each sql("...") in text and all its subexpressions, outermost first. It leaves
+// out an expression that does not state the types of its fields.
 func sqlParts(text string) (parts []*expr.Expr) {
 	untyped := func(string) (types.Type, error) { return types.Type{}, nil }
 	for _, found := range sqlForm.FindAllStringSubmatch(text, -1) {
@@ -71,6 +74,8 @@ func statedTypes(spec *topology.Spec, source *topology.SourceSpec) (fields, key 
 			switch {
 			case e.Op == expr.Field:
 				fields[e.Name] = e.Type
+			// The expression reads a member of the record's key, and its argument names that
+			// member.
 			case e.Op == expr.Part && e.Name == "KEY" && len(e.Args) == 1:
 				key[e.Args[0].Name] = e.Type
 			}
@@ -111,6 +116,7 @@ func (c constants) addSQL(expression string) {
 				}
 			}
 		case "CAST", "TRY_CAST", implied.Cast, implied.LenientCast, "TO_TIMESTAMP", "TO_DATE":
+			// If the field is a string, it must be one that this conversion accepts.
 			if e.Type.IsNumber() || e.Type.IsTemporal() || e.Type.Kind == types.Boolean {
 				c.parsedAs[field] = sqlcolumns.SchemaType(e.Type)
 			}

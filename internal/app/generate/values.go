@@ -13,6 +13,7 @@ import (
 	"github.com/weirstream/weir/internal/formats/schema"
 )
 
+// words are the values of strings and keys. There are few, so that keys repeat and joins match.
 var words = [...]string{"amber", "blue", "coral", "green", "indigo", "olive", "red", "teal"}
 
 // maxDepth is the nesting from which optional values are null and collections are empty.
@@ -61,6 +62,8 @@ func (v *values) of(name string, t *schema.Type, depth int) any {
 	return v.scalar(name, t)
 }
 
+// scalar returns a value of a type without parts, for the field called name. Every date and time is
+// the event time of the record. A float has one digit after the point, and a decimal at most two.
 func (v *values) scalar(name string, t *schema.Type) any {
 	if layout, ok := timeLayouts[t.Kind]; ok {
 		return v.now.Format(layout)
@@ -93,7 +96,9 @@ func fitted(n json.Number, t *schema.Type) json.Number {
 	return json.Number(cmp.Or(strings.TrimLeft(whole[excess:], "0"), "0") + digits[len(whole):])
 }
 
-// turn returns the index of the word for a part of the current key. The first part changes fastest.
+// turn returns the index of the word for a part of the current key, where part numbers the columns
+// of the key from 0. Successive records go through all combinations like the digits of a counter,
+// and the first part changes fastest.
 func (v *values) turn(part int) int {
 	n := v.serial - 1
 	for range part {
@@ -102,7 +107,9 @@ func (v *values) turn(part int) int {
 	return n % len(words)
 }
 
-// keyPart returns a value for a part of the current key.
+// keyPart returns a value for a part of the current key. Integers and plain strings follow turn. A
+// string that the pipeline converts cannot be a word, so it is made like any other field, as are
+// all other types.
 func (v *values) keyPart(name string, t *schema.Type, part int) any {
 	switch {
 	case t.Kind == schema.Int:
@@ -156,6 +163,8 @@ func (v *values) number(name string, scale int) json.Number {
 	return json.Number(strconv.FormatFloat(n, 'f', scale, 64))
 }
 
+// epoch returns the event time as a count since 1970, in the unit in which the pipeline reads the
+// field called name. The default is milliseconds.
 func (v *values) epoch(name string) int64 {
 	switch cmp.Or(v.constants.epochUnits[name], v.timeUnit) {
 	case "s":

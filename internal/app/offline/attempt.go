@@ -19,6 +19,7 @@ type attempt struct {
 	stopping bool
 	job      *Job
 	plan     *topology.Plan
+	// texts gives the plan the stored form that each checkpoint holds.
 	texts    topology.PlanTexts
 	subtasks []*task.Subtask
 	sinks    []*sink
@@ -71,6 +72,8 @@ func newAttempt(j *Job, counts topology.Partitions) (*attempt, error) {
 		return nil, err
 	}
 	a := &attempt{job: j, plan: plan, next: 1, waker: task.NewWaker()}
+	// limit is the capacity of a channel in bytes. With a random schedule it exceeds an empty batch
+	// by 1, 16, 256, 4096 or 65536 bytes, so that backpressure is common.
 	limit := 1 << 20
 	if o.Random != nil {
 		emptyBatch := new(exchange.Mesh).Take()
@@ -95,6 +98,9 @@ func newAttempt(j *Job, counts topology.Partitions) (*attempt, error) {
 	return a, nil
 }
 
+// addSubtask creates subtask i with its source, sink and state, which continue from the checkpoint
+// from. restored are its in-flight records. If any subtask has such records, the sources start
+// paused, and report resumes them once all have been replayed.
 func (a *attempt) addSubtask(i int, from *checkpoint, mesh *exchange.Mesh, restored []task.Restored) (err error) {
 	in, positions := a.job.connect(newSource(a.job, a.plan, i, from.positions))
 	out := &sink{plan: a.plan, streams: a.job.streams, open: map[string][]record.Record{}}
@@ -131,6 +137,8 @@ func (a *attempt) turn(ctx context.Context, i int) (worked bool, err error) {
 	if err != nil && a.job.finite {
 		err = fmt.Errorf("subtask %d: %w", i, err) // as in the error of weir run
 	}
+	// A turn under simulated backpressure counts as work. Otherwise the job would seem to rest
+	// although it has work left.
 	return worked || a.sinks[i].full || a.full, err
 }
 
@@ -171,6 +179,8 @@ func (a *attempt) close() {
 	}
 }
 
+// trigger starts a checkpoint unless one is open. If a subtask has asked to settle, the barrier
+// also pauses the sources.
 func (a *attempt) trigger() {
 	if a.open != nil {
 		return
@@ -238,7 +248,8 @@ type sink struct {
 	plan    *topology.Plan
 	subtask *task.Subtask
 	streams *Streams
-	full    bool
+	// full simulates backpressure from Kafka during the current turn.
+	full bool
 	// open holds the results since the last barrier, and sealed those before it.
 	open, sealed map[string][]record.Record
 }
@@ -247,6 +258,8 @@ func (*sink) Begin(record.Identity) {}
 func (*sink) Flush()                {}
 func (s *sink) Full() bool          { return s.full }
 
+// Write copies the records into the open transaction, each to the partition that follows from its
+// key group. A streaming job hands them to its caller at once instead.
 func (s *sink) Write(output int, records []record.Record) error {
 	o := &s.plan.Outputs[output]
 	if s.streams != nil {
@@ -261,6 +274,7 @@ func (s *sink) Write(output int, records []record.Record) error {
 	return nil
 }
 
+// Barrier seals the results so far, and tells the subtask at once that they are written.
 func (s *sink) Barrier(n record.CheckpointID, _ record.Identity) {
 	s.sealed, s.open = s.open, map[string][]record.Record{}
 	s.subtask.Written(n)
@@ -275,5 +289,6 @@ func clone(r *record.Record) record.Record {
 	return own
 }
 
-// mayStart reports whether an operator without stored state gets a feature.
+// mayStart reports whether an operator without stored state may use a feature that changes what it
+// stores, such as a shortcut.
 func (o *Options) mayStart(topology.StateFeature) bool { return !o.FirstForms }

@@ -53,6 +53,8 @@ func newCheckpoint(plan *topology.Plan, now time.Time) *checkpoint {
 	return &checkpoint{groups: plan.Groups, taken: now, states: map[string][]verb.Entry{}}
 }
 
+// keep stores the records that the barrier has overtaken at a subtask, in one file for each
+// channel.
 func (c *checkpoint) keep(plan *topology.Plan, subtask int, overtaken []task.Overtaken) error {
 	for _, o := range overtaken {
 		file, err := exchange.AppendRecords(nil, 0, o.Records)
@@ -67,6 +69,7 @@ func (c *checkpoint) keep(plan *topology.Plan, subtask int, overtaken []task.Ove
 	return nil
 }
 
+// replay passes the in-flight records to a task.Replay, which distributes them to the new subtasks.
 func (c *checkpoint) replay(to *task.Replay) error {
 	for _, f := range c.inFlight {
 		err := exchange.ReadRecords(f.File, func(_ uint32, b *record.Batch) error {
@@ -79,7 +82,7 @@ func (c *checkpoint) replay(to *task.Replay) error {
 	return nil
 }
 
-// storedPlan returns nil for a nil c.
+// storedPlan returns the plan in its stored form, or nil for a nil c.
 func (c *checkpoint) storedPlan() []byte {
 	if c == nil {
 		return nil
@@ -87,7 +90,13 @@ func (c *checkpoint) storedPlan() []byte {
 	return []byte(c.blueprint)
 }
 
-// restore returns c as the plan takes it over. A nil c is the empty beginning.
+// restore returns a copy of c whose state and in-flight records fit plan, which may be that of an
+// edited pipeline. A nil c stands for a job that starts empty.
+//
+// restore compares the stored plan with the new one, as a real restore does. That gives a
+// transition for each step, which says how its state is converted. restore also prepares plan for
+// those transitions, for example with the recomputation that they need. It fails if state would be
+// lost or nulls would be read, unless o allows that.
 func (c *checkpoint) restore(plan *topology.Plan, now time.Time, o *Options) (*checkpoint, error) {
 	if c == nil {
 		return new(checkpoint), nil
@@ -117,6 +126,7 @@ func (c *checkpoint) restore(plan *topology.Plan, now time.Time, o *Options) (*c
 	next.starting = topology.StartingWatermarks(plan.Blueprint(), transitions, c.positions)
 	copies := topology.NewLookupCopies(plan, before)
 	for _, t := range transitions {
+		// A removed step that stores only waiting records loses nothing if none is waiting.
 		drained := topology.LosesQueue(&t) && len(c.states[topology.StoredAs(&t)]) == 0
 		if losses := t.Losses(); len(losses) > 0 && !o.DropState && !drained {
 			return nil, fmt.Errorf("the pipeline would lose state: %v", losses[0])
@@ -134,7 +144,10 @@ func (c *checkpoint) restore(plan *topology.Plan, now time.Time, o *Options) (*c
 	return &next, nil
 }
 
-// forward adds the in-flight records that the waiting records in stored become. c is its result of restore.
+// forward handles the records that wait in the state of a step and must go to another step or topic
+// after an edit. It adds them to c as in-flight records. stored is the checkpoint that has them,
+// and c is the result of stored.restore. If their topic is one that the pipeline no longer writes,
+// forward gives plan an output for it.
 func (c *checkpoint) forward(stored *checkpoint, plan *topology.Plan, now time.Time, counts topology.Partitions) error {
 	former := topology.Partitions{}
 	for _, rows := range plan.FormerRows(c.transitions) {
@@ -172,6 +185,9 @@ func (c *checkpoint) checkInFlight(before *topology.Blueprint, plan *topology.Pl
 		c.inFlight[i].Handle.Channels = []record.Channel{channel}
 		for n, name := range channel.Into {
 			renamed, misreads := match(name)
+			// A destination is the part of the plan that the records enter. Its name includes the
+			// key and the fields that it expects, so a plan with the same name can take the
+			// records.
 			if _, ok := plan.Destination(name); ok && renamed == name {
 				continue
 			}
@@ -184,6 +200,8 @@ func (c *checkpoint) checkInFlight(before *topology.Blueprint, plan *topology.Pl
 	return nil
 }
 
+// convert returns the stored entries of a step in the form that the transition t gives them. copies
+// distributes the table of a lookup that each subtask stores in full.
 func (c *checkpoint) convert(
 	t *topology.Transition, converter *topology.Converter, copies *topology.LookupCopies,
 ) ([]verb.Entry, error) {
@@ -212,7 +230,8 @@ func (c *checkpoint) walk(step string, visit func(verb.Entry) error) error {
 	return nil
 }
 
-// walkInFlight visits the in-flight records of the wanted channels.
+// walkInFlight visits the in-flight records of the wanted channels. The second argument of visit is
+// true if the receiver has stored the record, and false if its sender has.
 func (c *checkpoint) walkInFlight(wanted func(record.Channel) bool, visit func(record.Record, bool) error) error {
 	for _, f := range c.inFlight {
 		channel := f.Handle.Channels[0]
@@ -247,6 +266,8 @@ type state struct {
 	tables   map[string]*memstate.Table
 }
 
+// newState returns the state of an operator in a subtask, with the entries of the key groups that
+// the subtask owns.
 func newState(a *attempt, operator string, subtask int, from *checkpoint) *state {
 	s := &state{attempt: a, operator: operator, tables: map[string]*memstate.Table{}}
 	for _, e := range from.states[operator] {
@@ -271,7 +292,8 @@ func (s *state) Full() bool                                { return s.attempt.fu
 func (s *state) Stalls() bool                              { return s.attempt.stalls }
 func (*state) Filling() bool                               { return false }
 
-// Freeze copies the state into the open checkpoint.
+// Freeze copies the state into the open checkpoint. A finite job is never restored, so it skips the
+// copy.
 func (s *state) Freeze(record.CheckpointID) task.Snapshot {
 	states := s.attempt.open.states
 	for _, name := range slices.Sorted(maps.Keys(s.tables)) {

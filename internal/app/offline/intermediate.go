@@ -9,8 +9,8 @@ import (
 
 // intermediates is the state of the topics that the job both writes and reads.
 type intermediates struct {
-	// topics are those that the job both writes and reads, each after those that it depends on.
-	// After End, they end in this order, and ended counts them.
+	// topics has each topic after those that it depends on. After Job.End, Job.CommitAll ends them
+	// one at a time in this order. ended counts those that have ended.
 	topics []string
 	ended  int
 	// passed counts the records that checkpoints have made readable.
@@ -49,7 +49,8 @@ func (j *Job) uncommitted(topic string) bool {
 		slices.ContainsFunc(j.attempt.sinks, func(s *sink) bool { return len(s.open[topic])+len(s.sealed[topic]) > 0 })
 }
 
-// awaitsBarrier reports whether the watermark of one of the topics needs a further checkpoint.
+// awaitsBarrier reports whether the watermark of a topic that the job both writes and reads needs a
+// further checkpoint to advance.
 func (j *Job) awaitsBarrier() bool {
 	return slices.ContainsFunc(j.attempt.subtasks, func(s *task.Subtask) bool { return task.Drive(s).AwaitsBarrier() })
 }

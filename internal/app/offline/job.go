@@ -27,20 +27,23 @@ type Options struct {
 	Unaligned bool
 	// Expires gives aligned barriers a timeout, which ends at a random turn. It requires Random.
 	Expires bool
-	// SettleTimeout is that of task.Options, on the virtual clock. It is an hour by default. With a negative
-	// one, no barrier waits for due work.
+	// SettleTimeout limits how long a barrier waits for work that is due, on the virtual clock; see
+	// task.Options. It is an hour by default. With a negative one, no barrier waits for such work.
 	SettleTimeout time.Duration
 	// Start is the first time of the virtual clock.
 	Start time.Time
 	// IdleByWaiting makes idleness depend on Job.Wait alone. SetClock then makes no partition idle,
 	// and Restart does not restart the idle period. Restart must then follow a Commit, and keep the sources.
 	IdleByWaiting bool
-	// EveryUpdate selects topology.WithEveryUpdate, and NetsCopies topology.WithNettedCopies.
+	// EveryUpdate makes sinks write every update of a key where they would write net changes by
+	// default. NetsCopies makes more sinks write net changes, as plan version 2 did. See
+	// topology.WithEveryUpdate and topology.WithNettedCopies.
 	EveryUpdate, NetsCopies bool
 	// Unmerged makes the job pass on each change of a row, without merging changes; see
 	// topology.Plan.Unmerged.
 	Unmerged bool
-	// Scripted selects task.FeedScript.
+	// Scripted tells the job that records come one by one, in an order that no operator may change
+	// for a TTL; see task.FeedScript.
 	Scripted bool
 	// ReadAhead is the number of bytes that a partition may read beyond the job's lowest watermark.
 	ReadAhead int64
@@ -53,7 +56,8 @@ type Options struct {
 	Unconverted []string
 	// AcceptNulls lets Restart continue with stored rows that lack a field which the pipeline reads.
 	AcceptNulls bool
-	// FirstForms makes operators without stored state start without shortcuts, as in an earlier release.
+	// FirstForms makes operators without stored state start without shortcuts, as in an earlier
+	// release. Shortcuts are the optimizer's rules that change what is stored.
 	FirstForms bool
 	// Random varies the schedule. It is nil for the fastest one.
 	Random *rand.Rand
@@ -61,6 +65,8 @@ type Options struct {
 	Retries bool
 }
 
+// alignment returns the settings for barriers. The timeout never ends by the clock: the job ends it
+// itself, through task.Driver.Expire.
 func (o *Options) alignment() task.Alignment {
 	if o.Expires || o.Unaligned {
 		return task.Alignment{Unaligned: o.Unaligned, Timeout: math.MaxInt64}
@@ -81,7 +87,8 @@ type Job struct {
 	// held counts the records at the end of each partition that cannot be read yet.
 	held map[topicPartition]int
 	// waited is the sum of all waits.
-	waited  time.Duration
+	waited time.Duration
+	// bounded is true once no further input will be appended; see End.
 	bounded bool
 	// finite is true for a job of StartFinite or StartStreaming. Only the latter has streams.
 	finite  bool
@@ -114,6 +121,7 @@ func newJob(o Options) *Job {
 	}
 }
 
+// feed tells the subtasks what kind of input they read in place of Kafka.
 func (j *Job) feed() task.Feed {
 	switch {
 	case j.opts.Scripted:
@@ -130,7 +138,7 @@ func (j *Job) Options() Options { return j.opts }
 // Plan returns the plan of the current attempt.
 func (j *Job) Plan() *topology.Plan { return j.attempt.plan }
 
-// Shortcuts names the shortcuts that Plan has taken.
+// Shortcuts names the optimizer's rules that Plan has applied and that change what is stored.
 func (j *Job) Shortcuts() []string { return j.Plan().Features()[topology.FeatureShortcuts] }
 
 // Stats returns the counters of a subtask of the current attempt.
@@ -161,6 +169,7 @@ func (j *Job) Restart(o Options) (err error) {
 	j.Close()
 	previous := j.attempt
 	j.attempt, err = newAttempt(j, counts)
+	// A partition that was quiet before the crash keeps the time for which it has been quiet.
 	if err == nil && o.IdleByWaiting && previous != nil {
 		for _, s := range j.attempt.subtasks {
 			task.Drive(s).ContinueIdleness(previous.subtasks)
@@ -231,6 +240,8 @@ func (j *Job) Settle(ctx context.Context) error {
 	}
 }
 
+// run gives each subtask a turn, round after round, until done reports true or the job has nothing
+// left to do. resting counts the successive rounds without work.
 func (j *Job) run(ctx context.Context, done func() bool) error {
 	// A turn without work can still resume a partition, so the job rests only after two such rounds.
 	for resting := 0; resting < 2 && !done(); {
@@ -244,14 +255,17 @@ func (j *Job) run(ctx context.Context, done func() bool) error {
 				resting = 0
 			}
 		}
+		// A few extra turns of random subtasks break up the fixed order.
 		if j.opts.Random != nil && resting == 0 && !done() {
 			if err := j.Step(ctx, j.opts.Random.IntN(4)); err != nil {
 				return err
 			}
 		}
+		// The job may only seem to rest, because its subtasks wait for an alignment timeout to end.
 		if resting == 2 && j.opts.alignment().Timeout > 0 && j.attempt.expire() {
 			resting = 0
 		}
+		// A call to a service is outstanding, and its reply will bring more work.
 		if resting == 2 && !done() && j.attempt.waiting() {
 			j.attempt.awaitReply(ctx)
 			resting = 0
@@ -263,8 +277,10 @@ func (j *Job) run(ctx context.Context, done func() bool) error {
 	return nil
 }
 
-// repeatUnmerged returns the error of a turn, unless that concerns a merged row. It then does what
-// weir run does: it restores the last checkpoint, and reads the input again without merging.
+// repeatUnmerged returns the error of a turn, unless that concerns a merged row. Such a row may
+// stand for several changes, so its error names no input record. repeatUnmerged then does what weir
+// run does: it restores the last checkpoint, and reads the input again without merging. A finite
+// job has no state to restore.
 func (j *Job) repeatUnmerged(ctx context.Context, err error) error {
 	bad, ok := errors.AsType[*task.RecordError](err)
 	if !ok || !bad.Merged || j.finite {
@@ -310,6 +326,9 @@ func (j *Job) Commit(ctx context.Context) error {
 		if err := j.Checkpoint(ctx); err != nil {
 			return err
 		}
+		// Another round is needed if the checkpoint has in-flight records, if the job has committed
+		// records to a topic that it reads itself, or if the watermark of such a topic was waiting
+		// for a checkpoint.
 		if len(j.last.inFlight) == 0 && j.intermediates.passed == passed && !awaited {
 			return nil
 		}
@@ -319,7 +338,8 @@ func (j *Job) Commit(ctx context.Context) error {
 // HasInFlight reports whether the last checkpoint has in-flight records.
 func (j *Job) HasInFlight() bool { return j.last != nil && len(j.last.inFlight) > 0 }
 
-// HoldsErrors reports whether the error of a row waits for a checkpoint.
+// HoldsErrors reports whether a row has failed, and its error is held back until a checkpoint. A
+// later version of the row may replace it before then.
 func (j *Job) HoldsErrors() bool {
 	return slices.ContainsFunc(j.attempt.subtasks, func(s *task.Subtask) bool { return task.Drive(s).HoldsErrors() })
 }

@@ -11,7 +11,8 @@ import (
 // Lookup is an operator of a topology.Spec that reads a database table.
 type Lookup struct {
 	Operator, Table string
-	section         *verb.Arg
+	// section points to the operator's key lookup in the Spec, which StandIn changes.
+	section *verb.Arg
 }
 
 // Lookups returns the lookups of spec.
@@ -32,7 +33,8 @@ const standInKey = "stand_in"
 // Connects reports whether the operator reads the real table.
 func (l Lookup) Connects() bool { return l.section.Get(standInKey).Text == "" }
 
-// StandIn replaces the table by JSON objects, in each graph that is compiled from now on.
+// StandIn replaces the database table by rows, which has a JSON object on each line. It changes the
+// Spec, and so affects the graphs that are compiled from it afterwards.
 func (l Lookup) StandIn(rows []byte) {
 	others := slices.DeleteFunc(slices.Clone(l.section.Items), func(a verb.Arg) bool { return a.Name == standInKey })
 	text := string(rows) + "\n" // an empty text would count as absent

@@ -9,6 +9,9 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
+// An operator that calls a service may have a retry schedule. An event that fails then waits, and
+// is tried again after a pause. This file lets those pauses pass without real waiting.
+
 // retryMonitors returns the monitors of all operators with a retry schedule.
 func (j *Job) retryMonitors() (all []*keyretry.Monitor) {
 	for _, s := range j.attempt.subtasks {
@@ -22,7 +25,8 @@ func (j *Job) retryMonitors() (all []*keyretry.Monitor) {
 	return all
 }
 
-// nextRetry returns the time until the next try of a waiting event, and reports whether there is one.
+// nextRetry returns the time until the next try of a waiting event, which is at least a
+// millisecond. ok is false if no try is scheduled.
 func (j *Job) nextRetry() (wait time.Duration, ok bool) {
 	wait = math.MaxInt64
 	for _, m := range j.retryMonitors() {
@@ -33,8 +37,8 @@ func (j *Job) nextRetry() (wait time.Duration, ok bool) {
 	return max(wait, time.Millisecond), ok
 }
 
-// Elapse moves the virtual clock of a settled job forward by d. It stops the clock for each retry
-// of a waiting event, and lets the job settle there.
+// Elapse moves the virtual clock forward by d. The job must have no work left, as after Settle.
+// Elapse stops the clock at each retry of a waiting event, and calls Settle there.
 func (j *Job) Elapse(ctx context.Context, d time.Duration) error {
 	for wait, ok := j.nextRetry(); ok && wait < d; wait, ok = j.nextRetry() {
 		j.Wait(wait)
@@ -49,7 +53,9 @@ func (j *Job) Elapse(ctx context.Context, d time.Duration) error {
 }
 
 // CommitAll is Commit for an input that has ended. It skips the pauses of waiting events until none
-// is left. The clock of timers does not advance, as at the end of a bounded run.
+// is left. The clock of timers does not advance, as at the end of a bounded run. Whenever no event
+// waits, CommitAll ends the next of the topics that the job both writes and reads, because nothing
+// more can be written to it. It returns once all of them have ended.
 func (j *Job) CommitAll(ctx context.Context) error {
 	for {
 		if err := j.Commit(ctx); err != nil {

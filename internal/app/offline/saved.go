@@ -10,6 +10,7 @@ import (
 
 // Saved is a checkpoint in a form that can be written as JSON.
 type Saved struct {
+	// Blueprint is the plan in its stored form, and Groups is its number of key groups.
 	Blueprint string
 	Groups    int
 	Taken     time.Time

@@ -6,6 +6,9 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
+// This file lets a caller such as weir test dictate when the job reads each record, and how long
+// partitions are quiet. It has nothing to do with SQL scripts.
+
 // AppendHeld is Append for a record that the job cannot read before Deliver is called. The record
 // counts as lag meanwhile, and as part of a table's initial content.
 func (j *Job) AppendHeld(topic string, r record.Record) (offset int64, err error) {

@@ -20,6 +20,8 @@ type source struct {
 	lent []record.Record
 }
 
+// newSource returns the source for the partitions that the plan assigns to a subtask. Each
+// continues at its position in stored, or starts at offset 0.
 func newSource(j *Job, plan *topology.Plan, subtask int, stored []record.Position) *source {
 	s := &source{job: j, plan: plan, next: map[record.SourcePartition]int64{}, paused: map[record.SourcePartition]bool{}}
 	for i, planned := range plan.Sources {
@@ -69,6 +71,8 @@ func (s *source) Poll() *record.Batch {
 		log, reachable := s.log(at)
 		readable := len(log) - s.job.held[topicPartition{s.plan.Sources[at.Source].Topic, at.Partition}]
 		log = log[s.next[at]:readable]
+		// The partition has nothing to read, Job.Stall has cut it off, or the subtask has paused
+		// it.
 		if len(log) == 0 || !reachable || s.paused[at] {
 			continue
 		}

@@ -82,6 +82,8 @@ func (f *File) check(ctx context.Context, t *test, crash bool, r *Result) error 
 		return err
 	}
 	r.Failures = tr.failures(out)
+	// A sink that writes net changes is a likely reason for missing records, so the first failure
+	// gets a hint.
 	if netted := topology.NettedByDefault(f.pipeline.graph); len(netted) > 0 && len(r.Failures) > 0 {
 		r.Failures[0] += "\n  only the last record of each key in a step goes to " + printable(strings.Join(netted, ", "))
 	}
@@ -128,9 +130,10 @@ func (t *trial) checkFailure(out *outcome) string {
 	return ""
 }
 
-// checkCrashes compares a run with crashes and rescaling with want. A difference is accepted if it
-// has a cause that the guarantees exclude: the timing of checkpoints, or the order in which subtasks
-// run. In both cases a further run must show that the crashes themselves change nothing.
+// checkCrashes compares a run with crashes and rescaling with want, the outcome of the first run. A
+// difference is accepted if it has a cause that the guarantees exclude: the timing of checkpoints,
+// or the order in which subtasks run. In both cases a further run must show that the crashes
+// themselves change nothing, and note tells the user why the difference was accepted.
 func (t *trial) checkCrashes(ctx context.Context, want *outcome) (failures []string, note string, err error) {
 	rescaled, err := t.execute(ctx, rescaling)
 	if err != nil || len(t.compareRuns(want, rescaled, false)) == 0 {

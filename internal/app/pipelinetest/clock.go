@@ -18,10 +18,13 @@ const defaultStart int64 = 1767225600000
 // epoch.
 type timeline struct {
 	start int64
-	// eventTimes has the result of time.from for the inputs without a timestamp.
+	// eventTimes has the event times that the source's key time.from computes from the content of
+	// the inputs. It covers only the inputs without a timestamp.
 	eventTimes map[*input]int64
 }
 
+// newTimeline finds the event times of the inputs, and the start of the clock. The start is the one
+// that the test sets, or else the time of the first record that has one, or else defaultStart.
 func newTimeline(ctx context.Context, p *pipeline, t *test) (*timeline, error) {
 	l := &timeline{start: defaultStart, eventTimes: map[*input]int64{}}
 	for _, source := range p.spec.Sources {
@@ -39,7 +42,9 @@ func newTimeline(ctx context.Context, p *pipeline, t *test) (*timeline, error) {
 	return l, nil
 }
 
-// firstTime returns the absolute time of the first record that has one.
+// firstTime returns the absolute time of the first record that has one. It passes over a timestamp
+// that is relative to the start, and a negative one, which means none in Kafka. The bool is false
+// if no record has such a time.
 func (l *timeline) firstTime(t *test) (int64, bool) {
 	for _, in := range t.inputs() {
 		if at, found := l.eventTimes[in]; found {
@@ -66,6 +71,8 @@ func (t *test) inputs() (all []*input) {
 // manual is true.
 func (l *timeline) stamp(in *input, now int64, manual bool) (timestamp, clock int64) {
 	timestamp = now
+	// A record without a timestamp is taken to be produced at its event time, or at the current
+	// time if the clock is past that.
 	if at, found := l.eventTimes[in]; found && !manual {
 		timestamp = max(now, at)
 	} else if in.timestamp != nil {

@@ -10,7 +10,9 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
-// keyID is the same for equal keys. JSON objects and lists are equal by value.
+// keyID returns a text that is the same for equal keys. JSON objects and lists are compared by
+// value, and other keys by their bytes. The prefix = keeps those apart from JSON and from a nil
+// key.
 func keyID(key []byte) string {
 	if key == nil {
 		return ""
@@ -32,6 +34,10 @@ type actual struct {
 	canonical string
 }
 
+// matches reports whether r is the expected record. It does not look at the key, by which align has
+// grouped the records already. The timestamp, the partition and the headers count only as far as
+// the test lists them. The value must equal one of the expected encodings, in bytes or as JSON.
+// start is the start of the test, for a relative timestamp.
 func (e *expected) matches(r actual, start int64) bool {
 	if e.timestamp != nil && e.timestamp.at(start) != r.Timestamp || e.partition != nil && *e.partition != r.Partition {
 		return false
@@ -57,6 +63,8 @@ type pair struct {
 // align pairs the records of each key in order. want and got are the keys of the records.
 func align(want, got []string, equal func(want, got int) bool) (pairs []pair) {
 	var keys []string
+	// sides has the indexes of the records of each key: first the wanted ones, then the received
+	// ones. keys lists each key once.
 	var sides [2]map[string][]int
 	for side, list := range [][]string{want, got} {
 		sides[side] = map[string][]int{}
@@ -73,8 +81,11 @@ func align(want, got []string, equal func(want, got int) bool) (pairs []pair) {
 	return pairs
 }
 
-// alignKey pairs equal records. Where two differ, it skips a record of the longer list if that list
-// has a partner for the other record nearby, and otherwise pairs the two as a change.
+// alignKey pairs the wanted and the received records of one key, which are given by their indexes.
+// It walks both lists in order, and pairs equal records. Where two differ, one list may have an
+// extra record. For example, with the wanted A C and the received A B C, the B is extra, because
+// the longer list has a partner for C nearby. Without such a partner, the two are paired as a
+// change.
 func alignKey(want, got []int, equal func(want, got int) bool) (pairs []pair) {
 	const nearby = 32
 	for len(want) > 0 || len(got) > 0 {
@@ -82,9 +93,11 @@ func alignKey(want, got []int, equal func(want, got int) bool) (pairs []pair) {
 		switch {
 		case len(want) > 0 && len(got) > 0 && equal(want[0], got[0]):
 			pairs, want, got = append(pairs, pair{want[0], got[0], true}), want[1:], got[1:]
+		// The first received record is unexpected.
 		case len(want) == 0 ||
 			extra > 0 && slices.ContainsFunc(got[:1+min(extra, nearby)], func(g int) bool { return equal(want[0], g) }):
 			pairs, got = append(pairs, pair{-1, got[0], false}), got[1:]
+		// The first wanted record is missing.
 		case len(got) == 0 || extra < 0 &&
 			slices.ContainsFunc(want[:1+min(-extra, nearby)], func(w int) bool { return equal(w, got[0]) }):
 			pairs, want = append(pairs, pair{want[0], -1, false}), want[1:]
@@ -155,6 +168,9 @@ func (t *trial) checkStep(s *step, received map[*output][]record.Record) (failur
 		if first < 0 {
 			continue
 		}
+		// Point at the first expected record that differs, or else at the list of the output, or
+		// else at the step. An implied step is not in the file, so the message says which period it
+		// covers.
 		line, when := s.line, ""
 		if w := pairs[first].want; w >= 0 {
 			line = x.records[w].node.Line
@@ -188,7 +204,7 @@ func (t *trial) describe(x expectation, p pair, r *record.Record) string {
 }
 
 // compareRuns returns the differences between a run without crashes and one with crashes, in the
-// first step that has any.
+// first step that has any. With anyOrder, the records of a key may come in any order.
 func (t *trial) compareRuns(want, got *outcome, anyOrder bool) (failures []string) {
 	if failure := t.checkFailure(got); failure != "" {
 		return []string{failure + " (only with --crash)"}
@@ -211,6 +227,8 @@ func (t *trial) compareRuns(want, got *outcome, anyOrder bool) (failures []strin
 }
 
 // inFull returns each record with its timestamp and headers, and the keys by which to align them.
+// With anyOrder, the whole text of a record is its key, so that equal records pair up wherever they
+// are.
 func (t *trial) inFull(records []record.Record, o *output, anyOrder bool) (keys, lines []string) {
 	for i := range records {
 		all := &expected{timestamp: new(instant), headers: records[i].Headers}

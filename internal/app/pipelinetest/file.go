@@ -29,10 +29,12 @@ type File struct {
 	changed environment
 }
 
+// test is one entry of the key tests.
 type test struct {
 	name string
 	line int
-	// start is nil unless the file sets it.
+	// start is the first time of the clock, in milliseconds since the epoch. It is nil unless the
+	// file sets it.
 	start *int64
 	// manual is true if the clock does not follow the times of the records.
 	manual     bool
@@ -53,10 +55,11 @@ const (
 	advanceStep
 	expectStep
 	endStep
-	// viewsStep becomes entries of test.views.
+	// viewsStep is only a result of parseStep. Its checks go to test.views, and not to test.steps.
 	viewsStep
 )
 
+// step is one step of a test. Its kind tells which of inputs, advance and expect applies.
 type step struct {
 	kind    stepKind
 	line    int
@@ -185,11 +188,14 @@ func parse(path string, data []byte, load loader) (*File, error) {
 	return f, p.err()
 }
 
+// parseTest reads one test. It has either a list of steps, or the short form with inputs and
+// expect, which stands for the steps send, end and expect.
 func (p *parser) parseTest(n *yaml.Node) *test {
 	t := &test{line: n.Line, partitions: topology.Partitions{}}
 	p.test, p.records, p.waited, p.ended = t, 0, 0, false
 	faults := len(p.faults)
 	fields := p.fields(n, "a test", "name", "start", "clock", "partitions", "inputs", "expect", "views", "steps", "fails")
+	// An unknown key is probably a misspelled one, so a missing key is not reported in addition.
 	misspelled := len(p.faults) > faults
 	t.name, _ = p.scalar(fields["name"])
 	if t.name == "" && !misspelled {
@@ -214,6 +220,7 @@ func (p *parser) parseTest(n *yaml.Node) *test {
 	if views := fields["views"]; views.given() {
 		p.parseViews(views)
 	}
+	// A test that lists views and has no expect of its own does not check what the sinks write.
 	isWritten := func(s step) bool { return s.kind == expectStep && !s.place.implied }
 	if t.views != nil && !slices.ContainsFunc(t.steps, isWritten) {
 		t.steps = t.actions()
@@ -224,6 +231,7 @@ func (p *parser) parseTest(n *yaml.Node) *test {
 	return t
 }
 
+// parseSettings reads the keys start, clock, fails and partitions of the current test.
 func (p *parser) parseSettings(fields map[string]entry) {
 	t := p.test
 	if start := p.parseTime(fields["start"]); start != nil && (start.relative || start.ms < 0) {
@@ -268,6 +276,9 @@ func (p *parser) topic(e entry) string {
 	return ""
 }
 
+// parseSteps reads the list of steps of the test parent. It adds the end of the input if the list
+// has none. It always adds an implied expect step, so that records after the last written one fail
+// the test.
 func (p *parser) parseSteps(parent *yaml.Node, steps entry) {
 	t, items := p.test, p.items(steps)
 	last := step{kind: expectStep, line: steps.key.Line, place: placeAfter(parent, steps)}
@@ -279,6 +290,8 @@ func (p *parser) parseSteps(parent *yaml.Node, steps entry) {
 		if p.ended && s.kind != expectStep {
 			p.fault(n.Line, "only expect steps can follow the end of the input")
 		}
+		// The lines of a step that comes from an alias belong to another place in the file too, so
+		// Update must not rewrite them.
 		s.place.editable = s.place.editable && parent.Alias == nil && steps.value.Alias == nil
 		t.steps, p.ended, last.line = append(t.steps, s), p.ended || s.kind == endStep, n.Line
 	}
@@ -293,6 +306,8 @@ func (p *parser) parseSteps(parent *yaml.Node, steps entry) {
 	t.steps = append(t.steps, last)
 }
 
+// parseStep reads one item of the list of steps. For an item that is no known step, it records a
+// fault and returns an empty expect step, which is allowed anywhere and so causes no further fault.
 func (p *parser) parseStep(n *yaml.Node) step {
 	kinds := []string{"send", "advance", "expect", "views", "end"}
 	invalid := step{kind: expectStep}
@@ -323,6 +338,8 @@ func (p *parser) parseStep(n *yaml.Node) step {
 	}
 }
 
+// parseAdvance reads a step that moves the clock. All such steps of a test together are limited to
+// maxWait.
 func (p *parser) parseAdvance(e entry) step {
 	text, ok := p.scalar(e)
 	d, err := duration.Parse(text)
@@ -352,6 +369,7 @@ func (p *parser) source(e entry) *topology.SourceNode {
 		case s.Name == e.name && s.TopicPattern == "":
 			return &s
 		case s.Name == name && s.Reads(topic):
+			// A pattern matches only the topics in partitions, so the entry makes the topic exist.
 			s.Topic, p.test.partitions[topic] = topic, max(p.test.partitions[topic], 1)
 			return &s
 		case s.Name == name && s.TopicPattern != "":
@@ -378,6 +396,8 @@ func (p *parser) parseSend(e entry) step {
 	return s
 }
 
+// parseExpect reads the records that each output must receive. e is the key expect in the mapping
+// parent.
 func (p *parser) parseExpect(parent *yaml.Node, e entry) step {
 	s := step{kind: expectStep, line: e.key.Line, place: place{entry: e, editable: owns(parent, e)}}
 	for _, list := range p.entries(e.value, "expect") {

@@ -7,7 +7,9 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// withoutFills makes each source with fill read an ordinary topic, to which a test can send records.
+// withoutFills makes each source with the key fill read an ordinary topic, to which a test can send
+// records. A real job fills the topic of such a source itself, from constants, files or a database
+// table.
 func (p *pipeline) withoutFills() {
 	for i := range p.graph.Sources {
 		if s := &p.spec.Sources[i]; s.Fill.Given() {
@@ -18,7 +20,8 @@ func (p *pipeline) withoutFills() {
 	}
 }
 
-// sendConstants processes the rows that the pipeline itself lists. A test reads no files or tables.
+// sendConstants sends the rows that the pipeline lists as constants under fill, and commits their
+// results before the first step. A test does not read the files or database tables of a fill.
 func (r *run) sendConstants(ctx context.Context) error {
 	sent := false
 	for topic, in := range r.pipeline.graph.Fills() {

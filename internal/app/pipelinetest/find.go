@@ -37,6 +37,8 @@ func isTestFile(name string) bool {
 	return strings.HasSuffix(name, Suffix) || strings.HasSuffix(name, shortSuffix)
 }
 
+// findBelow returns path itself if it is a file, and otherwise the test files below it that are not
+// hidden. A directory without any is an error.
 func findBelow(path string) (files []string, err error) {
 	info, err := os.Stat(path)
 	if err != nil {

@@ -38,6 +38,8 @@ func (d *document) appendJSON(dst []byte, n *yaml.Node) []byte {
 	}
 }
 
+// appendScalar appends a YAML scalar as JSON. A number that only YAML knows, such as 0x1F, is a
+// fault. Style 0 means that the scalar has no quotes.
 func (d *document) appendScalar(dst []byte, n *yaml.Node) []byte {
 	numeric := n.Tag == "!!int" || n.Tag == "!!float"
 	switch {
@@ -68,6 +70,8 @@ func jsonNode(text []byte) *yaml.Node {
 // maxValueDepth leaves room for the levels of the file around a value.
 const maxValueDepth = maxDepth - 16
 
+// readNode reads the next JSON value as a YAML node. It returns nil if the value is invalid, is
+// nested too deeply, or repeats the name of a member.
 func readNode(decoder *json.Decoder, depth int) *yaml.Node {
 	token, err := decoder.Token()
 	if err != nil || depth > maxValueDepth {
@@ -116,6 +120,7 @@ func plainNode(text string) *yaml.Node { return &yaml.Node{Kind: yaml.ScalarNode
 
 var plainString = regexp.MustCompile(`^[\pL/_][\pL0-9/_. -]*$`)
 
+// stringNode returns a string, in double quotes unless it has only harmless characters.
 func stringNode(text string) *yaml.Node {
 	n := &yaml.Node{Kind: yaml.ScalarNode, Tag: "!!str", Value: text}
 	if !plainString.MatchString(text) {
@@ -132,6 +137,9 @@ func canonicalJSON(text []byte) string {
 	return ""
 }
 
+// canonical returns a text that is the same for equal values. n is a result of jsonNode, in which
+// only strings have a tag. The order of an object's members and the spelling of a number make no
+// difference.
 func canonical(n *yaml.Node) string {
 	var parts []string
 	switch {

@@ -64,6 +64,8 @@ func JUnit(suites []Suite) ([]byte, error) {
 	return fmt.Appendf(nil, "%s%s\n", xml.Header, text), err
 }
 
+// junit converts the results of one file. If the file could not be loaded or updated, its error
+// appears as a test case that is named after the file.
 func (s Suite) junit() junitSuite {
 	suite := junitSuite{Name: printable(s.File)}
 	var elapsed time.Duration
@@ -85,6 +87,7 @@ func (s Suite) junit() junitSuite {
 	return suite
 }
 
+// problem returns a failure or an error whose message is the first line of text.
 func problem(text string) *junitProblem {
 	lines := strings.Split(text, "\n")
 	for i := range lines {

@@ -7,6 +7,10 @@ import (
 )
 
 // otherForms returns the variants of t whose records a test may list in place of those of the job.
+// Some sinks write net changes by default: only the last record of each key between two
+// checkpoints. In the first variant they write every update. In the second, further sinks write net
+// changes, as they did in plan version 2. A variant is left out if the pipeline has no sink to
+// which it could apply.
 func (t *trial) otherForms() (forms []*trial) {
 	graph := t.pipeline.graph
 	nettable := len(topology.NettedByDefault(topology.WithNettedCopies(graph)))
@@ -24,7 +28,9 @@ func (t *trial) otherForms() (forms []*trial) {
 }
 
 // withSingleTombstones returns the records of a topic with a plain tombstone in place of each
-// provisional one, and without the tombstone that repeats it.
+// provisional one, and without the tombstone that repeats it. Some topics announce a deletion at
+// once with a provisional tombstone, and confirm it with a second one if the row has not returned;
+// see package deletion. A test lists such a deletion once.
 func withSingleTombstones(topic string, records []record.Record) (single []record.Record) {
 	announced := map[string]bool{}
 	for _, r := range records {

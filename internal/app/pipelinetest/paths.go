@@ -15,7 +15,8 @@ import (
 // or a sink; see trialschema.Options.Files.
 type schemaFiles = map[string][]string
 
-// beside returns the path of a file that the test file names.
+// beside returns the path of a file that the test file names. A relative name starts at the
+// directory of the test file.
 func (p *parser) beside(name string) string {
 	name = filepath.FromSlash(name)
 	if filepath.IsAbs(name) {
@@ -45,6 +46,8 @@ func (p *parser) parseSchemas(schemas entry) (files schemaFiles, lines map[strin
 }
 
 // loadPipeline loads the pipeline that e names. files and lines are the results of parseSchemas.
+// The default is pipeline.yaml. A wrong schema file and a missing pipeline are mistakes in the test
+// file, so they are reported with their line there.
 func (p *parser) loadPipeline(e entry, files schemaFiles, lines map[string]int, load loader) (err error) {
 	name, line := "pipeline.yaml", 1
 	if text, ok := p.scalar(e); ok {

@@ -33,7 +33,9 @@ type output struct {
 	formats []format.Format
 }
 
-// loadPipeline reads a pipeline with its schemas, which the caller must close.
+// loadPipeline reads a pipeline with its schemas, which the caller must close. It replaces
+// functions by their stand-ins, and lists the outputs: first the topics of the sinks, and then the
+// others, such as dead-letter topics.
 func loadPipeline(ctx context.Context, s setup, verbs *topology.Registry) (*pipeline, error) {
 	var names []string
 	var functions []invoke.Function
@@ -81,6 +83,7 @@ func loadPipeline(ctx context.Context, s setup, verbs *topology.Registry) (*pipe
 // topicPrefix marks the name of a topic, in case a sink for another topic has that name.
 const topicPrefix = "topic/"
 
+// addOutput returns the output for a topic. If there is none yet, it adds one with the given name.
 func (p *pipeline) addOutput(name, topic string) *output {
 	if o := p.output(topicPrefix + topic); o != nil {
 		return o
@@ -89,7 +92,9 @@ func (p *pipeline) addOutput(name, topic string) *output {
 	return p.outputs[len(p.outputs)-1]
 }
 
-// output returns the output with the name of a sink or of a topic, or nil.
+// output returns the output with the name of a sink or of a topic, or nil. A sink takes precedence
+// over a topic of the same name, which then needs topicPrefix. A sink that chooses its topic for
+// each record (Route) does not stand for an output.
 func (p *pipeline) output(name string) *output {
 	if i := slices.IndexFunc(p.graph.Sinks,
 		func(s topology.SinkNode) bool { return s.Name == name && s.Route == nil }); i >= 0 {
@@ -130,10 +135,13 @@ func (p *pipeline) dependsOnSchedule() bool {
 	// multiplies is true for an operator that can emit several records for one record of a source.
 	multiplies := map[string]bool{}
 	for _, o := range p.graph.Operators {
+		// several is true if one record of a source may reach o more than once: through two inputs,
+		// or after an operator that multiplies it.
 		several := len(o.Inputs()) > 1 || slices.ContainsFunc(o.From, func(name string) bool { return multiplies[name] })
 		if several && o.Keyed && !o.In.Timed {
 			return true
 		}
+		// An operator on a table is assumed to multiply, whatever its verb declares.
 		multiplies[o.Name] = several || o.In.Table || o.Traits().Results != verb.OneAtMost
 	}
 	return false

@@ -41,7 +41,8 @@ type expected struct {
 // value is an encoded value. bytes is nil for a tombstone.
 type value struct {
 	bytes []byte
-	// canonical is set for JSON, which is compared by value.
+	// canonical is the result of canonicalJSON if the value is JSON, which is compared by value and
+	// not by its bytes.
 	canonical string
 }
 
@@ -188,7 +189,8 @@ func (p *parser) parseValue(n *yaml.Node, fields map[string]entry, formats []for
 	return values
 }
 
-// parseHeaders accepts a list of mappings too, so that a name can repeat.
+// parseHeaders reads the keys headers and headers_base64. Each is a mapping, or a list of mappings,
+// so that a name can repeat.
 func (p *parser) parseHeaders(fields map[string]entry) (headers []record.Header) {
 	if e := fields["headers"]; e.given() {
 		for _, h := range p.mergedEntries(e.value, e.name) {
@@ -203,7 +205,9 @@ func (p *parser) parseHeaders(fields map[string]entry) (headers []record.Header)
 	return headers
 }
 
-// parseTime returns nil for an absent key and after an error.
+// parseTime reads milliseconds since the epoch, a date and time, or an offset from the start of the
+// test such as +5s. A plus sign always begins an offset, so +5 is not read as milliseconds.
+// parseTime returns nil for an absent key and after a fault.
 func (p *parser) parseTime(e entry) *instant {
 	text, ok := p.scalar(e)
 	if !ok {

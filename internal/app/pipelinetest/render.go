@@ -18,8 +18,12 @@ import (
 	"github.com/weirstream/weir/topology/format"
 )
 
-// recordNode returns r as a test file lists it, with the timestamp, partition and headers
-// that like has.
+// This file turns received records into the YAML of a test file, for diffs and for --update. It is
+// the reverse of record.go.
+
+// recordNode returns r as a test file lists it. It includes the timestamp, the partition and each
+// header only if the expected record like has them, so that the result checks no more than the user
+// wrote. start is the start of the test, for a relative timestamp.
 func recordNode(r *record.Record, o *output, like *expected, start int64) *yaml.Node {
 	n := &yaml.Node{Kind: yaml.MappingNode, Style: yaml.FlowStyle}
 	if r.Key != nil {
@@ -59,6 +63,7 @@ func bytesNode(b []byte) (suffix string, n *yaml.Node) {
 // value would be read back as JSON or as a number.
 func valueNode(b []byte, formats []format.Format) (suffix string, n *yaml.Node) {
 	isJSON := slices.Contains(formats, format.JSON)
+	// In a test file, null is a tombstone. The JSON text null must therefore be written as text.
 	if n := jsonNode(b); isJSON && n != nil && canonical(n) != "null" {
 		return "", n
 	}
@@ -126,6 +131,8 @@ func encode(n *yaml.Node) (string, error) {
 func flow(n *yaml.Node) *yaml.Node {
 	n = resolve(n)
 	if n.Kind == yaml.ScalarNode {
+		// YAML takes an unquoted 1e999 for a string. A test file reads it as a number, so it must
+		// not get quotes.
 		if n.Tag == "!!str" && (n.Style != 0 || !jsonNumber.MatchString(n.Value)) {
 			return stringNode(n.Value)
 		}

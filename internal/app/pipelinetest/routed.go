@@ -7,7 +7,12 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
-// addSink adds the output for one topic of a sink. With topic_from, it has the name of the topic.
+// A routed sink has the key topic_from, and chooses a topic for each record. This file finds the
+// outputs for such topics.
+
+// addSink adds the output for one topic of a sink. The output has the name of the sink. If the sink
+// is routed, the output has the name of the topic instead, with topicPrefix if some sink has that
+// name too.
 func (p *pipeline) addSink(sink *topology.SinkNode, topic string) {
 	name := sink.Name
 	if sink.Route != nil {
@@ -22,8 +27,9 @@ func (p *pipeline) addSink(sink *topology.SinkNode, topic string) {
 	}
 }
 
-// output is pipeline.output. A topic that matches the pattern of a sink exists in the tests that
-// name it.
+// output returns the output that a test names, or nil. A routed sink may write any topic that
+// matches its pattern. The output for such a topic is added when a test first names it, and the
+// topic exists only in the tests that name it.
 func (p *parser) output(name string) *output {
 	topic := strings.TrimPrefix(name, topicPrefix)
 	if sink := p.pipeline.graph.SinkOf(topic); sink != nil && p.pipeline.output(name) == nil {

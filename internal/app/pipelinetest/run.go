@@ -39,15 +39,16 @@ type trial struct {
 	path     string
 	pipeline *pipeline
 	timeline *timeline
-	// everyUpdate and netsCopies are those of offline.Options.
+	// everyUpdate and netsCopies change which sinks write net changes; see otherForms.
 	everyUpdate, netsCopies bool
 }
 
 // run is one execution of a trial.
 type run struct {
 	*trial
-	mode    mode
-	job     *offline.Job
+	mode mode
+	job  *offline.Job
+	// crashes counts the restarts so far, and selects the next parallelism.
 	crashes int
 	// line is that of the current record or step.
 	line int
@@ -80,6 +81,8 @@ func (t *trial) execute(ctx context.Context, m mode) (*outcome, error) {
 	if err := r.sendConstants(ctx); err != nil {
 		return nil, err
 	}
+	// seen counts the records of each output that earlier expect steps have taken. After a failure
+	// of the job, the actions are skipped, but the expect steps still take what was committed.
 	out, seen := &outcome{received: map[int]map[*output][]record.Record{}}, map[*output]int{}
 	for i := range t.steps {
 		if s := &t.steps[i]; s.kind == expectStep {
@@ -97,7 +100,9 @@ func (t *trial) execute(ctx context.Context, m mode) (*outcome, error) {
 	return out, context.Cause(ctx)
 }
 
-// mentions reports whether a failure has a text, in the words of the script or in those of its steps.
+// mentions reports whether the message of a failure contains text. The error of a record has two
+// wordings: one names its place in the SQL script, and the other its step of the plan. A test may
+// quote either.
 func mentions(failure error, text string) bool {
 	bad, isOfRecord := errors.AsType[*task.RecordError](failure)
 	return strings.Contains(failure.Error(), text) || isOfRecord && strings.Contains(bad.InSteps(), text)
@@ -113,6 +118,7 @@ func (r *run) lineOf(failure error) int {
 	return r.line
 }
 
+// step executes an action. The default case is the end of the input.
 func (r *run) step(ctx context.Context, s *step) error {
 	r.line = s.line
 	switch s.kind {

@@ -19,7 +19,8 @@ type standIn struct {
 	answers []cannedAnswer
 }
 
-// cannedAnswer applies to the calls that have all of its arguments.
+// cannedAnswer is what a stand-in returns for the calls that have all the arguments in args. A call
+// may have further arguments.
 type cannedAnswer struct {
 	// args has the canonical form of each argument by name.
 	args    map[string]string
@@ -46,6 +47,8 @@ func (s standIn) function() invoke.Function {
 	return invoke.Function{Name: invoke.StandIn(s.name), New: func() invoke.Func { return s.call }}
 }
 
+// parseAnswer reads one answer. Besides the optional args, it has exactly one of these keys:
+// returns for a single result, rows for any number of results, or rejects for an error message.
 func (p *parser) parseAnswer(n *yaml.Node) (a cannedAnswer) {
 	fields := p.fields(n, "an answer", "args", "returns", "rows", "rejects")
 	if args := fields["args"]; args.given() {
@@ -92,7 +95,8 @@ func (p *parser) requireCalls(functions entry) {
 	}
 }
 
-// call implements invoke.Func. A call without an answer stops the job, so that on_error cannot hide it.
+// call implements invoke.Func with the first answer that applies. The value of the event is a JSON
+// object of the arguments. A call without an answer stops the job, so that on_error cannot hide it.
 func (s standIn) call(e *invoke.Event, effects *invoke.Effects) error {
 	given := map[string]string{}
 	if object := jsonNode(e.Value); object != nil {

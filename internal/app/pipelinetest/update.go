@@ -55,6 +55,9 @@ const updateRounds = 4
 // the new expectations have been parsed and have passed.
 func (f *File) Update(ctx context.Context, o Options) (changed bool, err error) {
 	next := f
+	// Each round edits the text in memory, and the next round runs the tests on it. No edits in the
+	// first round means that the file is right as it is. No edits in a later round means that the
+	// new text has passed.
 	for round := range updateRounds {
 		edits, err := next.edits(ctx, o)
 		if err != nil || len(edits) == 0 && round == 0 {
@@ -76,6 +79,8 @@ func (f *File) Update(ctx context.Context, o Options) (changed bool, err error) 
 	return false, fmt.Errorf("%s was not updated, because the output differs from run to run", f.path)
 }
 
+// edits runs the selected tests, and returns an edit for each expect step that differs from the
+// output. It skips a test whose job does not fail or succeed as the test demands.
 func (f *File) edits(ctx context.Context, o Options) (edits []edit, err error) {
 	for _, t := range f.tests {
 		if !o.selects(t) {
@@ -101,7 +106,8 @@ func (f *File) edits(ctx context.Context, o Options) (edits []edit, err error) {
 	return edits, nil
 }
 
-// expectNode returns the new value of an expect step.
+// expectNode returns the new value of an expect step. The outputs that the step lists keep their
+// order, and the others follow if they have received records.
 func (t *trial) expectNode(s *step, received map[*output][]record.Record) *yaml.Node {
 	n, all := &yaml.Node{Kind: yaml.MappingNode}, slices.Clone(s.expect)
 	for _, o := range t.pipeline.outputs {
@@ -179,6 +185,7 @@ func (f *File) rewrite(p place, n *yaml.Node) (edit, error) {
 	from, column := p.entry.key.Line-1, p.entry.key.Column-1
 	e, head := edit{from: from, to: f.entryEnd(from, column)}, "expect:"
 	switch {
+	// Add an item to the list of steps, with the dash indented like that of the first item.
 	case p.isStep:
 		dash := strings.Repeat(" ", p.entry.value.Content[0].Column-1)
 		if line := f.lines[p.entry.value.Content[0].Line-1]; strings.HasPrefix(strings.TrimSpace(line), "-") {
@@ -188,6 +195,7 @@ func (f *File) rewrite(p place, n *yaml.Node) (edit, error) {
 			e.lines = append(e.lines, dash+"end")
 		}
 		e.from, head, column = e.to, dash+head, len(dash)
+	// Add the key expect after the key inputs.
 	case p.implied:
 		e.from, head = e.to, strings.Repeat(" ", column)+head
 	default:
@@ -223,6 +231,9 @@ func headSuffix(e entry) (suffix string) {
 func indentOf(line string) int { return len(line) - len(strings.TrimLeft(line, " ")) }
 
 // entryEnd returns the index after the last line of the entry whose key is at line from and column.
+// Both count from 0. The entry includes lines that are indented further, closing brackets, and list
+// items at the key's own indentation. Blank lines, and comments that are not indented further,
+// belong to it only if more of the entry follows.
 func (f *File) entryEnd(from, column int) int {
 	end := from + 1
 	for i := end; i < len(f.lines); i++ {

@@ -8,7 +8,8 @@ import (
 
 var variableName = regexp.MustCompile(`^[A-Za-z_]\w*$`)
 
-// parseVariables reads the key variables. Its errors quote no value.
+// parseVariables reads the key variables, which sets environment variables for the pipeline. Its
+// errors quote no value, because a value may be a secret.
 func (p *parser) parseVariables(given entry) map[string]string {
 	if !given.given() {
 		return nil
@@ -28,7 +29,9 @@ func (p *parser) parseVariables(given entry) map[string]string {
 // environment has the earlier value of each variable that a test file has set, or nil if it had none.
 type environment map[string]*string
 
-// set changes the environment of the process, from which both options and secretEnv read.
+// set changes the environment of the process, because that is where a pipeline reads both the
+// variables in its options and its secrets. A variable that set has changed before is left alone,
+// so that its earlier value is not lost.
 func (e environment) set(variables map[string]string) error {
 	for name, value := range variables {
 		if _, isSet := e[name]; isSet {

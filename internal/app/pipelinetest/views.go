@@ -73,7 +73,9 @@ func (f *File) loadViews(load loader) error {
 	return nil
 }
 
-// checkViews returns a message for each view of a test that has other rows.
+// checkViews returns a message for each view of a test that has other rows. It runs the test's
+// counterpart in the File of that view. If crash is true, it repeats a check that has passed with
+// crashes.
 func (f *File) checkViews(ctx context.Context, t *test, crash bool) (failures []string, err error) {
 	for _, c := range t.views {
 		other := f.byView[c.view]
@@ -104,6 +106,9 @@ func (f *File) trialFor(ctx context.Context, t *test, c viewCheck) (*trial, erro
 	return &trial{test: &part, path: f.path, pipeline: f.pipeline, timeline: timeline}, err
 }
 
+// checkView runs a result of trialFor, and compares the rows of the view with those of c, in any
+// order. The pipeline of a view writes its changes to lower.ResultTopic. failure is "" if the rows
+// match.
 func (t *trial) checkView(ctx context.Context, c viewCheck, m mode) (failure string, err error) {
 	out, err := t.execute(ctx, m)
 	if err != nil {

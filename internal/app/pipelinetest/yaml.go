@@ -41,6 +41,8 @@ type document struct {
 	nodes, text int
 }
 
+// fault records an error in a line. It drops a repetition, as an alias can cause, and errors beyond
+// maxFaults.
 func (d *document) fault(line int, message string, args ...any) {
 	f := config.Fault{Place: d.path, Line: line, Message: printable(fmt.Sprintf(message, args...))}
 	if len(d.faults) < maxFaults && !slices.Contains(d.faults, f) {
@@ -180,7 +182,9 @@ type entry struct {
 
 func (e entry) given() bool { return e.key != nil }
 
-// entries returns the keys of a mapping in order, with those of merge keys. what names the mapping.
+// entries returns the keys of a mapping in order, followed by those that YAML's merge key << brings
+// in and that the mapping does not have itself. Null is an empty mapping. what names the mapping in
+// messages.
 func (d *document) entries(n *yaml.Node, what string) (list []entry) {
 	mapping := resolve(n)
 	if mapping.Kind != yaml.MappingNode {
@@ -223,6 +227,7 @@ func (d *document) mergedEntries(n *yaml.Node, what string) (list []entry) {
 }
 
 // fields returns the entries of a mapping with fixed keys. It ignores keys that start with x-.
+// Users can keep YAML anchors under those.
 func (d *document) fields(n *yaml.Node, what string, known ...string) map[string]entry {
 	fields := map[string]entry{}
 	for _, e := range d.entries(n, what) {
@@ -264,7 +269,8 @@ func (d *document) scalar(e entry) (string, bool) {
 	return n.Value, true
 }
 
-// integer reads a number from least to most. It returns least for an absent key.
+// integer reads a number from least to most. It returns least for an absent key and after a fault.
+// advice is appended to the message of that fault.
 func (d *document) integer(e entry, least, most int32, advice string) int32 {
 	text, ok := d.scalar(e)
 	n, err := strconv.ParseInt(text, 10, 32)
@@ -282,6 +288,7 @@ func printable(text string) string {
 	var b strings.Builder
 	for len(text) > 0 {
 		r, size := utf8.DecodeRuneInString(text)
+		// RuneError with a size of 1 is an invalid byte, and not the character U+FFFD itself.
 		if isControl(r) || r == utf8.RuneError && size == 1 {
 			b.WriteString(strings.Trim(strconv.QuoteToASCII(text[:size]), `"`))
 		} else {

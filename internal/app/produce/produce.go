@@ -45,7 +45,8 @@ type Topic struct {
 	Name       string
 	Partitions int32
 
-	connection   kafka.Options
+	connection kafka.Options
+	// messageBytes is the topic's max.message.bytes, within the range that the client accepts.
 	messageBytes int
 	compacted    bool
 }
@@ -134,14 +135,17 @@ type writer struct {
 	close  func()
 }
 
-// send returns the indexes of the records that were not acknowledged, and the first cause.
+// send writes a chunk. It returns the indexes of the records that were not acknowledged, and the
+// first cause. If ctx ends, the chunk still gets a grace period, so that an interrupt usually
+// leaves no record in doubt. send closes the client if it gives up.
 func (w writer) send(ctx context.Context, chunk []*kgo.Record) (failed []int, err error) {
 	sending, cancel := context.WithTimeoutCause(context.WithoutCancel(ctx), scan.Patience,
 		fmt.Errorf("the brokers did not acknowledge the records within %v", duration.Format(scan.Patience)))
 	defer cancel()
 	stopGrace := context.AfterFunc(ctx, func() { time.AfterFunc(grace, cancel) })
 	defer stopGrace()
-	// An idempotent client retries a record that it has sent until the client is closed.
+	// An idempotent client retries a record that it has sent until the client is closed, so only
+	// closing it ends the wait.
 	keepOpen := context.AfterFunc(sending, w.close)
 	defer keepOpen()
 	for _, result := range w.client.ProduceSync(sending, chunk...) {

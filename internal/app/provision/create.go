@@ -27,7 +27,8 @@ func Create(ctx context.Context, cluster *kafka.Cluster, topics []Topic, o Optio
 	return errors.Join(errs...)
 }
 
-// create returns once all brokers know the topic, so that a job can start right away.
+// create creates the topic and updates t. It returns once all brokers know the topic, so that a job
+// can start right away.
 func (t *Topic) create(ctx context.Context, cluster *kafka.Cluster, o Options) error {
 	if subscription.IsRemote(t.Name) {
 		return fmt.Errorf("topic %s is missing, and Weir creates no topic in another cluster; create it there", t.Name)

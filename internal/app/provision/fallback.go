@@ -9,7 +9,8 @@ import (
 	"github.com/weirstream/weir/internal/broker/kafka"
 )
 
-// consequences has the default settings that a topic can do without.
+// consequences has the default settings that a topic can do without, each with what its absence
+// means for the user.
 var consequences = map[string]string{
 	minCompactionLag: "weir rollback may leave wrong rows in it, which weir rebuild corrects",
 	deleteRetention:  "a database that is behind for longer than the brokers keep tombstones can miss deletes",
@@ -23,6 +24,7 @@ var fallbacks = [][]string{{minCompactionLag}, {deleteRetention}, {minCompaction
 func createWithFallback(
 	ctx context.Context, cluster *kafka.Cluster, topic kafka.NewTopic, chosen map[string]string,
 ) (warnings []string, err error) {
+	// A setting cannot be left out if the topic does not have it, or if the user has chosen it.
 	stays := func(name string) bool { return topic.Settings[name] == "" || chosen[name] != "" }
 	var omitted []string
 	err = cluster.CreateTopic(ctx, topic)

@@ -53,7 +53,9 @@ type Topic struct {
 	Warnings []string `json:"warnings,omitempty"`
 }
 
-// Plan returns the topics of g, with the settings that the missing ones would get.
+// Plan returns the topics of g, with the settings that the missing ones would get. o.Config
+// overrides the default settings. The topic of a source with the key fill, which the job fills
+// itself, always gets one partition and the settings of package fill.
 func Plan(ctx context.Context, cluster *kafka.Cluster, g *topology.Graph, o Options) ([]Topic, error) {
 	var existing []string
 	if g.HasPatterns() || g.HasSinkPatterns() {
@@ -113,6 +115,7 @@ func ownTopics(o Options) (topics []Topic) {
 	if o.CheckpointTopic != "" {
 		add(o.CheckpointTopic, checkpoints, kafkastore.Partitions, kafkastore.TopicSettings())
 	}
+	// The user has chosen the replication if either of its two settings is given.
 	if o.Ledger != "" && (o.ReplicationFactor > 0 || hasInSync) {
 		config := ledgertopic.Settings()
 		if o.ReplicationFactor >= 3 {
@@ -140,8 +143,9 @@ func (t *Topic) lookUp(ctx context.Context, cluster *kafka.Cluster) error {
 }
 
 // partitionCount returns the partition count of new topics: the given one, else that of the largest
-// input, else that of the largest output, else 0. It passes over a default with which the job would
-// find no number of key groups.
+// input, else that of the largest output, else 0, which leaves it to the brokers. A count is passed
+// over if the job could not start with it, for example because no number of key groups fits all
+// topics. If every candidate is passed over, the error is that of the last one.
 func partitionCount(g *topology.Graph, topics []Topic, given int32) (_ int32, err error) {
 	if !slices.ContainsFunc(topics, func(t Topic) bool { return t.State == Missing }) {
 		return 0, nil

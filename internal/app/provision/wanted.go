@@ -32,8 +32,12 @@ const (
 // deployment has replaced, so that a rollback can write them again.
 const rollbackPeriod = "259200000"
 
-// wanted returns the topics that g names and those of existing that it matches, each once and Missing.
-// upserts is Options.Upserts.
+// wanted returns the topics that g names, and those of existing that its patterns match. Each
+// appears once, in the state Missing and with its default settings. upserts is Options.Upserts.
+//
+// A topic that holds only tables is compacted. If a database table is filled from it, it keeps its
+// tombstones longer. Otherwise, if its views need their rows only for a limited time, its records
+// also expire.
 func wanted(g *topology.Graph, existing, upserts []string) (topics []Topic) {
 	upserts = slices.Concat(upserts, sinksOfDeclaredViews(g))
 	outputs := g.Outputs(existing)
@@ -61,6 +65,8 @@ func wanted(g *topology.Graph, existing, upserts []string) (topics []Topic) {
 	return topics
 }
 
+// sinksOfDeclaredViews returns the sinks that write the topics of the views which the pipeline asks
+// for. Those topics hold tables.
 func sinksOfDeclaredViews(g *topology.Graph) (sinks []string) {
 	for _, v := range topology.ViewsOf(g) {
 		if v.Declared {
@@ -73,8 +79,9 @@ func sinksOfDeclaredViews(g *topology.Graph) (sinks []string) {
 // retentionMargin lets a topic outlast its view. The record of an open window is older than the window's end.
 const retentionMargin = 7 * 24 * time.Hour
 
-// viewRetention returns how long the views of a topic need its rows, or 0 for forever. A source of the
-// job needs all rows.
+// viewRetention returns how long the views of a topic need its rows, or 0 for forever. The result
+// is also 0 if the topic has no view, or if a source of the job reads it, because a source needs
+// all rows.
 func viewRetention(g *topology.Graph, topic string) time.Duration {
 	var periods []time.Duration
 	for _, v := range topology.ViewsOf(g) {
@@ -123,6 +130,8 @@ func holdsOnlyTables(g *topology.Graph, topic string, upserts []string) bool {
 	}
 	isStream := func(in topology.SinkInput) bool { return !in.Shape.Table }
 	for _, s := range g.Sinks {
+		// A sink appends if it gets a stream and declares no primary key. No later record then
+		// replaces an earlier one.
 		appends := slices.ContainsFunc(s.Inputs, isStream) && !slices.Contains(upserts, s.Name)
 		needsEveryRecord := s.Deliver != nil || appends
 		if s.Writes(topic) && needsEveryRecord && !isUpserted(g, topic) {

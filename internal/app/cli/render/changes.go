@@ -12,7 +12,13 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
-// Changes prints the changes that are no warnings. names is nil for a list of all steps.
+// This file prints what an edit of the pipeline does to the stored state. A topology.Change
+// describes one step, or one field of its state. Its fate says what becomes of that state, for
+// example that it is kept, migrated or dropped.
+
+// Changes prints a table of the changes, except those that are warnings; see ChangeWarnings. With
+// names, the table has a row for each view or table of the script that changes. If names is nil, it
+// has a row for each change.
 func Changes(w io.Writer, changes []topology.Change, names *scriptnames.Names) error {
 	if names == nil {
 		return stepChanges(w, changes)
@@ -101,6 +107,9 @@ func viewChanges(w io.Writer, changes []topology.Change, names *scriptnames.Name
 func summarize(changes []topology.Change, names *scriptnames.Names) topology.Change {
 	changes = withinKeptView(changes)
 	gravest := slices.MaxFunc(changes, func(a, b topology.Change) int { return cmp.Compare(gravity(a), gravity(b)) })
+	// The gravest change is that of a step without state. Such steps come and go with an edit of
+	// the query, which says little about the view. The view counts as kept if its steps have
+	// different fates, or if the script still has it although its steps are dropped.
 	if gravest.Stateless && !gravest.Unchanged {
 		remains := gravest.Fate == topology.Dropped && names.Has(names.View(gravest.Operator))
 		if remains || slices.ContainsFunc(changes, func(c topology.Change) bool { return c.Fate != gravest.Fate }) {
@@ -113,9 +122,12 @@ func summarize(changes []topology.Change, names *scriptnames.Names) topology.Cha
 	}
 
 	var reasons []string
+	// told has the operators and fields that have a reason already. Several steps can belong to one
+	// operator, and only the first of them gives its reason.
 	told := map[[2]string]bool{}
 	for _, c := range changes {
 		subject := [2]string{stepname.Owner(c.Operator), c.Field}
+		// The changes of single fields of the gravest step count as part of the gravest change.
 		isGravest := c == gravest || c.Operator == gravest.Operator && c.Field != ""
 		if told[subject] || !isGravest && !needsFlag(c) {
 			continue
@@ -143,6 +155,7 @@ func withinKeptView(changes []topology.Change) []topology.Change {
 	changes = slices.Clone(changes)
 	for i := range changes {
 		c := &changes[i]
+		// Only state that is added or dropped needs other words.
 		if c.Stateless || c.Fate != topology.New && c.Fate != topology.Dropped {
 			continue
 		}
@@ -156,7 +169,10 @@ func withinKeptView(changes []topology.Change) []topology.Change {
 	return changes
 }
 
-// gravity orders the changes of a view by what a user must know first.
+// gravity orders the changes of a view by what a user must know first. The result is 0 for the
+// gravest kind of change, and lower for the others. In order, those kinds are: lost state, nulls in
+// stored rows, an undecided fate, a recomputation, state that is not simply kept, any other change
+// of a step with state, a change of a step without state, and no change.
 func gravity(c topology.Change) int {
 	levels := []bool{
 		c.Loses, c.Nulls, c.Fate == undecided, c.Fate == topology.Computed,

@@ -46,8 +46,8 @@ func leaderText(sc Screen, c admin.Cluster) string {
 	return c.Leader
 }
 
-// votes counts the voters, and those that respond. The second count is known only if c came from
-// the leader.
+// votes counts the voters, and those among them that respond. known is false if the second count is
+// incomplete, which it is unless c came from the leader.
 func votes(c admin.Cluster) (voters, answering int, known bool) {
 	known = true
 	for _, s := range c.Servers {
@@ -100,6 +100,8 @@ func clusterCheckpoints(c admin.Cluster) string {
 	return text
 }
 
+// clusterRows lists the members. The column DISK has the incarnation, which changes when an
+// instance returns without its Raft log.
 func clusterRows(c admin.Cluster) [][]string {
 	rows := [][]string{{"INSTANCE", "ADDRESS", "VOTE", "ANSWERS", "DISK"}}
 	for _, s := range c.Servers {
@@ -112,6 +114,8 @@ func clusterRows(c admin.Cluster) [][]string {
 	return rows
 }
 
+// answersText returns the cell that tells whether the member s responds to the leader. "asked"
+// marks the instance that has supplied c, if it is not the leader: it is evidently alive.
 func answersText(c admin.Cluster, s admin.ClusterServer) string {
 	switch {
 	case s.Instance == c.Leader:

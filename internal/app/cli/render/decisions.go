@@ -10,7 +10,8 @@ import (
 	"github.com/weirstream/weir/sidecar/upgrade"
 )
 
-// decisions says what a rebuild does to each output, and why.
+// decisions prints what a rebuild does to each output, and why. It leaves out the reason for an
+// output that loses history, because the list of risks has that reason.
 func decisions(w io.Writer, r *upgrade.Rebuild) error {
 	rows, notes := [][]string{{"OUTPUT TOPIC", "RESULTS"}}, ""
 	for _, d := range r.Decisions {
@@ -29,8 +30,8 @@ func decisions(w io.Writer, r *upgrade.Rebuild) error {
 	return err
 }
 
-// resultsAfter says what the rebuild does to the rows of one topic. A horizon is the time before
-// which it leaves them alone.
+// resultsAfter says what the rebuild does to the rows of one topic. The horizon of a topic is the
+// time before which the rebuild leaves its rows alone. It is zero if there is no such limit.
 func resultsAfter(r *upgrade.Rebuild, d *upgrade.Decision) (text string) {
 	horizon := d.Horizon.Format(time.RFC3339Nano)
 	switch added := slices.Contains(r.Added, d.Topic); {

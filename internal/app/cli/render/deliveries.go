@@ -10,7 +10,9 @@ import (
 	"github.com/weirstream/weir/internal/report/jobstatus"
 )
 
-// deliveryRows has a row for each sink that delivers. The warnings tell why a partition is blocked.
+// deliveryRows has a row for each sink that copies its topic to a destination, such as a database.
+// A partition is blocked while its delivery has an error. The table only counts those partitions,
+// because the warnings of the status tell why they are blocked.
 func deliveryRows(s jobstatus.Status) [][]string {
 	bySink := map[string][]jobstatus.Delivery{}
 	for _, d := range s.Deliveries {

@@ -14,7 +14,8 @@ import (
 	"github.com/weirstream/weir/internal/report/spans"
 )
 
-// waitLines returns what the operators wait for, with one line for all that wait for the same.
+// waitLines tells why the watermarks of operators are not further. Operators that wait for the same
+// thing share a line.
 func waitLines(sc Screen, s jobstatus.Status) (lines []string) {
 	var waits []jobstatus.Wait
 	operators := map[jobstatus.Wait][]string{}
@@ -39,7 +40,10 @@ func waitLines(sc Screen, s jobstatus.Status) (lines []string) {
 	return lines
 }
 
-// noticeLines returns the notices, except those about late records, which the clocks' advice covers.
+// noticeLines returns the notices, which explain what has happened to records, for example that
+// they were dropped. It leaves out those about late records and about records that were behind
+// their partition's watermark. The status has a line "late" for these, from
+// jobstatus.SourceClock.Advice.
 func noticeLines(sc Screen, s jobstatus.Status) (lines []string) {
 	for _, n := range s.Notices {
 		switch cause, known := notice.Parse(n.Cause); {
@@ -81,6 +85,7 @@ func operatorRows(s jobstatus.Status) [][]string {
 		if o.Watermark.State != "" {
 			watermark = o.Watermark.String()
 		}
+		// The partition is -1 if no single partition holds the watermark back.
 		if w := o.Wait; w != nil && w.Partition >= 0 {
 			heldBy = fmt.Sprintf("%s partition %d", w.Source, w.Partition)
 		}
@@ -94,7 +99,7 @@ func operatorRows(s jobstatus.Status) [][]string {
 	return rows
 }
 
-// clockRows lists the sources with event time and the tables.
+// clockRows lists the watermarks of the sources that have event time or are tables.
 func clockRows(s jobstatus.Status) [][]string {
 	rows := [][]string{{"TIME OF", "WATERMARK", "HELD BY", "MAX DISORDER", "DELAYED BY IDLENESS", "PARTITIONS"}}
 	for _, c := range s.Clocks {

@@ -17,8 +17,10 @@ const screenLines = 24
 
 // page is the text of a summary, in parts that can shrink.
 type page struct {
+	// head has the first lines, which always stay.
 	head string
-	// details are whole lines, and totals are those of the tables that have shrunk.
+	// details are the lines after head, which fit may drop. totals has one line for each table that
+	// has shrunk. Each entry ends with a line break.
 	details, totals []string
 	tables          []shrinkingTable
 	// shrunk is true if something is left out.
@@ -28,11 +30,12 @@ type page struct {
 // shrinkingTable is a table that one line can replace.
 type shrinkingTable struct {
 	rows [][]string
-	// name and total make that line.
+	// name and total are the two columns of the line that replaces the table.
 	name, total string
 }
 
-// height includes the empty line before the table.
+// height returns the number of lines of the table, including the empty line before it. A table with
+// only a header is not printed.
 func (t shrinkingTable) height() int {
 	if len(t.rows) < 2 {
 		return 0
@@ -40,6 +43,8 @@ func (t shrinkingTable) height() int {
 	return len(t.rows) + 1
 }
 
+// height returns the number of lines that write prints, including the hint that something is left
+// out.
 func (p *page) height() int {
 	n := strings.Count(p.head, "\n") + len(p.details) + len(p.totals)
 	for _, t := range p.tables {

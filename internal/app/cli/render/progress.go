@@ -10,11 +10,14 @@ import (
 // prints a new line periodically.
 type Progress struct {
 	screen Screen
-	last   time.Time
-	shown  bool
+	// last is the time of the last update, or of the start. shown is true once a text has been
+	// written.
+	last  time.Time
+	shown bool
 }
 
 const (
+	// The least time between two updates.
 	progressOnTerminal = 200 * time.Millisecond
 	progressElsewhere  = 10 * time.Second
 )
@@ -22,7 +25,8 @@ const (
 // NewProgress returns a progress line on w.
 func NewProgress(w io.Writer) *Progress { return &Progress{screen: NewScreen(w), last: time.Now()} }
 
-// Show replaces the previous text. It ignores write errors, so that the work goes on.
+// Show displays text, unless the last update was too recent. On a terminal, the escape sequence
+// first erases the previous text. Show ignores write errors, so that the work goes on.
 func (p *Progress) Show(text string) {
 	every, form := progressElsewhere, "%s\n"
 	if p.screen.Terminal {

@@ -8,6 +8,10 @@ import (
 	"github.com/weirstream/weir/sidecar/upgrade"
 )
 
+// This file prints the plan and the outcome of weir rebuild, which computes the state of a job
+// again from its input and corrects the outputs. The former pipeline is the one that the job ran
+// before the rebuild. A shortfall is a reason why wrong rows may stay in a topic.
+
 const correctedResults = "corrected: only the rows that differ are written"
 
 // RebuildPlan says what a rebuild does to each output, and names its risks.

@@ -8,7 +8,8 @@ import (
 	"github.com/weirstream/weir/internal/report/jobstatus"
 )
 
-// scheduleText describes the scheduled savepoints.
+// scheduleText describes the scheduled savepoints in one line: the schedule, the newest savepoint,
+// the one in progress, and any failures.
 func scheduleText(sc Screen, p *jobstatus.SavepointSchedule) string {
 	seconds := func(s float64) time.Duration { return time.Duration(s * float64(time.Second)).Round(time.Second) }
 	text := fmt.Sprintf("every %v to %s", duration.Format(seconds(p.IntervalSeconds)), p.Store)

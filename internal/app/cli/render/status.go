@@ -17,6 +17,9 @@ import (
 	"github.com/weirstream/weir/internal/report/jobstatus"
 )
 
+// This file writes the full status of weir status --verbose. The short status, which is in
+// summary.go, shares several of its lines and tables.
+
 // Status writes all that is known of a job. before is an earlier status for rates, or nil.
 func Status(w io.Writer, sc Screen, s jobstatus.Status, before *jobstatus.Status) error {
 	var b strings.Builder
@@ -68,7 +71,10 @@ func backlog(line func(name, format string, args ...any), s jobstatus.Status) {
 	}
 }
 
-// problems writes a line for each failure and warning.
+// problems writes a line for everything that may need attention: failures, warnings, unavailable
+// services, waiting watermarks, notices about records, input that retention threatens, and
+// instances that are excluded, stopping or preloading state. A past warning needs no action, so it
+// is shown as a note.
 func problems(line func(name, format string, args ...any), sc Screen, s jobstatus.Status) {
 	for _, f := range s.Failures {
 		line("failure", "%s ago, attempt %d, %s: %s", age(s, f.Time), f.Attempt, f.Cause, f.Error)
@@ -302,6 +308,8 @@ func (f flow) lagText() string {
 	return humanize.Comma(f.lag)
 }
 
+// sourceFlows adds up the partitions of each input. The key is the name of the source and the
+// topic.
 func sourceFlows(s *jobstatus.Status) map[[2]string]flow {
 	flows := map[[2]string]flow{}
 	for _, p := range s.Sources {
@@ -314,6 +322,7 @@ func sourceFlows(s *jobstatus.Status) map[[2]string]flow {
 	return flows
 }
 
+// outputFlows adds up what was written. The key is the name of the output and the topic.
 func outputFlows(s *jobstatus.Status) map[[2]string]flow {
 	flows := map[[2]string]flow{}
 	for _, o := range s.Outputs {
@@ -343,6 +352,7 @@ func outputRows(s jobstatus.Status, before *jobstatus.Status) [][]string {
 }
 
 type keyedFlow struct {
+	// key is the name of the source or output, and then the topic.
 	key [2]string
 	flow
 }
@@ -372,8 +382,9 @@ func rates(
 	}
 }
 
-// channelRows lists the edges, with how many of their channels are full. Full channels cause
-// backpressure.
+// channelRows lists the edges, with how many of their channels are full. An edge is a connection in
+// the plan over which subtasks exchange records, and a channel is its buffer between two subtasks.
+// Full channels cause backpressure.
 func channelRows(s jobstatus.Status) [][]string {
 	rows := [][]string{{"EDGE", "CHANNELS", "FULL", "BYTES", "LIMIT", "FULLEST"}}
 	type sum struct {
@@ -383,6 +394,7 @@ func channelRows(s jobstatus.Status) [][]string {
 	sums := map[string]sum{}
 	for _, c := range s.Channels {
 		t, counts := sums[c.Edge], c.Counts()
+		// An entry with Sum stands for several channels, so it cannot be the fullest one.
 		if c.Sum == nil && c.Bytes > t.fullest.Bytes {
 			t.fullest = c
 		}

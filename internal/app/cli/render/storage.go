@@ -49,6 +49,8 @@ func storedRows(s jobstatus.Status) [][]string {
 	return rows
 }
 
+// stateRows lists the state of each step for the full status. A coordinator of an earlier release,
+// whose status has no Recent, does not report the stored size.
 func stateRows(s jobstatus.Status) [][]string {
 	rows := [][]string{{"STATE OF", "CACHED ENTRIES", "MEMORY", "CHANGED", "NOT DURABLE", "STORED", "GROWTH"}}
 	for _, o := range stateTotals(s) {
@@ -76,7 +78,9 @@ func growthText(o jobstatus.OperatorState) string {
 	}
 }
 
-// fullestDisks returns one disk for each setting: a low one, or the one with the least free space.
+// fullestDisks returns one disk for each setting that names a directory, such as state.dir. Each
+// instance reports its own disk for it. A disk that is marked as low on space takes precedence, and
+// then the one with the least free space.
 func fullestDisks(all []jobstatus.Disk) (fullest []jobstatus.Disk) {
 	for _, d := range all {
 		i := slices.IndexFunc(fullest, func(have jobstatus.Disk) bool { return have.Setting == d.Setting })

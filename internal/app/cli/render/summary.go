@@ -11,8 +11,10 @@ import (
 	"github.com/weirstream/weir/internal/report/printable"
 )
 
-// Summary writes the verdict on a job, whatever needs attention, and what the job has read and
-// written. It fits a healthy job on one screen. before is an earlier status for rates, or nil.
+// Summary writes the short status: the verdict on a job, whatever needs attention, and what the job
+// has read and written. The verdict says whether the job is healthy, and why not; see
+// jobstatus.VerdictOf. Summary fits a healthy job on one screen. before is an earlier status for
+// rates, or nil.
 func Summary(w io.Writer, sc Screen, s jobstatus.Status, before *jobstatus.Status) error {
 	var head, details strings.Builder
 	line := lines(&head)
@@ -26,6 +28,8 @@ func Summary(w io.Writer, sc Screen, s jobstatus.Status, before *jobstatus.Statu
 	backlog(line, s)
 	throttles(line, s)
 	s.Failures = recentFailures(s)
+	// A routine risk concerns a savepoint that Weir took by itself, and that is expected to outlive
+	// its input.
 	s.Inputs = slices.DeleteFunc(slices.Clone(s.Inputs), func(r jobstatus.InputRisk) bool { return r.Routine })
 	problems(line, sc, s)
 
@@ -55,6 +59,8 @@ func heading(b *strings.Builder, sc Screen, s jobstatus.Status) {
 	if s.Bounded != nil {
 		line("until", "%s: %s", s.Bounded.Until, s.Bounded)
 	}
+	// The diagnosis names what most holds a running job back. That of a healthy job is worth a line
+	// only if it has advice.
 	if d := s.Diagnosis; d != nil && (d.Level != jobstatus.Healthy || d.Advice != "") && s.State == jobstatus.Running {
 		line("diagnosis", "%s %s", sc.Paint(Yellow, printable.Text(d.Text)), d.Advice)
 	}
@@ -87,7 +93,9 @@ func throttles(line func(name, format string, args ...any), s jobstatus.Status) 
 	}
 }
 
-// committedText describes the last committed checkpoint.
+// committedText describes the last committed checkpoint. A job skips checkpoints while it has no
+// input, and sets IdleAt then. The text says so, to explain an old checkpoint. It does not if a new
+// checkpoint is in progress, or if there is input that is held up, as by an open transaction.
 func committedText(s jobstatus.Status) string {
 	switch c := s.Checkpoints.Committed; {
 	case c == nil && (s.State == jobstatus.Running || s.State == jobstatus.Draining):

@@ -9,6 +9,10 @@ import (
 	"github.com/weirstream/weir/sidecar/upgrade"
 )
 
+// This file prints the plans and the outcomes of weir upgrade and weir rollback. An upgrade takes a
+// savepoint. A rollback returns to it and processes the input since then again, so some results are
+// written twice.
+
 // UpgradePlan says what an upgrade changes.
 func UpgradePlan(w io.Writer, u *upgrade.Upgrade) {
 	switch {
@@ -98,6 +102,10 @@ func repeatedInputRows(r *upgrade.Rollback, retention bool) [][]string {
 	return rows
 }
 
+// repeatedOutputRows lists what a rollback does to each output. A kept topic has an unchanged
+// query, which keeps its state and repeats nothing. A corrected topic gets only the rows that
+// differ. The other topics get their results again, and so do their destinations, unless the old
+// pipeline does not write them.
 func repeatedOutputRows(r *upgrade.Rollback) [][]string {
 	rows := [][]string{{"OUTPUT TOPIC", "OFFSETS SINCE", "RESULTS"}}
 	for _, o := range r.Outputs {
@@ -155,7 +163,8 @@ func repeatedInFlight(w io.Writer, r *upgrade.Rollback) {
 	}
 }
 
-// ManualRollback gives the procedure for a binary whose revision is not recorded. job is the
+// ManualRollback prints the steps of a rollback by hand. They are needed if the revision of the old
+// binary is not recorded, because a rollback request cannot address that binary. job is the
 // pipeline file with its flags, quoted for a shell.
 func ManualRollback(w io.Writer, r *upgrade.Rollback, job string) {
 	fmt.Fprint(w, strings.Join([]string{
@@ -167,6 +176,8 @@ func ManualRollback(w io.Writer, r *upgrade.Rollback, job string) {
 		fmt.Sprintf("     weir run %s --from-savepoint=%s --replay=%d", job, r.Savepoint.Name, r.Until),
 		"",
 	}, "\n"))
+	// A kill can leave manifests that were never committed. The old binary reads them when it
+	// starts, and stops if it does not know their version.
 	if len(r.Uncommitted) == 0 {
 		return
 	}
