@@ -37,6 +37,7 @@ func Run(t *testing.T, open func(t *testing.T) checkpoint.Store) {
 	}
 }
 
+// digests has the BLAKE3 digests of two contents, by content.
 var digests = map[string]string{
 	"":    "af1349b9f5f9a1a6a0404dea36dcc9499bcb25c9adc112b7cc9a93cae41f3262",
 	"abc": "6437b3ac38465133ffb63b75273a8db548c558465d79db03fd359c6cd5bd9d85",
@@ -51,6 +52,7 @@ func create(t *testing.T, s checkpoint.Store, name, content string) record.Blob 
 	return blob
 }
 
+// expect fails the test unless the file name has the given content.
 func expect(t *testing.T, s checkpoint.Store, name, content string) {
 	t.Helper()
 	f, err := s.Open(context.Background(), name)
@@ -63,6 +65,8 @@ func expect(t *testing.T, s checkpoint.Store, name, content string) {
 	}
 }
 
+// testCreateOnce checks that a file is immutable: creating it again succeeds with the same content,
+// and fails with other content.
 func testCreateOnce(t *testing.T, s checkpoint.Store) {
 	for content, digest := range digests {
 		name := "job/a/f" + content
@@ -82,6 +86,7 @@ func testCreateOnce(t *testing.T, s checkpoint.Store) {
 	}
 }
 
+// testCreateFrom is testCreateOnce for content that comes from a local file.
 func testCreateFrom(t *testing.T, s checkpoint.Store) {
 	path := filepath.Join(t.TempDir(), "f")
 	if err := os.WriteFile(path, []byte("abc"), 0o644); err != nil {
@@ -128,6 +133,8 @@ func testRace(t *testing.T, s checkpoint.Store) {
 			t.Fatalf("the winner wrote %v, %v", content, err)
 		}
 		for w, err := range won {
+			// Writer w has written the byte w%2. It must have succeeded if that byte is stored, and
+			// have got ErrExists otherwise.
 			if winner := byte(w%2) == content[0]; winner && err != nil || !winner && !errors.Is(err, checkpoint.ErrExists) {
 				t.Fatalf("writer %d (winner: %v) got %v", w, winner, err)
 			}
@@ -135,6 +142,8 @@ func testRace(t *testing.T, s checkpoint.Store) {
 	}
 }
 
+// testNames checks that the methods reject invalid names. ErrNotFound does not count as a
+// rejection, because it means that the store has looked the name up.
 func testNames(t *testing.T, s checkpoint.Store) {
 	ctx, path := context.Background(), filepath.Join(t.TempDir(), "f")
 	if err := os.WriteFile(path, nil, 0o644); err != nil {
@@ -156,6 +165,9 @@ func testNames(t *testing.T, s checkpoint.Store) {
 	}
 }
 
+// testListRemove checks that List is sorted and matches whole path elements, so that "job" does not
+// list "job2/x". It also checks that Remove can be repeated, that a removed name can be used again,
+// and that Sweep leaves complete files alone.
 func testListRemove(t *testing.T, s checkpoint.Store) {
 	ctx := context.Background()
 	list := func(folder string, want ...string) {
@@ -211,6 +223,8 @@ func testRacingRemovers(t *testing.T, s checkpoint.Store) {
 	}
 }
 
+// testFetch checks that Fetch never replaces a local file, and that it leaves no file behind if the
+// size or the digest is wrong.
 func testFetch(t *testing.T, s checkpoint.Store) {
 	ctx, dir := context.Background(), t.TempDir()
 	good := create(t, s, "job/f", "abc")
@@ -242,6 +256,8 @@ func testFetch(t *testing.T, s checkpoint.Store) {
 	}
 }
 
+// testParts checks reads of byte ranges through OpenAt, including those that pass the end of the
+// file.
 func testParts(t *testing.T, s checkpoint.Store) {
 	create(t, s, "job/f", "abcdef")
 	f, err := s.OpenAt(context.Background(), "job/f")
@@ -256,6 +272,7 @@ func testParts(t *testing.T, s checkpoint.Store) {
 	}{{0, 2, "ab"}, {2, 3, "cde"}, {4, 2, "ef"}, {4, 5, "ef"}, {6, 1, ""}, {9, 1, ""}} {
 		got := make([]byte, c.size)
 		n, err := f.ReadAt(got, c.at)
+		// As for any io.ReaderAt, a short read must return io.EOF, and a full read may return it.
 		if whole := n == c.size; string(got[:n]) != c.want || err != nil && !errors.Is(err, io.EOF) || err == nil && !whole {
 			t.Errorf("%d bytes at %d are %q, %v, want %q", c.size, c.at, got[:n], err, c.want)
 		}
@@ -266,6 +283,7 @@ func testParts(t *testing.T, s checkpoint.Store) {
 }
 
 // testLink checks that a store either links a file on the caller's disk, or reports that it cannot.
+// A store that links must also detect a wrong size and a missing file.
 func testLink(t *testing.T, s checkpoint.Store) {
 	ctx, dir := context.Background(), t.TempDir()
 	good := create(t, s, "job/f", "abc")
