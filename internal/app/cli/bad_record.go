@@ -16,7 +16,11 @@ import (
 	"github.com/weirstream/weir/task"
 )
 
-// withTailCommand adds the command that shows the input record for which a job has stopped, if any.
+// This file suggests the weir tail command that shows the input record at which a job has failed.
+
+// withTailCommand adds to err the command that shows the input record for which a job has stopped.
+// The record may have failed on this instance or on another one. An error that names no record in
+// Kafka is returned unchanged.
 func withTailCommand(err error, cmd *cobra.Command, file string, c *config.Config) error {
 	var at control.FailedRecord
 	if bad, ok := errors.AsType[*task.RecordError](err); ok {
@@ -28,7 +32,9 @@ func withTailCommand(err error, cmd *cobra.Command, file string, c *config.Confi
 		return err
 	}
 
-	// A sink may have the name of the source, and another source that of the topic.
+	// weir tail takes SOURCE, SOURCE/TOPIC or TOPIC. Each can be ambiguous: a sink may have the
+	// name of the source, and another source may have the name of the topic. So use the first one
+	// that weir tail would resolve to the record's topic.
 	for _, name := range []string{at.Source, subscription.Name(at.Source, at.Topic), at.Topic} {
 		if stream, _ := tail.Named(&c.Spec, c.Graph, name); stream.Values.Topic == at.Topic {
 			return fmt.Errorf("%w\nweir: to see the record: %s", err, tailLine(cmd, at.Partition, at.Offset, file, name))
@@ -44,6 +50,7 @@ func tailLine(cmd *cobra.Command, partition int32, offset int64, arguments ...st
 		flags = append(flags, "--schema-registry="+f.Value.String())
 	}
 
+	// A name that begins with a dash would be read as a flag, unless it follows --.
 	if slices.ContainsFunc(arguments, func(a string) bool { return strings.HasPrefix(a, "-") }) {
 		return commandLine(slices.Concat([]string{"weir", "tail"}, flags, []string{"--"}, arguments))
 	}

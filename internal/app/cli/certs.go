@@ -12,6 +12,8 @@ import (
 	"github.com/weirstream/weir/internal/tool/certs"
 )
 
+// This file is weir certs, which creates TLS certificates for trying out a cluster.
+
 func newCerts() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "certs",

@@ -15,6 +15,9 @@ import (
 	"github.com/weirstream/weir/sidecar"
 )
 
+// This file is weir checkpoint. It also has openCatalog, with which all commands open the
+// checkpoint store. checkpoint_text.go builds the reports.
+
 func newCheckpoint() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "checkpoint",
@@ -34,7 +37,8 @@ written in the job's ledger topic.`,
 func openCatalog(c *config.Config) (*checkpoint.Catalog, error) { return openCatalogFor(c, false) }
 
 // openCatalogFor returns the catalog of a job's checkpoint store. changes is true for a command
-// that may write to the store. The caller closes the catalog.
+// that may write to the store. If savepoints.store names a second store, the catalog also finds the
+// scheduled savepoints there. The caller closes the catalog.
 func openCatalogFor(c *config.Config, changes bool) (*checkpoint.Catalog, error) {
 	open := checkpoint.OpenToRead
 	if changes {
@@ -145,7 +149,7 @@ something is missing or damaged, and 3 if the job has no checkpoint yet. weir ch
 	return cmd
 }
 
-// checkpointNumber returns the number of a checkpoint, 0 where none is given.
+// checkpointNumber parses the optional argument CHECKPOINT. It returns 0 if args is empty.
 func checkpointNumber(args []string) (record.CheckpointID, error) {
 	if len(args) == 0 {
 		return 0, nil
@@ -157,7 +161,8 @@ func checkpointNumber(args []string) (record.CheckpointID, error) {
 	return record.CheckpointID(n), nil
 }
 
-// inspectCheckpoints reads all manifests of one checkpoint, of the newest for 0, and their files.
+// inspectCheckpoints verifies each manifest of checkpoint id, with its files. An id of 0 selects
+// the newest checkpoint.
 func inspectCheckpoints(
 	ctx context.Context, catalog *checkpoint.Catalog, job string, id record.CheckpointID,
 ) ([]inspection, error) {
@@ -176,7 +181,7 @@ func inspectCheckpoints(
 	return list, nil
 }
 
-// verdict fails where a manifest cannot be restored from.
+// verdict returns an error if any manifest in list is damaged or has a missing or damaged file.
 func verdict(list []inspection) error {
 	damaged := 0
 	for _, i := range list {
@@ -190,7 +195,9 @@ func verdict(list []inspection) error {
 	return fmt.Errorf("%s of %d cannot be restored from", render.Count(damaged, "manifest"), len(list))
 }
 
-// refsOf returns the manifests of one checkpoint, of the newest for 0; none where the store has no checkpoint at all.
+// refsOf returns the manifests of checkpoint id, or those of the newest checkpoint if id is 0.
+// There are several if several attempts have tried that checkpoint. The result is empty, without an
+// error, if the store has no checkpoint at all.
 func refsOf(
 	ctx context.Context, catalog *checkpoint.Catalog, job string, id record.CheckpointID,
 ) ([]checkpoint.Ref, error) {

@@ -19,7 +19,13 @@ import (
 	"github.com/weirstream/weir/statestore"
 )
 
-// checkpointLine is one manifest in a list.
+// This file builds and prints the reports of weir checkpoint list and weir checkpoint inspect. The
+// functions whose names end in Rows return a table for render.Table, with the headings in the first
+// row. weir savepoint inspect uses some of them too.
+
+// checkpointLine is one manifest in the output of weir checkpoint list. Run names the attempt and
+// the process that wrote the manifest, and Manifest is its location in the store. Files and Bytes
+// are the results of totals. Partitions counts the input partitions that have a stored offset.
 type checkpointLine struct {
 	Checkpoint record.CheckpointID `json:"checkpoint"`
 	Run        string              `json:"run"`
@@ -43,7 +49,7 @@ func listCheckpoints(ctx context.Context, catalog *checkpoint.Catalog) ([]checkp
 		switch {
 		case ctx.Err() != nil:
 			return nil, ctx.Err()
-		case errors.Is(err, checkpoint.ErrNotFound): // the job has collected it since
+		case errors.Is(err, checkpoint.ErrNotFound): // the job has deleted it since the listing
 			continue
 		case err != nil:
 			line.Damaged = err.Error()
@@ -97,7 +103,8 @@ func writeDamage(w io.Writer, list []checkpointLine) error {
 	return nil
 }
 
-// inspection is a manifest and what was found when its files were read.
+// inspection is a manifest and what was found when its files were read. Manifest is the location in
+// the store. Checkpoint is the content, or nil if the manifest cannot be read.
 type inspection struct {
 	Manifest   string               `json:"location"`
 	Checkpoint *checkpoint.Manifest `json:"manifest,omitempty"`
@@ -107,6 +114,9 @@ type inspection struct {
 	Faults []string `json:"faults"`
 }
 
+// inspectCheckpoint reads a manifest and verifies its files. Damage is reported in Faults, and not
+// as an error. A running job may delete an old checkpoint during the inspection, which looks like
+// damage. So the result is an error if the store has stopped listing the manifest.
 func inspectCheckpoint(ctx context.Context, catalog *checkpoint.Catalog, ref checkpoint.Ref) (inspection, error) {
 	i := inspection{Manifest: ref.Location, Faults: []string{}}
 	m, err := catalog.Read(ctx, ref.Location, "")
@@ -144,6 +154,8 @@ func writeInspections(w io.Writer, list []inspection) error {
 	return err
 }
 
+// writeInspection describes one manifest for people: a header, its tables, and whether it is
+// damaged. An unreadable manifest has only its location and the damage.
 func writeInspection(b *strings.Builder, i inspection) error {
 	fmt.Fprintf(b, "manifest     %s\n", i.Manifest)
 	if m := i.Checkpoint; m != nil {
@@ -172,6 +184,8 @@ func writeInspection(b *strings.Builder, i inspection) error {
 	return nil
 }
 
+// positionRows returns the table of the offsets at which the sources resume. It has the columns of
+// clockCells only if a source has event time or is a table.
 func positionRows(m *checkpoint.Manifest) [][]string {
 	rows := [][]string{{"SOURCE", "TOPIC", "PARTITION", "OFFSET", "LEADER EPOCH", "TOPIC ID"}}
 	positions := slices.SortedFunc(slices.Values(m.Positions), func(a, b record.Position) int {
@@ -193,6 +207,8 @@ func positionRows(m *checkpoint.Manifest) [][]string {
 	return rows
 }
 
+// seekRows returns the table of the values of weir run --seek that the job has applied. They are
+// stored in the plan of a manifest or a savepoint.
 func seekRows(plan []byte) [][]string {
 	seeks, _ := checkpoint.SeeksIn(plan) // the rest of a checkpoint from another version is still shown
 	rows := [][]string{{"SEEK", "APPLIED", "OFFSETS SKIPPED", "OFFSETS REPEATED", "PARTITIONS REPLACED"}}
@@ -205,7 +221,9 @@ func seekRows(plan []byte) [][]string {
 	return rows
 }
 
-// clockCells returns the watermark of a position, its greatest event time, and whether its table is loaded.
+// clockCells returns the watermark of a position, its greatest event time, and whether its table is
+// loaded. A partition of a table is loaded once the job has read up to InitialEnd, the end offset
+// at the first start. Measured is true if that offset is known.
 func clockCells(p record.Position) []string {
 	cells := []string{"-", "-", "-"}
 	if p.Clock.Timed {

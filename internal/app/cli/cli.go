@@ -1,4 +1,24 @@
-// Package cli holds the commands of the weir binary.
+// Package cli holds the commands of the weir binary. They parse flags, call the packages that do
+// the work, and print the outcome. Run is the entry point, and root.go lists the commands.
+//
+// Most files are named after a command. newX builds the cobra command weir X, whose Long text
+// describes the behavior. A file X_text.go prints that command's reports.
+//
+// These terms occur in several files:
+//
+//   - The pipeline file is a YAML file or a SQL script. The setting flags, such as --brokers,
+//     override its settings; see config.Keys.
+//   - The catalog is a job's checkpoints and savepoints in the checkpoint store; see
+//     checkpoint.Catalog.
+//   - To drain a job is to stop it gracefully, with a last committed checkpoint. A job that has
+//     stopped without that checkpoint is undrained.
+//   - An edit is a change of the pipeline after which the job continues with its stored state.
+//   - A release is a pipeline together with a binary. A roll restarts the instances with another
+//     release.
+//   - A refusal is an error that protects data, and that an administrator must resolve. Many can
+//     be overridden with an option, such as --accept-loss; see override.
+//   - A trial is a run of weir dev or weir playground, which uses no real Kafka cluster.
+//   - Package sidecar runs an instance of a job, and has the operations on its state.
 package cli
 
 import (
@@ -59,7 +79,8 @@ func Run(ctx context.Context, p Program, args []string, out, errOut io.Writer) i
 }
 
 // report prints an error. Each validation error gets its own line, which starts with its position.
-// If an option overrides the error, the full command with that option follows.
+// If an option overrides the error, the full command with that option follows. args is the command
+// line without the program's name.
 func report(w io.Writer, err error, args []string) {
 	var invalid *config.InvalidError
 	text := "weir: " + err.Error()
@@ -76,7 +97,8 @@ func report(w io.Writer, err error, args []string) {
 		text += "\nweir: to compute the state from the input again and correct the outputs: weir rebuild FILE"
 	}
 	if option := override(command, err); option != "" {
-		// A new job name is the override for a lost checkpoint; see anew.
+		// override suggests a new job name only if the last checkpoint is lost. A backup is the
+		// better way then, so it comes first.
 		if strings.HasPrefix(option, "--job=") {
 			text += "\nweir: to restore a backup: " + continueHint(args, "--from-savepoint=NAME") +
 				"\nweir: without a backup, the next command starts a new job with empty state. " +
@@ -88,8 +110,9 @@ func report(w io.Writer, err error, args []string) {
 	_, _ = fmt.Fprintln(w, text)
 }
 
-// continueHint says how to repeat a command line with the options in the lines of option. It does not
-// print a line with a command after --, whose arguments may hold secrets.
+// continueHint says how to repeat the command line args with further options. option has one of
+// them on each line. If args has a command after --, the hint names only the options, because that
+// command's arguments may hold secrets.
 func continueHint(args []string, option string) string {
 	options := strings.Split(option, "\n")
 	if dash := slices.Index(args, "--"); dash >= 0 && dash < len(args)-1 {
@@ -99,6 +122,7 @@ func continueHint(args []string, option string) string {
 		slices.DeleteFunc(slices.Clone(args), func(a string) bool { return a == "--" }), options))
 }
 
+// plainWord matches a word that needs no quotes in a shell.
 var plainWord = regexp.MustCompile(`^[A-Za-z0-9_./:=,@%+-]+$`)
 
 // commandLine joins words into a command line, with shell quoting.
@@ -130,13 +154,14 @@ func sameJob(cmd *cobra.Command, file string) []string { return append([]string{
 // The exit statuses.
 const (
 	exitFine = iota
-	// exitFailed: it went wrong at run time.
+	// exitFailed: the command failed at run time.
 	exitFailed
 	// exitUsage: the command line or the configuration is wrong.
 	exitUsage
 	// exitDecide: an administrator must decide how to continue.
 	exitDecide
-	// exitUndrained: it ended as asked, without a last checkpoint.
+	// exitUndrained: the job stopped as asked, but without a last checkpoint, or before the end of
+	// a bounded run.
 	exitUndrained
 )
 
@@ -146,7 +171,9 @@ type usageError struct{ error }
 // Unwrap returns the error itself.
 func (e usageError) Unwrap() error { return e.error }
 
-// status is the exit status for an error.
+// status returns the exit status for an error. An error with a method OperatorDecides that returns
+// true needs an administrator's decision. The failed job of weir dev or weir playground gives the
+// status of its cause.
 func status(err error) int {
 	var usage usageError
 	var invalid *config.InvalidError

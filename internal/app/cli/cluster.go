@@ -12,6 +12,9 @@ import (
 	"github.com/weirstream/weir/internal/app/cli/render"
 )
 
+// This file is weir cluster, whose subcommands status and remove call the HTTP API of an instance.
+// The subcommand recover is in cluster_recover.go.
+
 func newCluster() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "cluster",
@@ -56,7 +59,7 @@ if the instance responds. weir status shows what the instances are processing.`,
 	return cmd
 }
 
-// removeTimeout bounds a removal, and is longer than the instance itself gives it.
+// removeTimeout limits the wait for a removal. It is longer than the instance's own limit.
 const removeTimeout = 20 * time.Second
 
 func newClusterRemove() *cobra.Command {

@@ -16,6 +16,9 @@ import (
 	"github.com/weirstream/weir/sidecar"
 )
 
+// This file is weir cluster recover, which makes a stopped instance the only member of a new Raft
+// cluster.
+
 func newClusterRecover() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "recover FILE",
@@ -62,6 +65,7 @@ type recovery struct {
 	out io.Writer
 }
 
+// run explains the recovery, asks for confirmation unless yes is true, and forces the new cluster.
 func (r recovery) run(ctx context.Context, yes bool, logger *slog.Logger) error {
 	settings, err := sidecar.FromConfig(r.conf, programOf(ctx).Version, logger)
 	if err != nil {
@@ -143,6 +147,8 @@ Done: %s is the only member of a new cluster. %s
 `, r.conf.Cluster.ID, knownText(f), commandLine(append([]string{"weir", "run"}, r.job...)))
 }
 
+// knownText tells which committed checkpoint the instance's Raft state knows of. Kafka may know a
+// later one.
 func knownText(f sidecar.Reformed) string {
 	if f.Committed == 0 {
 		return "It knows of no committed checkpoint; Kafka decides."

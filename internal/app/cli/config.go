@@ -16,6 +16,9 @@ import (
 	"github.com/weirstream/weir/internal/formats/duration"
 )
 
+// This file has weir config, and the functions with which the commands find and load their pipeline
+// file.
+
 func newConfig() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "config FILE",
@@ -59,7 +62,9 @@ func shownValue(s config.Setting) string {
 	return s.Value
 }
 
-// needsSecrets is the annotation of the commands for which load reads the secrets of expressions.
+// needsSecrets is the annotation of the commands for which load reads the secrets that the
+// pipeline's expressions refer to. Other commands skip them, and so work on a machine without those
+// secrets.
 const needsSecrets = "needs-secrets"
 
 // requireSecrets makes load fail for cmd if an expression's secret is missing.
@@ -75,7 +80,8 @@ func load(cmd *cobra.Command, file string) (*config.Config, error) {
 	return loadWith(cmd, file, cmd.Flags())
 }
 
-// loadWith is load with other flags than those of the command.
+// loadWith loads a pipeline file. The environment and flags override its settings. Every error is a
+// usage error.
 func loadWith(cmd *cobra.Command, file string, flags *pflag.FlagSet) (*config.Config, error) {
 	c, err := config.Load(config.Options{
 		File: file, Flags: flags, Verbs: programOf(cmd.Context()).Verbs,

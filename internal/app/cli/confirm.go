@@ -12,10 +12,11 @@ import (
 	"golang.org/x/term"
 )
 
-// maxAnswer bounds what is typed; names of jobs and instances are shorter.
+// maxAnswer limits the bytes of an answer. The names of jobs and instances are shorter.
 const maxAnswer = 1024
 
-// confirmByName asks on a terminal, and fails unless the user types name.
+// confirmByName asks on a terminal, and fails unless the user types name. Without a terminal it
+// fails at once. Its error of type unconfirmed makes the command suggest --yes.
 func confirmByName(ctx context.Context, in io.Reader, out io.Writer, question, name string) error {
 	if f, ok := in.(*os.File); !ok || !term.IsTerminal(int(f.Fd())) {
 		return unconfirmed{errors.New("nothing is changed yet")}

@@ -12,6 +12,9 @@ import (
 	"github.com/weirstream/weir/internal/formats/schema/serde"
 )
 
+// This file gives the settings for Kafka and the schema registry to the commands that also work
+// without a pipeline file, such as weir tail and weir produce.
+
 // connectionFlags adds the flags of a command that can read a topic without a pipeline file.
 func connectionFlags(cmd *cobra.Command) {
 	cmd.Flags().String("brokers", "", "bootstrap brokers, host:port; WEIR__KAFKA__ variables give TLS and SASL")
@@ -29,7 +32,9 @@ func loadConnection(cmd *cobra.Command, file string) (c *config.Config, err erro
 		return nil, usageError{fmt.Errorf("--schema-registry %w", err)}
 	}
 	text := noPipeline
-	if url != "" { // credentials in the environment are valid only beside a URL
+	// Validation accepts the registry's credentials from the environment only if the pipeline has a
+	// registry URL. So the URL goes into the text, in place of the opening brace.
+	if url != "" {
 		text = fmt.Sprintf("{schema_registry: {url: %q}, %s", url, text[1:])
 	}
 	if file != "" {
@@ -51,6 +56,8 @@ func loadConnection(cmd *cobra.Command, file string) (c *config.Config, err erro
 // pipeline file.
 func loadForTopic(cmd *cobra.Command, args []string, kinds string) (c *config.Config, file, name string, err error) {
 	name, file = args[len(args)-1], strings.Join(args[:len(args)-1], "")
+	// In "weir tail job.sql", the user has probably forgotten NAME. With --brokers, the only
+	// argument is a topic even if a file has the same name.
 	if info, err := os.Stat(name); file == "" && err == nil && !info.IsDir() && !cmd.Flags().Changed("brokers") {
 		return nil, "", "", usageError{fmt.Errorf("%s is a file; name one of its %s after it", name, kinds)}
 	}

@@ -8,8 +8,9 @@ import (
 	"github.com/weirstream/weir/sidecar"
 )
 
-// consent holds the flags of weir run that accept the effects of an edit, for the commands that
-// check a start in advance.
+// consent holds the flags of weir run that accept the effects of an edit, such as the loss of an
+// operator's state. Commands such as weir plan --against and weir upgrade take the same flags, to
+// check in advance whether a start with them would be refused.
 type consent struct {
 	dropState, acceptNulls, sameKeys, acceptLoss []string
 }

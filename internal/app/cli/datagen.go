@@ -12,6 +12,9 @@ import (
 	"github.com/weirstream/weir/internal/tool/embedded"
 )
 
+// This file generates the input of SQL tables with the connector datagen, for weir dev and weir
+// playground.
+
 // The limits of a datagen table: in all for weir dev, and in each second for weir playground.
 const maxGeneratedBytes, maxGeneratedBytesPerSecond = 256 << 20, 4 << 20
 
@@ -26,7 +29,8 @@ func datagenTables(c *config.Config, start time.Time) map[string]*datagen.Table 
 	return tables
 }
 
-// addGenerated adds the rows of each datagen table that has no file.
+// addGenerated adds to files, which is by topic, the rows of each datagen table for which the user
+// has given no file. An endless table is given an end, with a warning to messages.
 func addGenerated(files map[string]dev.File, c *config.Config, messages io.Writer) error {
 	for topic, table := range datagenTables(c, time.Now()) {
 		if _, given := files[topic]; given {
@@ -47,7 +51,8 @@ func addGenerated(files map[string]dev.File, c *config.Config, messages io.Write
 	return nil
 }
 
-// dueRecords returns the rows of a table up to now. They all go to one partition, which keeps their order.
+// dueRecords returns the next rows of a table that are due by the time now, and stops early at
+// maxGeneratedBytesPerSecond. They all go to one partition, which keeps their order.
 func dueRecords(table *datagen.Table, now time.Time) (records []embedded.Record) {
 	for size := 0; size < maxGeneratedBytesPerSecond && !table.Ended() && !table.Due().After(now); {
 		object, at := table.Next()

@@ -16,6 +16,8 @@ import (
 	"github.com/weirstream/weir/internal/formats/duration"
 )
 
+// This file is the command line of weir demo. Package demo does the work.
+
 func newDemo() *cobra.Command {
 	o := demo.Options{}
 	cmd := &cobra.Command{
@@ -41,6 +43,8 @@ names a cluster.`,
 	return cmd
 }
 
+// runDemo checks the flags, runs the demo with this binary as the job's process, and prints what
+// the checker has found. It fails if the results are wrong.
 func runDemo(cmd *cobra.Command, o demo.Options) error {
 	if o.Duration <= 0 || o.Rate <= 0 || o.KillEvery <= 0 {
 		return usageError{errors.New("--duration, --rate and --kill-every must be above 0")}
@@ -67,6 +71,8 @@ func runDemo(cmd *cobra.Command, o demo.Options) error {
 	ctx, stop := interruptible(cmd.Context())
 	defer stop()
 	r, err := demo.Run(ctx, o)
+	// Verdict is the check of the page views, and Sales that of the join and the window. A demo
+	// that ended early may have checked nothing.
 	if r.Verdict.Input > 0 {
 		fmt.Fprintf(o.Out, "\n%v\n", r.Verdict)
 		if r.Sales.Windows > 0 {

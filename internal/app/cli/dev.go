@@ -24,7 +24,10 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
-// devFlags is the command line of weir dev.
+// This file is weir dev, which runs a pipeline on files. It reads the flags and the input files,
+// also for weir playground. dev_job.go runs the job, and dev_output.go prints the results.
+
+// devFlags is the command line of weir dev. The flags are described in newDev and addShared.
 type devFlags struct {
 	file            string
 	inputs, records []string
@@ -93,6 +96,8 @@ func (f *devFlags) addShared(cmd *cobra.Command) {
 	set.Int32Var(&f.partitions, "partitions", 1, "partitions of each topic; results keep their order only for each key")
 }
 
+// runDev loads the pipeline and its schemas, and runs it. With --show-schema it only prints a
+// schema. output is the value of --output.
 func runDev(cmd *cobra.Command, flags devFlags, output string) error {
 	local, err := flags.loadPipeline(programOf(cmd.Context()).Verbs)
 	if err != nil {
@@ -109,7 +114,8 @@ func runDev(cmd *cobra.Command, flags devFlags, output string) error {
 	return flags.run(cmd, local, schemas, output)
 }
 
-// options reads the input files, and writes the warnings about all files.
+// options reads the input files, writes the warnings about them and about the pipeline file, and
+// returns the options of the run. It also checks --topics against the sinks.
 func (f devFlags) options(cmd *cobra.Command, local *config.Local, schemas *trialschema.Schemas) (dev.Options, error) {
 	inputs, err := f.readInputs(cmd, local.Config, schemas)
 	if err == nil {
@@ -167,6 +173,8 @@ func (f devFlags) run(cmd *cobra.Command, local *config.Local, schemas *trialsch
 	return err
 }
 
+// loadPipeline checks the flags, and loads the pipeline without the sections that a trial run must
+// not use, such as cluster and kafka.tls; see config.Local.
 func (f devFlags) loadPipeline(verbs *topology.Registry) (*config.Local, error) {
 	if f.advance < 0 {
 		return nil, fmt.Errorf("--advance is %v, expected a duration of at least 0s", duration.Format(f.advance))
@@ -221,6 +229,9 @@ func (f devFlags) readInputs(
 // inputFiles returns the file that --input or --records names for each topic.
 func (f devFlags) inputFiles(c *config.Config, schemas *trialschema.Schemas) (map[string]dev.File, error) {
 	sources, names := c.Spec.Sources, sourceNames(c)
+	// Without an input file, weir dev has nothing to read unless the pipeline makes its own rows:
+	// in a datagen table, or in a topic that the job fills itself. The playground generates
+	// records.
 	if len(f.inputs)+len(f.records) == 0 && !f.playground && len(datagenTables(c, time.Time{}))+len(c.Graph.Fills()) == 0 {
 		return nil, fmt.Errorf("no input: give records to sources of the pipeline (%s), as in --input %s=FILE.jsonl",
 			strings.Join(names, ", "), firstTopicSource(c).Name)
@@ -256,6 +267,7 @@ func (f devFlags) inputFiles(c *config.Config, schemas *trialschema.Schemas) (ma
 			Envelopes: envelopes, Encoder: encoder, ByKey: f.playground,
 		}
 	}
+	// Only the files say which topics exist, so each topic_pattern must match one of them.
 	for _, s := range c.Graph.Sources {
 		if s.TopicPattern != "" && len(s.Matching(slices.Collect(maps.Keys(files)))) == 0 {
 			return nil, fmt.Errorf("source %s has a topic pattern and needs a topic, as in --input %[1]s/TOPIC=PATH; "+
@@ -279,6 +291,7 @@ func sourceNames(c *config.Config) (names []string) {
 
 // writeFileWarnings writes the warnings about the pipeline file and the input files.
 func writeFileWarnings(w io.Writer, local *config.Local, inputs map[string]*dev.Input) {
+	// members has, by source, the names of the top-level JSON members that occur in its input.
 	members := map[string][]string{}
 	var ofInputs []string
 	for _, s := range local.Config.Graph.Sources {

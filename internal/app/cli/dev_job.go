@@ -17,8 +17,11 @@ import (
 	"github.com/weirstream/weir/sidecar"
 )
 
+// This file runs the job of weir dev inside the process.
+
 // trialSettings returns the settings of a job that runs inside weir dev or weir playground. The job
-// gets its own graph, because the encoders and decoders of the files use that of c.
+// gets a newly compiled graph, because c.Graph is in use for encoding the input files and decoding
+// the results.
 func trialSettings(ctx context.Context, c *config.Config, o dev.Options, log *slog.Logger) (sidecar.Settings, error) {
 	p := programOf(ctx)
 	settings, err := sidecar.FromConfig(c, p.Version, log)
@@ -53,8 +56,9 @@ func runOnFiles(ctx context.Context, c *config.Config, o dev.Options, within tim
 	return result, nil
 }
 
-// deliverResults serves the sinks that have deliver, and returns a warning for each that is stuck.
-// Delivery reads a topic, so their results pass through an embedded broker.
+// deliverResults sends the results of the sinks that have the key deliver to their services, and
+// returns a warning for each delivery that is stuck. Delivery reads a topic, so those results pass
+// through an embedded broker.
 func deliverResults(ctx context.Context, s sidecar.Settings, o dev.Options, results dev.Batch) ([]string, error) {
 	sinks := s.Graph.Delivering()
 	if len(sinks) == 0 {

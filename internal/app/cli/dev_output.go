@@ -21,7 +21,11 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// result is a record that the pipeline wrote, for programs.
+// This file prints the results, dead letters and warnings of weir dev and weir playground. Other
+// commands also use writeWarning and oneLine.
+
+// result is a record that the pipeline wrote, as --output json prints it. Key and Value are nil if
+// the record has none.
 type result struct {
 	Topic   string            `json:"topic"`
 	Key     *string           `json:"key"`
@@ -62,9 +66,11 @@ func attributesOf(spec topology.Spec, topic string) (a attributes) {
 	return a
 }
 
+// result returns the JSON form of r. It has all headers, including those that no sink sets.
 func (a attributes) result(topic string, r *embedded.Record) result {
 	line := result{Topic: topic, Key: text(r.Key), Value: text(r.Value), Headers: map[string]string{}}
 	for _, h := range r.Headers {
+		// The copy is never nil, so a header with a null value becomes "".
 		line.Headers[h.Key] = *text(append([]byte{}, h.Value...))
 	}
 	if a.timestamp {
@@ -150,6 +156,8 @@ func writeDeadLetters(w io.Writer, spec topology.Spec, o dev.Options, results ma
 	for _, topic := range o.Outputs {
 		for _, r := range results[topic] {
 			d, ok := o.Explain(r)
+			// Skip ordinary results. The header weir.error counts only in a dead-letter or late
+			// topic.
 			if !ok || !dead[topic] && !late[topic] {
 				continue
 			}
@@ -204,7 +212,8 @@ func oneLine(message string) string {
 	return message
 }
 
-// devNote returns a line that explains output which could surprise, or "".
+// devNote returns a line that explains output which could surprise, or "". A pipeline without sinks
+// prints nothing, and a sink with net changes prints more rows here than a job would write.
 func devNote(g *topology.Graph) string {
 	if len(g.Sinks) == 0 {
 		return "note: a blackhole discards its rows; weir sql shows the rows of a query\n"

@@ -13,7 +13,11 @@ import (
 	"github.com/weirstream/weir/internal/app/trialschema"
 )
 
-// startSchemas prepares the schemas of the pipeline, with the files of --schema.
+// This file handles the flag --schema of weir dev and weir playground, and weir dev --show-schema.
+
+// startSchemas fills an embedded registry with the schemas of the pipeline. They come from files,
+// such as those of --schema, or are copied from the configured registry, which the playground never
+// reads. The caller closes the result.
 func (f devFlags) startSchemas(ctx context.Context, local *config.Local) (*trialschema.Schemas, error) {
 	o := trialschema.Options{Files: map[string][]string{}, Advice: "--schema %s=FILE", Offline: f.playground}
 	for _, argument := range f.schemas {

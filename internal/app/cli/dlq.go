@@ -17,6 +17,9 @@ import (
 	"github.com/weirstream/weir/sidecar"
 )
 
+// This file is weir dlq. To redrive a dead letter is to write its input record to the input topic
+// again, so that the job processes it once more. Package dlq does the work.
+
 func newDLQ() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "dlq",
@@ -31,7 +34,9 @@ func newDLQ() *cobra.Command {
 
 // dlqCommand is what the subcommands of dlq share.
 type dlqCommand struct {
-	topics   []string
+	// topics is the value of --topic. chooseTopics replaces it by the topics to read.
+	topics []string
+	// sink is the value of --sink; see dlq_rejects.go.
 	sink     string
 	output   *string
 	conf     *config.Config
@@ -39,7 +44,8 @@ type dlqCommand struct {
 	out      io.Writer
 }
 
-// bind gives cmd its flags. It runs check before it connects, and then do.
+// bind gives cmd its flags and its RunE. That loads the pipeline, calls check to validate the
+// subcommand's own flags, connects to Kafka and calls do.
 func (d *dlqCommand) bind(
 	cmd *cobra.Command, check func() error, do func(context.Context, *dlq.Queue) error,
 ) *cobra.Command {
@@ -76,6 +82,8 @@ func (d *dlqCommand) choose(cmd *cobra.Command) error {
 	return d.chooseTopics()
 }
 
+// chooseTopics checks --topic, and sets d.topics to the dead-letter and late topics that it
+// selects. Without the flag, those are all that the pipeline has.
 func (d *dlqCommand) chooseTopics() error {
 	all := dlq.Topics(d.conf.Graph)
 	if sinks := sinksWithRejects(d.conf.Graph); len(all) == 0 && len(sinks) > 0 {
@@ -179,8 +187,9 @@ record if a newer one has its key. If the topic cannot tell that any more, the r
 		})
 }
 
-// checkRedrive refuses an empty --cause or --to, which an unset shell variable gives: the command
-// would otherwise redrive everything to the input topics.
+// checkRedrive validates the flags of weir dlq redrive. It refuses an empty --cause, --to or
+// --topic, which an unset shell variable gives: the command would otherwise select all dead
+// letters, or write to the input topics.
 func checkRedrive(cmd *cobra.Command, c *config.Config, o *dlq.Options) error {
 	for _, risk := range o.Accept {
 		if !slices.Contains(dlq.Risks(), risk) {
@@ -188,10 +197,12 @@ func checkRedrive(cmd *cobra.Command, c *config.Config, o *dlq.Options) error {
 		}
 	}
 	for _, name := range []string{"cause", "to", "topic"} {
+		// An empty list flag prints as "[]".
 		if f := cmd.Flags().Lookup(name); f.Changed && strings.Trim(f.Value.String(), "[]") == "" {
 			return fmt.Errorf("--%s is empty, expected a value", name)
 		}
 	}
+	// Outputs and Inputs include o.To if a topic_pattern matches it.
 	written := c.Graph.Outputs([]string{o.To})
 	switch {
 	case o.Batch < 1 || o.Batch > dlq.MaxBatch:

@@ -17,6 +17,10 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
+// This file is weir dlq redrive --sink. A sink that writes to PostgreSQL or MySQL may have a table
+// of rejects, which receives the records that its own table has refused. The command tries to move
+// them to the sink's own table.
+
 // sinksWithRejects returns the names of the sinks that have a table of rejects.
 func sinksWithRejects(g *topology.Graph) (names []string) {
 	for _, s := range g.ReadingBack() {
@@ -61,6 +65,9 @@ func (d *dlqCommand) redriveRejects(ctx context.Context, o dlq.Options) error {
 	return errors.Join(rejectsOutcome(report, err), writeRejectsReport(d.out, report, o.DryRun))
 }
 
+// writeRejectsReport prints the counts of a redrive. A record is superseded if a newer record has
+// its key. It is unverified if it might overwrite a newer row, and refused if it still does not fit
+// the table.
 func writeRejectsReport(out io.Writer, r sidecar.RedriveReport, dryRun bool) error {
 	written := "written"
 	if dryRun {

@@ -9,15 +9,20 @@ import (
 	"github.com/weirstream/weir/internal/broker/scan"
 )
 
-// addReplays sets o.Replayed and o.Rebuilding. A redrive must also work on a host that lacks the
-// checkpoint store.
+// This file tells weir dlq redrive which input a rebuild or a rollback has read again. Such a
+// replay may have processed the record of a dead letter, so a redrive could count it twice.
+
+// addReplays sets o.Replayed and o.Rebuilding from the checkpoint store. It only warns if that
+// fails, because a redrive must also work on a host that lacks the store.
 func (d *dlqCommand) addReplays(ctx context.Context, o *dlq.Options, warnings io.Writer) {
 	if err := d.readReplays(ctx, o); err != nil {
 		fmt.Fprintf(warnings, "warning: cannot tell whether a rebuild or rollback has counted the records: %v\n", err)
 	}
 }
 
-// readReplays reads the request first, because the job stores the replay before it removes that.
+// readReplays reads whether a rebuild is requested, and then how far the last replay has read. The
+// order matters: the job stores the positions of a replay before it removes the request. In the
+// other order, both reads could miss a rebuild that ends between them.
 func (d *dlqCommand) readReplays(ctx context.Context, o *dlq.Options) error {
 	catalog, err := openCatalogFor(d.conf, false)
 	if err != nil {

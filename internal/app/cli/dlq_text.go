@@ -15,6 +15,9 @@ import (
 	"github.com/weirstream/weir/internal/report/printable"
 )
 
+// This file prints the reports of weir dlq. A cause is a group of dead letters from one step whose
+// errors differ only in numbers and quoted values.
+
 // writePrintableJSON writes v as JSON, and escapes the characters in the data of records that are
 // not safe to print.
 func writePrintableJSON(w io.Writer, v any) error {
@@ -29,6 +32,7 @@ func writePrintableJSON(w io.Writer, v any) error {
 // shownCauses limits the causes in the text of weir dlq list.
 const shownCauses = 50
 
+// writeListing prints the first shownCauses causes, and the totals of all causes.
 func writeListing(w io.Writer, l *dlq.Listing) error {
 	var b strings.Builder
 	var count, redriven int
@@ -49,6 +53,8 @@ func writeListing(w io.Writer, l *dlq.Listing) error {
 	return err
 }
 
+// writeCause prints one cause with an example. The text comes from records, so it is escaped for
+// the terminal.
 func writeCause(b *strings.Builder, c *dlq.Cause) {
 	line := func(format string, args ...any) { b.WriteString(printable.Text(fmt.Sprintf(format, args...)) + "\n") }
 	line("%s  %s: %s", c.ID, cmp.Or(c.Location.String(), c.Operator), c.Error)
@@ -71,6 +77,7 @@ func writeCause(b *strings.Builder, c *dlq.Cause) {
 	line("")
 }
 
+// writeForeign notes that n records in the topics are not dead letters of this job.
 func writeForeign(b *strings.Builder, n int) {
 	if n > 0 {
 		fmt.Fprintf(b, "ignored %s of another job or without the header weir.error\n", render.Count(n, "record"))
@@ -104,6 +111,7 @@ func writeRedrive(w io.Writer, r *dlq.Report, to string) error {
 		fmt.Fprintf(&b, "skipped %s, such as %s: %s\n", render.Count(s.Count, "dead letter"), s.Example, s.Detail)
 	}
 	count := r.Redriven
+	// Dead letters were held back because a risk is not accepted, so the last line counts those.
 	if r.Refused > 0 {
 		count, redriven = r.Refused, "refused"
 	}
@@ -113,6 +121,7 @@ func writeRedrive(w io.Writer, r *dlq.Report, to string) error {
 	return err
 }
 
+// riskNoun returns the name of a risk in a form that can follow "risk of".
 func riskNoun(name string) string {
 	switch name {
 	case dlq.Late:

@@ -13,6 +13,8 @@ import (
 	"github.com/weirstream/weir/internal/formats/duration"
 )
 
+// This file is weir handover, which asks a running instance to give up its subtasks.
+
 // handoverTimeout only guards against an instance that hangs. The instance itself answers within
 // its shutdown_timeout, which the command does not know without the pipeline file.
 const handoverTimeout = time.Hour
@@ -37,7 +39,8 @@ the address, token and TLS settings from the WEIR__HTTP__ variables. Its exit st
 		"least time until the command returns, in which a load balancer can stop sending readers to the instance")
 	var output *string
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		// Readers need that time even if the handover fails.
+		// The command never returns before --linger has passed. A load balancer needs that time to
+		// stop sending readers to the instance, even if the handover fails.
 		lingering, cancel := context.WithTimeout(cmd.Context(), linger)
 		defer cancel()
 		defer func() { <-lingering.Done() }()
@@ -49,6 +52,7 @@ the address, token and TLS settings from the WEIR__HTTP__ variables. Its exit st
 			done, err = admin.HandOver(ctx, client, address)
 			return err
 		})
+		// Undrained means that the checkpoint was not committed, which is exit status 4.
 		if refusal, ok := errors.AsType[*admin.ChangeError](err); ok && refusal.Reason == admin.Undrained {
 			return undrainedError{err}
 		}

@@ -14,6 +14,8 @@ import (
 	"github.com/weirstream/weir/internal/report/nearest"
 )
 
+// This file lays out the help of the commands, in place of cobra's templates.
+
 // addGroup adds commands that the help lists under a title.
 func addGroup(root *cobra.Command, title string, commands ...*cobra.Command) {
 	root.AddGroup(&cobra.Group{ID: title, Title: title + ":"})
@@ -23,7 +25,8 @@ func addGroup(root *cobra.Command, title string, commands ...*cobra.Command) {
 	}
 }
 
-// onlySubcommands checks the arguments of a command that has no work of its own.
+// onlySubcommands checks the arguments of a command that has no work of its own. Any argument is
+// then an unknown subcommand, so the error suggests the most similar one.
 func onlySubcommands(cmd *cobra.Command, args []string) error {
 	err := cobra.NoArgs(cmd, args)
 	if err == nil {
@@ -62,6 +65,7 @@ func helpText(cmd *cobra.Command, width int) string {
 			text += "\n" + title + "\n" + body
 		}
 	}
+	// A page such as weir help flags cannot be run, so it has no usage and no flags.
 	if cmd.IsAdditionalHelpTopicCommand() {
 		return text
 	}
@@ -93,6 +97,7 @@ func helpText(cmd *cobra.Command, width int) string {
 // subcommandList returns a line for each subcommand in a group.
 func subcommandList(cmd *cobra.Command, group string) (list string) {
 	for _, sub := range cmd.Commands() {
+		// cobra does not count its own help command as available.
 		if sub.GroupID == group && (sub.IsAvailableCommand() || sub.Name() == "help") {
 			list += fmt.Sprintf("  %-*s  %s\n", sub.NamePadding(), sub.Name(), sub.Short)
 		}

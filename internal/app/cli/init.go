@@ -17,6 +17,9 @@ import (
 	"github.com/weirstream/weir/internal/formats/textfile"
 )
 
+// This file is weir init. init_service.go has its flag --lang, and init_topic.go and init_script.go
+// have --from-topic.
+
 // starter is the pipeline that init writes.
 //
 //go:embed starter.yaml
@@ -89,6 +92,8 @@ JSON records. No value of a record and no credential is written to the file.`,
 	return cmd
 }
 
+// checkInitFlags refuses the flags that need --from-topic if there is no topic, and --lang together
+// with a topic. topic is the value of --from-topic.
 func checkInitFlags(cmd *cobra.Command, topic string) error {
 	for _, name := range []string{"from-topic", "brokers", "schema-registry", "output"} {
 		if cmd.Flags().Changed(name) && topic == "" {

@@ -13,6 +13,8 @@ import (
 	"github.com/weirstream/weir/internal/app/scaffold"
 )
 
+// This file is the part of weir init --from-topic that writes a SQL job.
+
 // initScript writes a SQL job for the table of a topic.
 func initScript(cmd *cobra.Command, t *scaffold.Table, c scaffold.Connection, file string, asJSON bool) error {
 	job, err := writeScript(t, c, file)

@@ -15,6 +15,8 @@ import (
 	"github.com/weirstream/weir/sdk"
 )
 
+// This file is weir init --lang, which writes a sample service with a pipeline that calls it.
+
 // starters has a directory for each language, and the directory common. The suffix .txt hides a
 // file from the Go tool, and is removed when the file is written.
 //
@@ -23,7 +25,8 @@ var starters embed.FS
 
 // language describes the service that weir init --lang writes.
 type language struct {
-	// sdkFrom is a directory of sdk.Source, and sdkTo is the directory of its copy.
+	// sdkFrom is a directory of sdk.Source, and sdkTo is the directory of its copy. Both are empty
+	// if the service needs no SDK.
 	sdkFrom, sdkTo string
 	// start has the commands that build the service and start it.
 	start []string
@@ -35,6 +38,8 @@ var languages = map[string]language{
 	"go":         {start: []string{"go run ."}},
 }
 
+// nextCommands is a format. Its first argument is a line with a cd command, or empty. The second
+// has the commands of language.start.
 const nextCommands = `wrote a service, its pipeline and a test; start the service:
 %[1]s  %[2]s
 then, in another terminal:
@@ -64,7 +69,8 @@ func initService(w io.Writer, name, dir string) error {
 	return err
 }
 
-// files returns the content of each file by its relative path.
+// files returns the content of each file of the service, by its relative path. name is the
+// language's key in languages.
 func (l language) files(name string) (map[string][]byte, error) {
 	files := map[string][]byte{}
 	for _, dir := range []string{"starters/common", "starters/" + name} {

@@ -16,6 +16,9 @@ import (
 	"github.com/weirstream/weir/sidecar"
 )
 
+// This file is weir init --from-topic, which derives a job from the schema or the records of a
+// topic. Package scaffold generates the text.
+
 // initFromTopic writes a pipeline or a SQL job for the records of a topic.
 func initFromTopic(cmd *cobra.Command, topic, file string, asJSON bool) error {
 	c, err := loadConnection(cmd, "")
@@ -53,6 +56,8 @@ func initFromTopic(cmd *cobra.Command, topic, file string, asJSON bool) error {
 	return initPipeline(cmd, source, connection, file, asJSON)
 }
 
+// initPipeline writes a YAML pipeline for source, after it has checked that the text is valid. It
+// warns about the fields that the pipeline drops, and about values that it cannot read.
 func initPipeline(cmd *cobra.Command, source *scaffold.Source, c scaffold.Connection, file string, asJSON bool) error {
 	text := source.Pipeline(c)
 	if _, err := config.Parse(file, text, nil); err != nil {
@@ -75,7 +80,7 @@ func initPipeline(cmd *cobra.Command, source *scaffold.Source, c scaffold.Connec
 	return err
 }
 
-// secured reports whether c has TLS settings or credentials.
+// secured reports whether the user has given c any TLS or SASL setting, or any secret.
 func secured(c *config.Config) bool {
 	return slices.ContainsFunc(config.Keys(), func(k config.Key) bool {
 		return (k.Secret || strings.Contains(k.Path, ".tls.") || strings.Contains(k.Path, ".sasl.")) &&

@@ -10,8 +10,15 @@ import (
 	"github.com/weirstream/weir/sidecar"
 )
 
-// override returns the option that lets a command continue despite err, or "". An administrator
-// must decide whether its loss is acceptable.
+// This file finds the command-line option with which a user can continue after an error, such as
+// --accept-loss. report in cli.go prints it.
+
+// override returns the option that lets a command continue despite err, or "". Several options are
+// on separate lines. command is the first argument, such as "run". Weir only suggests the option:
+// an administrator must decide whether the loss that it causes is acceptable.
+//
+// Errors name their option through a method. Option and Confirmation return a whole option, and
+// Loss returns the value for --accept-loss.
 func override(command string, err error) string {
 	var (
 		lost       interface{ Loss() string }
@@ -27,10 +34,14 @@ func override(command string, err error) string {
 		return option.Option()
 	case errors.As(err, &lost) && lost.Loss() != "": // an error of another instance may have none
 		return "--accept-loss=" + lost.Loss()
+	// Another instance of the job is active. Stays is true if fencing cannot displace it, as when
+	// both use the same directory.
 	case errors.As(err, &rival) && !rival.Stays:
 		return "--take-over"
 	case errors.As(err, &confirm):
 		return confirm.Confirmation()
+	// The last committed checkpoint cannot be read, so only a new job can start. If it merely has
+	// the format of another version of Weir, nothing is lost, and that version can restore it.
 	case errors.As(err, &checkpoint) && command == "run" && !checkpoint.OtherVersion():
 		return anew(checkpoint.Job)
 	}
@@ -48,9 +59,11 @@ func refusesEdit(err error) bool {
 	return errors.As(err, new(*sidecar.StateLossError)) || errors.As(err, new(*sidecar.NullsError))
 }
 
+// numbered matches a job name that ends in a number, such as orders-2.
 var numbered = regexp.MustCompile(`^(.*)-([0-9]{1,9})$`)
 
-// anew returns the option that starts a job again under another name, with empty state.
+// anew returns the option that starts a job again under another name, with empty state. The job
+// orders becomes orders-2, and orders-2 becomes orders-3.
 func anew(job string) string {
 	if parts := numbered.FindStringSubmatch(job); parts != nil {
 		if n, err := strconv.Atoi(parts[2]); err == nil {

@@ -17,6 +17,12 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
+// This file is weir plan. plan_against.go and plan_file.go have its flag --against, and the other
+// plan_*.go files build sections of its output.
+//
+// The text output ends with up to three promises about the results, such as that they do not depend
+// on timing. An exception is a part of the pipeline for which a promise does not hold.
+
 // partitionsOf asks the cluster for the partition counts of topics.
 type partitionsOf func(ctx context.Context, c *config.Config, topics []string) (topology.Partitions, error)
 
@@ -53,13 +59,15 @@ checkpoint store, and lists what it has to assume.`,
 	accepted.addFlags(cmd.Flags())
 	var output *string
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		// Flags such as --drop-state apply only to a comparison with a real checkpoint or
+		// savepoint.
 		if accepted.isGiven() && (*against == "" || namesFile(*against)) {
 			return usageError{errors.New("a flag such as --drop-state needs --against checkpoint or savepoint:NAME")}
 		}
 		if namesFile(*against) {
 			return planAgainstFile(cmd, args, *against, *output)
 		}
-		if *against == "" && cmd.Flags().Changed("against") { // not an error, because the releases accept it
+		if *against == "" && cmd.Flags().Changed("against") { // no error: released versions accept it
 			cmd.PrintErrln("warning: --against is empty, so nothing is compared; give checkpoint, savepoint:NAME or a file")
 		}
 		c, file, err := loadNamed(cmd, args)
@@ -91,7 +99,9 @@ checkpoint store, and lists what it has to assume.`,
 	return cmd
 }
 
-// plannedSubtasks returns the number of subtasks of the job on this machine, outside a container.
+// plannedSubtasks returns the number of subtasks that the job would have on this machine, outside a
+// container. Unless parallelism is set, that is the number of cores, lowered to fit memory.limit
+// and the partition counts.
 func plannedSubtasks(c *config.Config, partitions topology.Partitions) int {
 	if c.Parallelism > 0 {
 		return c.JobSubtasks()
@@ -99,6 +109,8 @@ func plannedSubtasks(c *config.Config, partitions topology.Partitions) int {
 	return min(c.Within(c.Memory.Limit).Subtasks(), config.UsefulSubtasks(partitions))
 }
 
+// writePlan prints the plan d in the form that output, the value of --output, names. The text form
+// begins with the summary of the queries only on a terminal.
 func writePlan(w io.Writer, d topology.Description, c *config.Config, output string) error {
 	e, exceptions, tables := c.Graph.Explain(), plannedExceptions(c), plannedTables(c.Graph)
 	others, net := plannedDestinations(c.Graph), plannedNetExceptions(c)
@@ -152,7 +164,9 @@ func shownPlan(d topology.Description) topology.Description {
 	return d
 }
 
-// exceptionsText is empty for a pipeline with neither event time nor tables.
+// exceptionsText returns the promise that results do not depend on timing. A nil list means that
+// the pipeline makes no such promise, because it has no event time, tables or lookups. An empty
+// list means that the promise holds without exceptions.
 func exceptionsText(list []topology.Exception) string {
 	if list == nil {
 		return ""
@@ -172,7 +186,8 @@ func netText(list []topology.Exception) string {
 	return promiseText("\nEach transaction moves a sink with net changes from one correct answer to the next", list)
 }
 
-// transientText is empty unless a sink can write transient rows.
+// transientText is empty unless a sink can write transient rows, which are rows that were not true
+// for any prefix of the input.
 func transientText(list []topology.Exception) string {
 	if list == nil {
 		return ""
@@ -189,6 +204,7 @@ func promiseText(promise string, list []topology.Exception) string {
 	return b.String()
 }
 
+// parsePartitions parses the values of --partitions.
 func parsePartitions(given []string) (topology.Partitions, error) {
 	partitions := topology.Partitions{}
 	for _, g := range given {
@@ -202,7 +218,8 @@ func parsePartitions(given []string) (topology.Partitions, error) {
 	return partitions, nil
 }
 
-// plannedInputs asks the brokers for the topics of patterns, unless each pattern matches a given topic.
+// plannedInputs returns the input topics of the job. It asks the brokers which topics match the
+// topic_pattern of a source, unless each pattern already matches a topic of --partitions.
 func plannedInputs(ctx context.Context, c *config.Config, given topology.Partitions) ([]string, error) {
 	unmatched := func(s topology.SourceNode) bool { return s.TopicPattern != "" && len(s.Matching(given.Topics())) == 0 }
 	if !slices.ContainsFunc(c.Graph.Sources, unmatched) {
@@ -226,7 +243,9 @@ func assumeOnePartition(c *config.Config, partitions topology.Partitions) {
 	}
 }
 
-// complete asks the brokers for the counts that are not given.
+// complete adds to partitions the counts of the job's topics that --partitions does not give. It
+// gets them from ask. A topic that the job creates and fills itself counts as one partition by
+// default.
 func complete(ctx context.Context, c *config.Config, partitions topology.Partitions, ask partitionsOf) error {
 	inputs, err := plannedInputs(ctx, c, partitions)
 	if err != nil {

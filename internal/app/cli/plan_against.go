@@ -16,10 +16,15 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
+// This file is weir plan --against, which predicts what a start of an edited pipeline would do with
+// the stored state. weir upgrade prints the same comparison.
+
 // refusalAheadError means that weir run would refuse to start the pipeline.
 type refusalAheadError struct {
+	// refusals are the errors with which the start would fail.
 	refusals []error
-	// from names what the pipeline was compared with. savepoint is the option of the start, "" for the last checkpoint.
+	// from names what the pipeline was compared with. savepoint is the value for --from-savepoint,
+	// or "" if the start resumes from the last checkpoint.
 	from, savepoint string
 	// job is the pipeline file, with the flags of settings that go with it.
 	job []string
@@ -34,6 +39,8 @@ func (e *refusalAheadError) Error() string {
 		command = append(command, "--from-savepoint="+e.savepoint)
 	}
 	var reasons []string
+	// Both are advice from a StateLossError. rebuild is set only if a table would lose rows that
+	// the job does not read again.
 	rebuild, remedy := "", ""
 	for _, r := range e.refusals {
 		reason := r.Error()
@@ -107,7 +114,8 @@ func reportComparison(
 	return err
 }
 
-// shownNames returns the names for the changes of a job. They are nil if its steps are to be shown.
+// shownNames returns the names with which a SQL script refers to the steps in c. It returns nil
+// with --steps, so that the steps are listed under their own names.
 func shownNames(cmd *cobra.Command, c *sidecar.Comparison) *scriptnames.Names {
 	if steps, _ := cmd.Flags().GetBool("steps"); steps { // only weir plan has the flag
 		return nil
@@ -115,6 +123,9 @@ func shownNames(cmd *cobra.Command, c *sidecar.Comparison) *scriptnames.Names {
 	return c.Names
 }
 
+// writeComparison prints what becomes of each operator's state, followed by warnings, notes and
+// assumptions. If a rebuild is requested for the pipeline, it prints only that, because the rebuild
+// computes the state again. names is the result of shownNames.
 func writeComparison(w io.Writer, c *sidecar.Comparison, names *scriptnames.Names) error {
 	if c.Rebuild != "" {
 		_, err := fmt.Fprintf(w, "A rebuild is requested for this pipeline, so it need not fit %s.\n", c.Against)

@@ -6,8 +6,11 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
-// plannedDestination is a destination with a summary. Like plannedTable, it is not part of
-// topology.Description.
+// This file shows in weir plan the destinations to which sinks copy their topics. plan_tables.go
+// does the same for database tables.
+
+// plannedDestination is a sink whose destination describes itself in one line, which is To. It is
+// not part of topology.Description, for the reason that plannedTable gives.
 type plannedDestination struct {
 	Sink  string `json:"sink"`
 	Topic string `json:"topic"`
@@ -33,6 +36,7 @@ func destinationsText(list []plannedDestination) (text string) {
 	return text
 }
 
+// destinationsMermaid returns the lines that add the destinations to the plan's Mermaid diagram.
 func destinationsMermaid(plan topology.Description, list []plannedDestination) (text string) {
 	for _, d := range list {
 		text += plan.MermaidDatabase(d.Topic, d.To)

@@ -13,13 +13,17 @@ import (
 	"github.com/weirstream/weir/sidecar"
 )
 
+// This file is weir plan --against OLD_FILE, which compares two pipeline files.
+
 // namesFile reports whether the value of --against is a pipeline file.
 func namesFile(against string) bool {
 	return against != "" && against != "checkpoint" && !strings.HasPrefix(against, "savepoint:")
 }
 
-// planAgainstFile shows whether each operator could keep its state, if the job ran oldFile until
-// now. It uses neither the store nor brokers.
+// planAgainstFile shows whether each operator could keep its state, if the job has been running
+// oldFile. It uses neither the store nor brokers. So it cannot check that the job still finds its
+// checkpoint after a change of the store, the ledger or the guarantee, and lists that as an
+// assumption.
 func planAgainstFile(cmd *cobra.Command, args []string, oldFile, output string) error {
 	file, err := namedFile(cmd, args)
 	if err != nil {

@@ -8,8 +8,10 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
-// plannedFileTable is a source with a file. The plan does not depend on the content, so a file that this
-// machine cannot use is no error.
+// This file shows in weir plan the sources that read a table from a file instead of a topic.
+
+// plannedFileTable is a source with a file. The plan does not depend on the content, so a file that
+// this machine cannot read is no error. Problem has the reason then, and Rows is 0.
 type plannedFileTable struct {
 	Source  string   `json:"source"`
 	Path    string   `json:"path"`

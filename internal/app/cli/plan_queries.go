@@ -12,7 +12,10 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
-// The summaries of a view or a table in which no clause has one.
+// This file is the part of weir plan that summarizes the queries of a SQL job.
+
+// The default summaries of a view or a table in which no clause, such as GROUP BY, has a summary of
+// its own. currentRows applies if one of its steps is keyed, and withoutState otherwise.
 var (
 	withoutState = scriptnames.Summary{Stores: "nothing", Writes: "as rows arrive"}
 	currentRows  = scriptnames.Summary{Stores: "the current row of each key", Lifetime: "until the row is deleted"}
@@ -50,6 +53,8 @@ func summarizedItems(d topology.Description, spec topology.Spec) (items []script
 			items = append(items, item)
 		}
 	}
+	// addIfNew gives the view of a step the summary s, unless the view has an item already. A step
+	// with Line 0 is not defined by the script, and is left out.
 	addIfNew := func(step string, s scriptnames.Summary) {
 		item := spec.Names.Of(step)
 		sameView := func(other scriptnames.Item) bool { return other.View == item.View }

@@ -8,7 +8,11 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
-// sqlExceptions has, by kind, the texts whose form for a pipeline file names keys that SQL lacks.
+// This file lists the exceptions that weir plan prints: the parts of a pipeline for which a promise
+// about its results does not hold. For a SQL job, it words them in terms of the script.
+
+// sqlExceptions has replacement texts for a SQL job, by Exception.Kind. The usual texts of these
+// kinds name keys of a pipeline file, which a script does not have.
 var sqlExceptions = map[string]string{
 	"idleness": "A record that arrives after its partition was idle can be delayed or late, unlike in a replay. " +
 		"'scan.watermark.idle-timeout' = '0' rules that out.",
@@ -18,7 +22,7 @@ var sqlExceptions = map[string]string{
 
 const orderByTime = "With a WATERMARK on each table and SET 'weir.order' = 'time', changes wait for the watermark."
 
-// plannedExceptions returns the exceptions of a job. Those of a script have its lines and its words.
+// plannedExceptions lists the parts of a job whose results can depend on timing.
 func plannedExceptions(c *config.Config) []topology.Exception {
 	return inWordsOfScript(c, c.Graph.Exceptions(c.Spec))
 }
@@ -42,6 +46,9 @@ func plannedTransientRows(c *config.Config) []topology.Exception {
 	return inWordsOfScript(c, topology.TransientRows(c.Graph))
 }
 
+// inWordsOfScript rewrites, in place, the exceptions whose source, operator or sink a SQL script
+// defines. For example, the path sources.orders.time.idle becomes "job.sql:12: orders". The text
+// comes from sqlExceptions if that has one.
 func inWordsOfScript(c *config.Config, list []topology.Exception) []topology.Exception {
 	for i, e := range list {
 		_, below, _ := strings.Cut(e.Path, ".")

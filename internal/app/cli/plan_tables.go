@@ -8,8 +8,12 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
-// plannedTable is the database table of a sink. It is not part of topology.Description, because
-// instances compare that, and the table may change in a rolling restart.
+// This file shows in weir plan the PostgreSQL and MySQL tables that sinks write.
+
+// plannedTable is the database table of a sink. It is not part of topology.Description, because the
+// instances of a cluster compare their descriptions, and the table may change in a rolling restart.
+// Key has the columns of an upsert, and is empty if the sink appends. Rejects names the table for
+// refused records, if there is one.
 type plannedTable struct {
 	Sink    string   `json:"sink"`
 	Topic   string   `json:"topic"`
@@ -20,6 +24,7 @@ type plannedTable struct {
 	section string
 }
 
+// plannedTables returns the tables of all sinks, sorted by section.
 func plannedTables(g *topology.Graph) (list []plannedTable) {
 	for _, s := range g.Sinks {
 		target := topology.DestinationOf(&s)
@@ -52,7 +57,8 @@ func tablesIn(section string, list []plannedTable) []plannedTable {
 	return slices.DeleteFunc(slices.Clone(list), func(t plannedTable) bool { return t.section != section })
 }
 
-// tablesText has a heading for each kind of database.
+// tablesText lists the tables, with a heading for each kind of database. list must be sorted by
+// section.
 func tablesText(list []plannedTable) string {
 	var b strings.Builder
 	for i, t := range list {

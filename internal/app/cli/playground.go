@@ -23,10 +23,14 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
+// This file is weir playground, which runs a real job on an embedded broker. playground_job.go runs
+// the job, playground_feed.go generates its input, and playground_results.go prints its output.
+
 // maxRate limits the generated records per second and topic.
 const maxRate = 10_000
 
-// playgroundCommand holds the flags of weir playground.
+// playgroundCommand holds the flags of weir playground. trial has those that it shares with weir
+// dev.
 type playgroundCommand struct {
 	trial               devFlags
 	rate                int
@@ -65,6 +69,8 @@ Without a file, only an empty broker and an empty registry start.`,
 	return cmd
 }
 
+// run reads the pipeline, its schemas and the input files before it starts the broker and the job.
+// Without a pipeline file it runs no job.
 func (p *playgroundCommand) run(cmd *cobra.Command, args []string) (err error) {
 	if len(args) == 0 && p.trial.file == "" {
 		return p.runEmpty(cmd)
@@ -87,7 +93,8 @@ func (p *playgroundCommand) run(cmd *cobra.Command, args []string) (err error) {
 	})
 }
 
-// load checks the flags and the pipeline file.
+// load checks the flags and loads the pipeline file. Input files turn the generated records off,
+// unless --rate is given. A pipeline that sends records to a service needs --call-services.
 func (p *playgroundCommand) load(cmd *cobra.Command, args []string) (local *config.Local, err error) {
 	switch {
 	case p.rate < 0 || p.rate > maxRate:
@@ -220,10 +227,12 @@ func writeAddresses(w io.Writer, c *config.Config, broker string, job *liveJob) 
 	if firstTopicSource(c).TopicPattern != "" {
 		source += "/TOPIC"
 	}
+	// If a source reads another Kafka cluster, the copy is invalid, because it lacks the section
+	// kafka_clusters. The commands then name a topic and no file.
 	if slices.ContainsFunc(c.Spec.Sources, func(s topology.SourceSpec) bool {
 		return subscription.IsRemote(s.Topic + s.TopicPattern)
 	}) {
-		file, source = nil, cmp.Or(firstTopicSource(c).Topic, "TOPIC") // the copy is invalid without kafka_clusters
+		file, source = nil, cmp.Or(firstTopicSource(c).Topic, "TOPIC")
 	}
 	fmt.Fprintf(w, "log       %s\nwrite     %s\n", job.log.Name(), command("produce", source))
 	if len(c.Graph.Sinks) > 0 {

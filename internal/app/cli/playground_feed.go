@@ -20,12 +20,14 @@ type generatedFeed struct {
 	// sources holds the generator of each topic.
 	sources map[string]namedGenerator
 	// tables holds the datagen table of each topic.
-	tables     map[string]*datagen.Table
+	tables map[string]*datagen.Table
+	// rate is the number of records per second for each of sources.
 	rate       int
 	partitions int32
 	messages   io.Writer
 }
 
+// namedGenerator is a generator with the name of its source, for warnings.
 type namedGenerator struct {
 	*generate.Source
 	name string
@@ -43,6 +45,8 @@ func newFeed(c *config.Config, o dev.Options, rate int, messages io.Writer) *gen
 			f.announce(topic, int(table.PerSecond))
 			continue
 		}
+		// Generate nothing with --rate 0, for a topic that has a file's records, or for a topic
+		// that one of the job's own sinks writes.
 		if rate == 0 || len(o.Inputs[topic].Records()) > 0 || slices.Contains(c.Graph.IntermediateTopics(), topic) {
 			continue
 		}

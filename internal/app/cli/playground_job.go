@@ -43,6 +43,7 @@ func startLiveJob(
 	if j.log, err = os.Create(filepath.Join(dir, "weir.log")); err != nil {
 		return nil, errors.Join(err, os.RemoveAll(dir))
 	}
+	// The job gets a copy of the configuration that names only the embedded broker and dir.
 	c := *local.Config
 	c.Kafka.Brokers, c.Kafka.TransactionTimeout = b.Brokers(), 5*time.Minute
 	c.Checkpoint.Store, c.Checkpoint.Interval = "file://"+dir+"/checkpoints", time.Second
@@ -92,7 +93,8 @@ func (j *liveJob) start(ctx context.Context, c *config.Config, o dev.Options) er
 // closeWait limits the wait for a canceled job, in which a function of the user may hang.
 const closeWait = 10 * time.Second
 
-// close ends the job and deletes its files. A last checkpoint would be deleted with them.
+// close cancels the job and deletes its files. It takes no last checkpoint, which would be deleted
+// with them.
 func (j *liveJob) close() error {
 	if j.cancel != nil {
 		j.cancel()
@@ -107,8 +109,9 @@ func (j *liveJob) close() error {
 // showEvery is the time between two searches for new results.
 const showEvery = 200 * time.Millisecond
 
-// follow writes the records that feed returns once a second. It calls show regularly, and once more
-// after the job has ended. It returns j.err, or the error of ctx once ctx has ended.
+// follow calls feed once a second, and writes the records that it returns to the broker. It calls
+// show regularly, and once more after the job has ended. It returns j.err, the first error of a
+// write or of show, or the error of ctx once ctx has ended.
 func (j *liveJob) follow(
 	ctx context.Context, b *embedded.Broker, feed func(now time.Time) dev.Batch, show func(context.Context) error,
 ) error {

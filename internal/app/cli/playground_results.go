@@ -18,7 +18,7 @@ type liveResults struct {
 	spec        topology.Spec
 	options     dev.Options
 	out, errOut io.Writer
-	// shown holds the offset below which each partition is printed.
+	// shown holds, for each partition, the offset below which all records are printed.
 	shown map[kafka.TopicPartition]int64
 }
 
@@ -42,7 +42,9 @@ func (l *liveResults) show(ctx context.Context) error {
 	return nil
 }
 
-// advance returns the spans of a topic that are not yet shown, and marks them as shown.
+// advance returns, for each partition of topic, the range of offsets that is not yet shown, and
+// marks it as shown. The embedded broker drops the oldest records of a full partition, so advance
+// warns if a partition starts after the last offset shown.
 func (l *liveResults) advance(topic *scan.Topic) (spans []scan.Span) {
 	for i, span := range topic.Spans {
 		p := kafka.TopicPartition{Topic: topic.Name, Partition: int32(i)}

@@ -23,6 +23,8 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
+// This file is weir produce, which writes records to a real topic.
+
 // produceCommand holds the flags of weir produce.
 type produceCommand struct {
 	inputs, records       []string
@@ -69,6 +71,8 @@ Write Avro, Protobuf and JSON Schema values as JSON.`,
 	return cmd
 }
 
+// run writes the input to the topic that args name. Once that topic is known, it prints the count
+// even after an error, because some records may have been written.
 func (p *produceCommand) run(cmd *cobra.Command, args []string) error {
 	if len(p.inputs)+len(p.records) > 1 {
 		return usageError{errors.New("several inputs are given, expected one --input or one --records")}
@@ -98,7 +102,8 @@ func (p *produceCommand) run(cmd *cobra.Command, args []string) error {
 	return err
 }
 
-// destination is the topic that weir produce writes.
+// destination is the topic that weir produce writes, with the formats of its keys and values. table
+// is true if the pipeline reads the topic as a table.
 type destination struct {
 	tail.Stream
 	table bool
@@ -135,6 +140,8 @@ func sourceDestination(c *config.Config, name string) (to destination, err error
 // write reads, checks and writes the input. The report is valid with an error too.
 func (p *produceCommand) write(cmd *cobra.Command, c *config.Config, to *destination) (r produced, err error) {
 	r.Topic = to.Values.Topic
+	// A topic in another Kafka cluster is named CLUSTER:TOPIC. bare is the name without that
+	// prefix.
 	c, bare := c.ClusterOf(r.Topic)
 	to.Keys.Topic, to.Values.Topic = bare, bare
 	topic, err := produce.Describe(cmd.Context(), sidecar.Connection(c), bare)
@@ -163,6 +170,8 @@ func (p *produceCommand) write(cmd *cobra.Command, c *config.Config, to *destina
 	return r, err
 }
 
+// encoder returns the encoder for the keys and values of the topic. --format and --key-format
+// override the formats of the source.
 func (p *produceCommand) encoder(ctx context.Context, c *config.Config, to *destination) (*trialschema.Encoder, error) {
 	client, err := c.SchemaRegistry.Client()
 	if err != nil {
@@ -177,7 +186,7 @@ func (p *produceCommand) encoder(ctx context.Context, c *config.Config, to *dest
 	return e, err
 }
 
-// file describes the input that the flags select.
+// file describes the input that --input or --records names, or standard input without them.
 func (p *produceCommand) file(cmd *cobra.Command, e *trialschema.Encoder, table bool) dev.File {
 	f := dev.File{
 		Path: slices.Concat(p.inputs, p.records, []string{"-"})[0], Envelopes: len(p.records) > 0,

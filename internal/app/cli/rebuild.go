@@ -16,16 +16,25 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
+// This file is weir rebuild. Package upgrade has the logic.
+//
+// First the command replays the history of the input topics with the new pipeline, beside the
+// running job. It then stores a request in the checkpoint store. If the running pipeline must pause
+// first, the command waits for that. The roll follows. Finally the job takes the new state over,
+// and corrects the rows of its upsert topics that differ.
+
 // rebuildCommand is one run of weir rebuild. The roll is the restart of the instances with the new
 // pipeline; see rollCommand.
 type rebuildCommand struct {
 	rollCommand
-	options     upgrade.RebuildOptions
+	options upgrade.RebuildOptions
+	// since is the text of --since, which readOptions parses.
 	since       string
 	yes, cancel bool
 	// requestOnly leaves the roll to the caller.
 	requestOnly bool
-	// running is nil unless the pipeline was loaded again by compile.
+	// running is the pipeline as weir run would load it, with open schemas. It is nil unless
+	// compile has been called.
 	running *config.Config
 }
 
@@ -126,7 +135,8 @@ func (c *rebuildCommand) plan(ctx context.Context) (*upgrade.Rebuild, error) {
 	return c.job.PlanRebuild(ctx, c.options)
 }
 
-// compile loads the pipeline again as weir run does. The first graph can no longer look schemas up.
+// compile loads the pipeline again as weir run does, and registers its schemas. The graph in c.conf
+// cannot run a replay, because loadSchemas has closed its schema lookups.
 func (c *rebuildCommand) compile(ctx context.Context) (_ *topology.Graph, err error) {
 	if c.running, err = load(c.cmd, c.file); err != nil {
 		return nil, err
@@ -160,6 +170,7 @@ func (c *rebuildCommand) request(ctx context.Context, r *upgrade.Rebuild) error 
 	if err := c.confirm(ctx, r, "Rebuild?"); err != nil {
 		return err
 	}
+	// InJob is the reason why the job must do the replay itself, or "". ReplayAhead may set it.
 	announced := r.InJob
 	if err := r.ReplayAhead(ctx, c.showProgress); err != nil {
 		return err
@@ -168,7 +179,9 @@ func (c *rebuildCommand) request(ctx context.Context, r *upgrade.Rebuild) error 
 	if r.InJob != announced {
 		render.ReplayPlace(c.text, r)
 	}
-	awaitsUser := r.InJob == "" && r.PausesBeforeRoll() && len(c.roll) == 0 // who may have left during the replay
+	// Without a roll command, the results stay paused until the user restarts the instances. The
+	// user may have left during a long replay, so the pause must not begin unasked.
+	awaitsUser := r.InJob == "" && r.PausesBeforeRoll() && len(c.roll) == 0
 	if r.InJob != announced || awaitsUser {
 		if err := c.confirm(ctx, r, "Pause the results now?"); err != nil {
 			return err
@@ -177,7 +190,9 @@ func (c *rebuildCommand) request(ctx context.Context, r *upgrade.Rebuild) error 
 	return r.Request(ctx, max(minRequestLifetime, 2*c.timeout)) // the pause and the roll each have the timeout
 }
 
-// follow waits for each phase. The replay has no timeout, because its time depends on the history.
+// follow waits for the job's pause, the roll and the corrections. Until the roll is complete, the
+// replay in this process continues in the background. The last wait has no timeout, because its
+// time depends on the history.
 func (c *rebuildCommand) follow(ctx context.Context, r *upgrade.Rebuild) error {
 	r.KeepAhead()
 	if err := c.awaitPause(ctx, r); err != nil {
@@ -195,6 +210,7 @@ func (c *rebuildCommand) follow(ctx context.Context, r *upgrade.Rebuild) error {
 	return r.AwaitCorrections(ctx, c.showProgress)
 }
 
+// withdraw is weir rebuild --cancel.
 func (c *rebuildCommand) withdraw(ctx context.Context) (any, error) {
 	if c.dryRun || len(c.roll) > 0 {
 		return nil, usageError{errors.New("--cancel takes no --dry-run or command")}

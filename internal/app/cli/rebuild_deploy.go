@@ -10,10 +10,17 @@ import (
 	"github.com/weirstream/weir/sidecar/upgrade"
 )
 
-// postponeTimeout bounds the end of a pause, which an interruption must not cut short.
+// This file has the parts of weir rebuild between the stored request and the roll. The request may
+// make the running pipeline pause: it then writes no results until the instances have the new
+// pipeline. With --request-only, a deployment tool calls the command and does the roll itself.
+
+// postponeTimeout limits the call that ends the job's pause after an error. That call needs its own
+// limit, because it also runs after Ctrl-C.
 const postponeTimeout = time.Minute
 
-// checkRequestOnly keeps a deployment from taking the success of a dry run for a stored request.
+// checkRequestOnly refuses the flags that contradict --request-only. A deployment takes exit status
+// 0 to mean that the request is stored and that the deployment must do the roll. That would be
+// false after a dry run, --cancel or a roll command.
 func (c *rebuildCommand) checkRequestOnly() error {
 	if c.requestOnly && (c.dryRun || c.cancel || len(c.roll) > 0) {
 		return usageError{errors.New("--request-only takes no --dry-run, --cancel or command")}
@@ -21,6 +28,7 @@ func (c *rebuildCommand) checkRequestOnly() error {
 	return nil
 }
 
+// awaitPause waits, at most for --timeout, until the instances may get the new pipeline.
 func (c *rebuildCommand) awaitPause(ctx context.Context, r *upgrade.Rebuild) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, c.timeout,
 		fmt.Errorf("the job has not paused after --timeout %v", duration.Format(c.timeout)))

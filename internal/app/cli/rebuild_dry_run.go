@@ -13,7 +13,10 @@ import (
 	"github.com/weirstream/weir/sidecar/upgrade"
 )
 
-// count shows what the rebuild would write.
+// This file is weir rebuild --dry-run.
+
+// count replays the history in this process, and shows how many rows of each topic the rebuild
+// would write, with examples.
 func (c *rebuildCommand) count(ctx context.Context, r *upgrade.Rebuild) error {
 	if err := r.Count(ctx, c.showProgress); err != nil {
 		return err
@@ -29,7 +32,9 @@ func (c *rebuildCommand) count(ctx context.Context, r *upgrade.Rebuild) error {
 	return err
 }
 
-// decodeExamples decodes records as weir tail does.
+// decodeExamples sets the texts Key, Before and After of each example in d, decoded as weir tail
+// does. Former is the last record of the key in the topic, and Correction is the record that the
+// rebuild would write. Before stays nil for a new row, and After for a deleted one.
 func (c *rebuildCommand) decodeExamples(ctx context.Context, d *upgrade.Difference) error {
 	if len(d.Examples) == 0 {
 		return nil
@@ -68,7 +73,8 @@ func (c *rebuildCommand) decodeExamples(ctx context.Context, d *upgrade.Differen
 // maxExample limits the bytes of a key or a row that a dry run shows.
 const maxExample = 1000
 
-// exampleText escapes what a terminal would interpret.
+// exampleText returns a decoded key or row, cut to maxExample bytes. It escapes what a terminal
+// would interpret.
 func exampleText(d tail.Datum) string {
 	switch {
 	case len(d.Bytes) > maxExample:

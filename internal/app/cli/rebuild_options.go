@@ -23,7 +23,8 @@ func (c *rebuildCommand) readOptions() (err error) {
 	return err
 }
 
-// parseSince takes 3d and -3d alike.
+// parseSince parses the value of --since: a time after the Unix epoch that is not in the future, or
+// a duration before now. The sign of a duration is ignored, so 3d and -3d both mean three days ago.
 func parseSince(text string, now time.Time) (time.Time, error) {
 	if ago, err := duration.Parse(text); err == nil {
 		return now.Add(-ago.Abs()).UTC(), nil

@@ -11,6 +11,10 @@ import (
 	"github.com/weirstream/weir/sidecar/upgrade"
 )
 
+// This file words the alternatives that weir rebuild and weir rollback offer if they would lose
+// data. A remedy is a rebuild with other flags that corrects outputs which the requested command
+// leaves wrong. Its horizon is the first time for which the input that Kafka still has is complete.
+
 // safeWays describes the alternatives to a rebuild that would lose history or be refused: a rebuild
 // with other flags, such as from a savepoint, or an ordinary edit. r may be nil.
 func (c *rebuildCommand) safeWays(r *upgrade.Rebuild) (ways []string) {
@@ -33,14 +37,15 @@ func (c *rebuildCommand) safeWays(r *upgrade.Rebuild) (ways []string) {
 	return ways
 }
 
-// describeUnchecked says that the list of safe ways may be incomplete.
+// describeUnchecked says that the list of alternatives may be incomplete, because the search for
+// one has failed with the error text cause.
 func describeUnchecked(cause string) string {
 	return "there may be a way without a loss, but its check has failed (" + cause +
 		"); fix that cause, and run the same command again before you accept a loss"
 }
 
-// withSafeWays adds a line for each way to a refusal. The consent that overrides the refusal comes
-// after them.
+// withSafeWays adds a line for each alternative to the error refusal. report prints the option that
+// overrides the refusal after these lines, so the user sees the alternatives first.
 func withSafeWays(refusal error, ways ...string) error {
 	for _, way := range ways {
 		refusal = fmt.Errorf("%w\nweir: %s", refusal, way)
@@ -87,9 +92,10 @@ func effectOf(remedy *upgrade.Remedy) string {
 		topics, remedy.Horizon.Format(time.RFC3339))
 }
 
-// commandFor returns the line of another command for the same job. flags come first. The user's flags
-// follow if that command takes them, except for those that a remedy sets. The command after -- is left
-// out, because its arguments may hold secrets.
+// commandFor returns the command line of another weir command for the same job. The words in flags
+// come first. The user's own flags follow if that command takes them. Left out are --file, --from,
+// --savepoint and --also, which the other command sets for itself, and --accept, whose consent was
+// for another plan. The command after -- is left out too, because its arguments may hold secrets.
 func (r *rollCommand) commandFor(command string, flags ...string) string {
 	words := append([]string{"weir", command, r.file}, flags...)
 	other, _, _ := r.cmd.Root().Find([]string{command}) // it exists
@@ -99,6 +105,7 @@ func (r *rollCommand) commandFor(command string, flags ...string) string {
 			return
 		}
 		word := "--" + f.Name
+		// A flag whose value is implied by its name, such as --yes, is written without the value.
 		if list, isList := f.Value.(pflag.SliceValue); isList {
 			word += "=" + strings.Join(list.GetSlice(), ",")
 		} else if value := f.Value.String(); value != f.NoOptDefVal || value == "" {

@@ -10,7 +10,10 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
-// allOutputs is the value of --also for each output topic.
+// This file has the option handling that weir rebuild and weir rollback share. Both are repairs:
+// the job reads input again, and corrects its outputs.
+
+// allOutputs is the value of --also that selects all output topics.
 const allOutputs = "all"
 
 // alsoFlag adds the flag by which weir rebuild and weir rollback include unchanged queries.
@@ -41,7 +44,9 @@ func checkChoices(flag string, values, known []string) error {
 	return nil
 }
 
-// replayExceptions implements upgrade.Exceptions.
+// replayExceptions lists the parts of the pipeline whose final rows can differ if they get the same
+// input again. It leaves out the queries of the output topics in without. It implements
+// upgrade.Exceptions.
 func (r *rollCommand) replayExceptions(without []string) []topology.Exception {
 	return inWordsOfScript(r.conf, topology.ReplayExceptionsWithout(r.conf.Graph, r.conf.Spec, without))
 }

@@ -12,6 +12,8 @@ import (
 	"github.com/weirstream/weir/sidecar"
 )
 
+// This file is weir retire, which removes what a stopped job has created.
+
 // retireCommand is one run of weir retire.
 type retireCommand struct {
 	options     sidecar.RetireOptions
@@ -47,6 +49,8 @@ interruption, run it again.`,
 	return cmd
 }
 
+// run lists what the job has created, and calls carryOut. With --output json, the text for people
+// goes to standard error, and the plan is printed as JSON even if the removal fails.
 func (c *retireCommand) run(cmd *cobra.Command, args []string) error {
 	ctx := cmd.Context()
 	conf, _, err := loadNamed(cmd, args)
@@ -72,6 +76,8 @@ func (c *retireCommand) run(cmd *cobra.Command, args []string) error {
 	return errors.Join(err, writeJSON(cmd.OutOrStdout(), plan))
 }
 
+// carryOut prints each item of plan to text, and whether it is removed or kept. Unless this is a
+// dry run, it then removes the items, after a confirmation or with --yes.
 func (c *retireCommand) carryOut(cmd *cobra.Command, plan *sidecar.Retirement, text io.Writer) error {
 	rows := [][]string{{"KIND", "NAME", "ACTION"}}
 	for _, item := range plan.Items {

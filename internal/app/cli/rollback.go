@@ -14,7 +14,14 @@ import (
 	"github.com/weirstream/weir/sidecar/upgrade"
 )
 
-// minRequestLifetime is the time for which a rollback request holds, unless --timeout is longer.
+// This file is weir rollback. The command stores a request in the checkpoint store, and the job
+// carries it out once it has the old pipeline. The command can be repeated, so it acts on
+// upgrade.Rollback.Stage: Planned if no request is pending, Requested if one is, and Restored once
+// the job has committed a checkpoint from the savepoint. The stage Manual means that a request
+// cannot be used, as when the old binary does not know requests.
+
+// minRequestLifetime is the shortest time for which the request of a rollback or a rebuild holds. A
+// long --timeout extends it.
 const minRequestLifetime = time.Hour
 
 // rollbackCommand is one run of weir rollback.
@@ -74,6 +81,7 @@ func (c *rollbackCommand) run(ctx context.Context) (any, error) {
 	if r.Stage == upgrade.Manual {
 		render.ManualRollback(c.text, r, commandLine(sameJob(c.cmd, c.file)))
 	}
+	// IsNew is true despite a pending request if that request has to be replaced.
 	if r.Stage == upgrade.Requested && !r.IsNew() {
 		fmt.Fprintf(c.text, "\nThis rollback is requested already, until %s.\n", r.Expires.Format(time.RFC3339))
 	}
@@ -95,6 +103,8 @@ func (c *rollbackCommand) withRemedy(ctx context.Context, r *upgrade.Rollback, r
 	return refusal
 }
 
+// plan checks the flags and plans the rollback, which changes nothing. A missing address is only
+// noted in c.unreachable, for carryOut to report.
 func (c *rollbackCommand) plan(ctx context.Context) (_ *upgrade.Rollback, err error) {
 	if err := checkChoices("accept", c.options.Accepted, upgrade.RollbackRiskKinds()); err != nil {
 		return nil, usageError{err}
@@ -157,6 +167,7 @@ func (c *rollbackCommand) awaitCorrections(ctx context.Context, r *upgrade.Rollb
 	return errors.Join(render.Corrected(c.text, r.Corrected), upgrade.CheckCorrected(r.Corrected))
 }
 
+// request asks for confirmation unless --yes is given, and stores the rollback request.
 func (c *rollbackCommand) request(ctx context.Context, r *upgrade.Rollback) error {
 	if !c.yes {
 		if err := confirmByName(ctx, c.cmd.InOrStdin(), c.text, "Write these results twice? Type the name of the job",
@@ -173,6 +184,8 @@ func (c *rollbackCommand) request(ctx context.Context, r *upgrade.Rollback) erro
 	return nil
 }
 
+// withdraw is weir rollback --cancel. A job has only one request, so --savepoint has nothing to
+// select.
 func (c *rollbackCommand) withdraw(ctx context.Context) (any, error) {
 	if c.dryRun || len(c.roll) > 0 || c.options.Savepoint != "" {
 		return nil, usageError{errors.New("--cancel takes no --dry-run, --savepoint or command")}

@@ -12,6 +12,8 @@ import (
 	"github.com/weirstream/weir/sidecar"
 )
 
+// This file builds the tree of commands, and has the helpers for arguments and --output.
+
 // newRoot returns the whole command.
 func newRoot(p Program) *cobra.Command {
 	root := &cobra.Command{
@@ -57,7 +59,8 @@ func arguments(check cobra.PositionalArgs) cobra.PositionalArgs {
 	}
 }
 
-// outputFlag adds --output with the given forms, the first of which is the default.
+// outputFlag adds --output with the given forms, the first of which is the default. It wraps
+// cmd.RunE in a check of the value, so it must be called after RunE is set.
 func outputFlag(cmd *cobra.Command, forms ...string) *string {
 	output := cmd.Flags().StringP("output", "o", forms[0], "form of the output: "+strings.Join(forms, ", "))
 	inner := cmd.RunE

@@ -23,6 +23,9 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
+// This file is weir run, which runs one instance of a job with its HTTP server. Package sidecar is
+// the job itself. run_from.go and run_until.go have further flags, and signals.go handles SIGTERM.
+
 func newRun() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "run FILE",
@@ -76,6 +79,7 @@ With --checkpoint-store kafka://TOPIC, the job needs only Kafka.`,
 // knownLosses checks the values of --accept-loss. Each must name a source, SOURCE/TOPIC, an output
 // topic, the ledger, the in-flight records or the checkpoints.
 func knownLosses(c *config.Config, names []string) error {
+	// The outputs include those of names that the topic_pattern of a sink matches.
 	known := c.Graph.Outputs(names)
 	known = append(known, c.LedgerTopic())
 	for _, s := range c.Spec.Sources {
@@ -83,6 +87,7 @@ func knownLosses(c *config.Config, names []string) error {
 	}
 	for _, n := range names {
 		source, topic := subscription.Split(n)
+		// ofPattern is true for SOURCE/TOPIC with a topic that the source reads.
 		ofPattern := slices.ContainsFunc(c.Graph.Sources, func(s topology.SourceNode) bool {
 			return s.Name == source && s.Reads(topic)
 		})
@@ -109,7 +114,9 @@ func newLogger(c config.Log, w io.Writer) *slog.Logger {
 	return slog.New(slog.NewTextHandler(w, o))
 }
 
-// runJob runs the job until it is drained or fails permanently.
+// runJob runs the job until it is drained or fails permanently. It does not wait for a job that
+// reports a hang, and waits only for hurriedWait after a second signal. A bounded run that is
+// stopped before its end is an error.
 func runJob(ctx context.Context, c *config.Config, settings sidecar.Settings) error {
 	sidecar.LimitMemory(settings.Memory)
 	logger := settings.Logger
@@ -144,14 +151,17 @@ func runJob(ctx context.Context, c *config.Config, settings sidecar.Settings) er
 const hurriedWait = time.Second
 
 // supervise runs a job, its HTTP server and the handler of stop signals. The server starts first,
-// so it responds while the job waits for Kafka. listening gets its address. The result is
-// errStopped if the job has ended without an error.
+// so it responds while the job waits for Kafka. listening is called with the server's address. The
+// result is errStopped if the job has ended without an error.
 func supervise(ctx context.Context, c *config.Config, job *sidecar.Job, stop *stopper, listening func(string)) error {
 	defer job.Close()
+	// Lock the state directory before the port is bound. A second instance on this machine then
+	// reports the first one, and not a port conflict.
 	if err := job.Claim(); err != nil {
 		return err
 	}
 	g, ctx := errgroup.WithContext(ctx)
+	// tellEnd keeps the server up for a moment, so that weir stop can fetch the final status.
 	tellEnd := func(context.Context) {}
 	if c.HTTP.Listen != "off" {
 		server, err := listen(ctx, c, served(c, job), stop.logger)
@@ -174,7 +184,8 @@ func supervise(ctx context.Context, c *config.Config, job *sidecar.Job, stop *st
 	return g.Wait()
 }
 
-// served returns the options with which the HTTP server shows and controls a job.
+// served returns the options with which the HTTP server shows and controls a job. Only a job with a
+// single instance can be stopped over HTTP.
 func served(c *config.Config, job *sidecar.Job) admin.Options {
 	o := admin.Options{Job: job, State: job, Handover: job, Savepoints: job, Metrics: job.Metrics()}
 	o.DeadLetters = dlq.NewRecent(sidecar.Connection(c), c.Graph)
@@ -208,7 +219,8 @@ func listen(
 	return server, err
 }
 
-// readyIntervals is the number of checkpoint intervals without a commit from which on a job is not ready.
+// readyIntervals is the number of checkpoint intervals without a commit after which a job stops
+// being ready, unless admin.DefaultReadyWithin is longer.
 const readyIntervals = 3
 
 // errStopped stops the job's auxiliary goroutines after the job is drained.

@@ -15,6 +15,9 @@ import (
 	"github.com/weirstream/weir/config"
 )
 
+// This file deals with a user who may not write to /var/lib/weir, where the state and the
+// checkpoints are by default.
+
 // userDir is what messages suggest in place of the default directories, as a shell reads it.
 const userDir = "$HOME/.local/state/weir"
 
@@ -35,6 +38,7 @@ func useHomeForState(c *config.Config, canCreate func(dir string) bool) {
 		return
 	}
 
+	// The default cluster.dir of an ephemeral instance is inside state.dir, and moves with it.
 	if below, ok := strings.CutPrefix(c.Cluster.Dir, c.State.Dir+"/"); ok && c.Cluster.Ephemeral {
 		c.Cluster.Dir = filepath.Join(dir, below)
 	}
@@ -50,6 +54,8 @@ func explainDefaultDirs(err error, c *config.Config, canCreate func(dir string) 
 	state := defaultOf("state.dir")
 	systemDir := filepath.Dir(state) // also holds the default of checkpoint.store
 	failed, ok := errors.AsType[*fs.PathError](err)
+	// Only a mkdir in systemDir counts, and only if it lacked permission or met a read-only file
+	// system.
 	if !ok || failed.Op != "mkdir" || !strings.HasPrefix(failed.Path+"/", systemDir+"/") ||
 		!errors.Is(failed, fs.ErrPermission) && !errors.Is(failed, syscall.EROFS) {
 		return err

@@ -10,8 +10,10 @@ import (
 	"github.com/weirstream/weir/sidecar"
 )
 
-// stateFlags adds the flags that control a restore, and returns a function that copies them into
-// the settings.
+// This file has the flags of weir run that say from which state a job starts.
+
+// stateFlags adds the flags that control a restore, and returns a function that checks them and
+// copies them into the settings.
 func stateFlags(cmd *cobra.Command) func(*sidecar.Settings) error {
 	f := cmd.Flags()
 	from := f.String("from-savepoint", "",

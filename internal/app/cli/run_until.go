@@ -8,8 +8,10 @@ import (
 	"github.com/weirstream/weir/sidecar"
 )
 
-// untilFlag adds --until, and returns the function that puts it into the settings. The flag
-// overrides the bound of a script.
+// This file has the flag --until, which makes weir run a bounded run.
+
+// untilFlag adds --until, and returns the function that puts it into the settings. ofScript is the
+// bound that the pipeline itself sets, or "". The flag overrides it.
 func untilFlag(cmd *cobra.Command) func(s *sidecar.Settings, ofScript string) error {
 	text := cmd.Flags().String("until", "",
 		"exit once the input is processed up to this bound: end, or a time such as 2026-01-31T08:00:00Z")
@@ -28,8 +30,9 @@ func untilFlag(cmd *cobra.Command) func(s *sidecar.Settings, ofScript string) er
 	}
 }
 
-// unfinished returns the result of a run that was stopped gracefully. A scheduler takes exit status
-// 0 to mean that a bounded run is complete, so such a run gets an error.
+// unfinished returns the result of a run that was stopped gracefully. That is nil for an unbounded
+// job. A bounded run has not reached its end then, and gets an error, because a scheduler takes
+// exit status 0 to mean that the run is complete.
 func unfinished(s *sidecar.Settings) error {
 	if s.Until == "" {
 		return nil

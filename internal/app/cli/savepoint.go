@@ -21,6 +21,9 @@ import (
 	"github.com/weirstream/weir/sidecar/upgrade"
 )
 
+// This file is weir savepoint, except for the subcommand copy. savepoint_text.go prints the
+// reports, and savepoint_automatic.go handles the savepoints that a job keeps by itself.
+
 func newSavepoint() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "savepoint",
@@ -47,7 +50,8 @@ func fileAndNames(cmd *cobra.Command, args []string) (file string, names []strin
 	return file, args[n:], err
 }
 
-// savepointCommand is what the commands share: the pipeline, the form of the output, and the job's part of the store.
+// savepointCommand is what the subcommands of weir savepoint share. weir stop uses it too. file is
+// the pipeline file, names are the arguments after it, and force is the flag --force of delete.
 type savepointCommand struct {
 	cmd     *cobra.Command
 	output  *string
@@ -110,7 +114,9 @@ The default name is the current time.`,
 		if err != nil {
 			return err
 		}
-		if s.catalog.Kafka() != nil { // createSavepoint would create a misspelled topic
+		// createSavepoint creates the topic of a store in Kafka if it is missing, even if its name
+		// is misspelled. Reading the store first reports the missing topic instead.
+		if s.catalog.Kafka() != nil {
 			if _, err := s.catalog.List(ctx); err != nil {
 				return err
 			}
@@ -126,7 +132,8 @@ The default name is the current time.`,
 	})
 }
 
-// createSavepoint makes a savepoint and tells how far it is.
+// createSavepoint makes a savepoint, and shows the progress on standard error. A name that is
+// reserved or taken is a usage error.
 func createSavepoint(
 	ctx context.Context, cmd *cobra.Command, settings sidecar.Settings, name string,
 ) (*checkpoint.Saved, error) {
@@ -267,6 +274,7 @@ func (s *savepointCommand) remove(ctx context.Context, name string) error {
 		if err = s.checkDelete(ctx, saved.Job, saved.Name, name); err == nil {
 			err = saved.Delete(ctx)
 		}
+	// The savepoint exists but cannot be read, and name is neither JOB/NAME nor a path.
 	case errors.As(err, &unusable) && !errors.Is(err, checkpoint.ErrNotFound) && !strings.Contains(name, "/"):
 		if err = s.checkDelete(ctx, s.conf.Job, name, name); err == nil {
 			err = s.catalog.DiscardSavepoint(ctx, name)
@@ -279,8 +287,10 @@ func (s *savepointCommand) remove(ctx context.Context, name string) error {
 	return err
 }
 
-// checkDelete fails if a rollback or an upgrade of job needs its savepoint name. argument is how
-// the user has named the savepoint.
+// checkDelete fails if a rollback or an upgrade of job needs the savepoint called name. --force
+// overrides that for the savepoint of the newest upgrade (WayBackError), but never for that of a
+// pending rollback. argument is how the user has named the savepoint. If it is a path outside the
+// store, the savepoint is a copy, which nothing needs.
 func (s *savepointCommand) checkDelete(ctx context.Context, job, name, argument string) error {
 	if dir := strings.TrimPrefix(argument, "file://"); strings.HasPrefix(dir, "/") || strings.HasPrefix(dir, ".") {
 		if !sameDirectory(dir, filepath.Join(s.conf.Checkpoint.Dir(), job, "savepoints", name)) {

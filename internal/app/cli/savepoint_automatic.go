@@ -9,6 +9,10 @@ import (
 	"github.com/weirstream/weir/sidecar"
 )
 
+// This file handles automatic savepoints, which a job keeps before an edit or a rebuild. At first
+// such a savepoint is only a record that keeps a checkpoint from being deleted. Its own files are
+// written when it is first used.
+
 // open finds a savepoint, and writes its files if it is automatic and has none yet.
 func (s *savepointCommand) open(ctx context.Context, name string) (*checkpoint.Saved, error) {
 	if !checkpoint.IsAutomatic(path.Base(name)) {
@@ -21,7 +25,8 @@ func (s *savepointCommand) open(ctx context.Context, name string) (*checkpoint.S
 	return sidecar.OpenSavepoint(ctx, settings, s.catalog, name)
 }
 
-// automaticLines describes the automatic savepoints that are not among written.
+// automaticLines describes the automatic savepoints that have no files yet. written names the
+// savepoints that do have files, which the caller lists itself.
 func (s *savepointCommand) automaticLines(ctx context.Context, written []string) ([]savepointLine, error) {
 	names, err := s.catalog.AutomaticNames(ctx)
 	list := []savepointLine{}
@@ -46,6 +51,8 @@ func (s *savepointCommand) automaticLines(ctx context.Context, written []string)
 // names one.
 func (s *savepointCommand) removeAutomatic(ctx context.Context, argument string) (found bool, _ error) {
 	name := path.Base(argument)
+	// Only NAME and JOB/NAME with this job's name count. A path or another job is left to the
+	// caller.
 	if !checkpoint.IsAutomatic(name) || argument != name && argument != s.conf.Job+"/"+name {
 		return false, nil
 	}

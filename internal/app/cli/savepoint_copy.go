@@ -13,6 +13,8 @@ import (
 	"github.com/weirstream/weir/sidecar"
 )
 
+// This file is weir savepoint copy. weir stop --copy-to uses it too.
+
 func newSavepointCopy() *cobra.Command {
 	var s savepointCommand
 	cmd := &cobra.Command{
@@ -27,6 +29,7 @@ STORE is reached. The command temporarily needs space for the largest file in st
 	return s.bind(cmd, s.copyToStore)
 }
 
+// copyToStore runs weir savepoint copy, whose arguments NAME and STORE are in s.names.
 func (s *savepointCommand) copyToStore(ctx context.Context) error {
 	if len(s.names) != 2 {
 		return usageError{errors.New("expected the name of a savepoint and the store to copy it to")}
@@ -75,7 +78,7 @@ func (s *savepointCommand) settingsWithStore(store string) (_ sidecar.Settings, 
 	if err := flags.Set("checkpoint-store", store); err != nil {
 		return sidecar.Settings{}, err
 	}
-	flags.AddFlagSet(s.cmd.Flags()) // this adds all other flags
+	flags.AddFlagSet(s.cmd.Flags()) // this skips the command's own --checkpoint-store
 
 	moved := *s
 	if moved.conf, err = loadWith(s.cmd, s.file, flags); err != nil {

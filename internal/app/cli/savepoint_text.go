@@ -17,7 +17,13 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
-// savepointLine is one savepoint in a list.
+// This file builds and prints the reports of weir savepoint. A savepoint is manual if a user has
+// made it, scheduled if the job makes it periodically (savepoints.every), and automatic if the job
+// has kept it before an edit or a rebuild.
+
+// savepointLine is one savepoint in a list. Taken is the time of its checkpoint, and Created is
+// when the savepoint was made. Weir is the version that made it. Entries counts the key-value pairs
+// of its state. Folder is its directory in the store, or "" if it has no files yet.
 type savepointLine struct {
 	Name string `json:"name"`
 	// Scheduled is true if the retention of scheduled savepoints applies.
@@ -75,6 +81,8 @@ func writeCreated(w io.Writer, job []string, s *checkpoint.Saved) error {
 	return err
 }
 
+// writeSavepoints prints the table of weir savepoint list, and below it why any savepoints are
+// damaged.
 func writeSavepoints(w io.Writer, list []savepointLine) error {
 	if len(list) == 0 {
 		_, err := fmt.Fprintln(w, "The store has no savepoint of this job.")
@@ -111,6 +119,8 @@ type savepointInspection struct {
 	Faults []string `json:"faults"`
 }
 
+// inspectSavepoint verifies the files of s. Damage is reported in Faults, so the only error is that
+// of ctx.
 func inspectSavepoint(ctx context.Context, s *checkpoint.Saved) (savepointInspection, error) {
 	i := savepointInspection{Savepoint: s.Savepoint, Digest: s.Digest, Folder: s.Folder, Faults: []string{}}
 	err := s.Verify(ctx)
@@ -123,6 +133,8 @@ func inspectSavepoint(ctx context.Context, s *checkpoint.Saved) (savepointInspec
 	return i, nil
 }
 
+// writeSavepoint prints the report of weir savepoint inspect. It wraps parts of s in a Manifest, to
+// reuse the tables of weir checkpoint inspect.
 func writeSavepoint(w io.Writer, s *checkpoint.Saved, i savepointInspection) error {
 	var b strings.Builder
 	fmt.Fprintf(&b, "savepoint    %s, in %s\n", s.Name, s.Folder)
@@ -156,6 +168,7 @@ func writeSavepoint(w io.Writer, s *checkpoint.Saved, i savepointInspection) err
 	return err
 }
 
+// operatorRows returns the table of the operators that the job had when the savepoint was taken.
 func operatorRows(plan *topology.Blueprint) [][]string {
 	rows := [][]string{{"OPERATOR", "FROM", "KEY", "DOES"}}
 	for _, o := range plan.Operators {
@@ -164,6 +177,7 @@ func operatorRows(plan *topology.Blueprint) [][]string {
 	return rows
 }
 
+// savedRows returns the table of the size of each operator's state.
 func savedRows(s *checkpoint.Saved) [][]string {
 	rows := [][]string{{"STATE OF", "ENTRIES", "FILES", "BYTES"}}
 	for _, st := range s.States {

@@ -15,7 +15,11 @@ import (
 	"github.com/weirstream/weir/sidecar"
 )
 
-// loadSchemas gives c the types of its schemas, for a command that runs no job.
+// This file loads a pipeline's schemas from the schema registry, and lets weir run wait for a
+// registry that is unavailable.
+
+// loadSchemas compiles the pipeline of c again with the types of its schemas, for a command that
+// runs no job. It closes the schema lookups afterwards, so c.Graph can be inspected but not run.
 func loadSchemas(ctx context.Context, c *config.Config) error {
 	defer c.CloseSchemas()
 	return asUsage(c.LoadSchemas(ctx, slog.New(slog.DiscardHandler)))
@@ -59,7 +63,8 @@ func awaitSchemas(ctx context.Context, c *config.Config, settings *sidecar.Setti
 	return <-loaded
 }
 
-// load tries to load and register the schemas until the registry answers.
+// load tries to load and register the schemas until the registry answers. It puts the graph that is
+// compiled with them into settings. It returns errStopped when ctx ends.
 func (j *waitingJob) load(ctx context.Context, c *config.Config, settings *sidecar.Settings) error {
 	delay := backoff.Delay{Min: c.Restart.Min, Max: maxRegistryPause, Jitter: true}
 	var log seldom.Log
@@ -93,7 +98,8 @@ const maxRegistryPause = 5 * time.Second
 type waitingJob struct {
 	identity admin.Identity
 	started  time.Time
-	reason   atomic.Pointer[string]
+	// reason says in the status why the job waits. load writes it while the HTTP server reads it.
+	reason atomic.Pointer[string]
 }
 
 // Own implements admin.Job.
@@ -104,7 +110,8 @@ func (j *waitingJob) Own() admin.Status {
 // Status implements admin.Job.
 func (j *waitingJob) Status() admin.Status { return j.Own() }
 
-// serve answers HTTP requests until its result is called, which frees the address for the job.
+// serve answers HTTP requests until end is called, which frees the address for the job. stop is
+// called if weir stop asks a single instance to stop.
 func (j *waitingJob) serve(
 	ctx context.Context, c *config.Config, stop func(), logger *slog.Logger,
 ) (end func(), err error) {

@@ -7,9 +7,12 @@ import (
 	"github.com/weirstream/weir/config"
 )
 
+// This file marks the flags that many commands share, so that the help describes them only once.
+
 // sharedMark is the annotation of a flag that weir help flags describes. A command's help only names it.
 const sharedMark = "shared"
 
+// addShared marks each flag of shared with sharedMark, and adds it to the set to.
 func addShared(to, shared *pflag.FlagSet) {
 	shared.VisitAll(func(f *pflag.Flag) {
 		f.Annotations = map[string][]string{sharedMark: nil}

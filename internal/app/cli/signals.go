@@ -10,14 +10,18 @@ import (
 	"time"
 )
 
+// This file handles SIGTERM and SIGINT. The first signal drains a job: it commits a last checkpoint
+// and stops. A second signal ends the process without waiting for that.
+
 // errHurried ends the process at a second signal.
 var errHurried = errors.New("ended by a second signal before the last checkpoint was committed; nothing is lost: " +
 	"the next start resumes from " +
 	"the last committed checkpoint")
 
-// repeatWindow is the time after the first signal in which further signals count as copies of it.
-// The program timeout signals its child and then the child's process group. Wrappers such as npm
-// and sudo forward a signal that the terminal has already sent to the whole group.
+// repeatWindow is the time after the first signal in which further signals count as copies of it,
+// and are ignored. One request to stop often arrives twice. The Unix command timeout signals its
+// child and then the child's process group. Wrappers such as npm and sudo forward a signal that the
+// terminal has already sent to the whole group.
 const repeatWindow = time.Second
 
 // stopSignals returns the signals that ask the program to stop.

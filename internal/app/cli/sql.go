@@ -22,6 +22,9 @@ import (
 	"github.com/weirstream/weir/sidecar"
 )
 
+// This file is the command line of weir sql. Package query runs a query, and package shell is the
+// interactive shell.
+
 // sqlCommand is the command line of weir sql.
 type sqlCommand struct {
 	file   string
@@ -65,6 +68,8 @@ Exit status: 0 success, 1 failed at run time, 2 wrong query or command line, 3 r
 	return cmd
 }
 
+// run collects the script and the places that tables may come from: files, the views of a job, and
+// Kafka. It then runs the script or the shell.
 func (c *sqlCommand) run(cmd *cobra.Command, args []string) (err error) {
 	o := query.Options{
 		Final: c.final, JSON: *c.output == "jsonl", Out: cmd.OutOrStdout(), Screen: display.SizeOf(cmd.OutOrStdout()),
@@ -74,9 +79,11 @@ func (c *sqlCommand) run(cmd *cobra.Command, args []string) (err error) {
 	if o.Parts, err = c.parts(args); err != nil {
 		return usageError{err}
 	}
+	// Progress is shown only on a terminal.
 	if display.SizeOf(cmd.ErrOrStderr()) != nil {
 		o.Progress = cmd.ErrOrStderr()
 	}
+	// Without a script, the shell reads standard input, so a table cannot read it too.
 	if o.Parts == nil && slices.ContainsFunc(c.inputs, func(input string) bool { return strings.HasSuffix(input, "=-") }) {
 		return usageError{
 			errors.New("the shell reads its statements from standard input; give a query beside --input TABLE=-"),
@@ -101,7 +108,8 @@ func (c *sqlCommand) run(cmd *cobra.Command, args []string) (err error) {
 	return err
 }
 
-// runSQL runs the script of o, or the shell if there is none.
+// runSQL runs the script of o, or the shell if there is none. The shell is interactive only if both
+// its input and its output are terminals.
 func runSQL(cmd *cobra.Command, o query.Options) error {
 	if o.Parts == nil && render.NewScreen(o.Out).Terminal && term.IsTerminal(int(os.Stdin.Fd())) {
 		return shell.New(o).Interact(cmd.Context(), shell.HistoryFile(), cmd.ErrOrStderr())
@@ -119,7 +127,7 @@ func runSQL(cmd *cobra.Command, o query.Options) error {
 	return query.Run(ctx, o)
 }
 
-// openSQLJob returns nil without --address.
+// openSQLJob returns a client for the views of the job at --address, or nil without that flag.
 func openSQLJob(cmd *cobra.Command) (*viewclient.Client, error) {
 	if !cmd.Flags().Changed("address") {
 		return nil, nil
@@ -131,7 +139,8 @@ func openSQLJob(cmd *cobra.Command) (*viewclient.Client, error) {
 	return viewclient.NewClient(viewclient.Options{URL: t.URL(), HTTPClient: t.Client(0)}), nil
 }
 
-// openSQLCluster returns nil without --brokers.
+// openSQLCluster connects to the Kafka cluster of --brokers and to its schema registry, if there is
+// one. It returns nil without --brokers.
 func openSQLCluster(cmd *cobra.Command) (*query.Cluster, error) {
 	if !cmd.Flags().Changed("brokers") {
 		return nil, nil
@@ -187,6 +196,7 @@ func (c *sqlCommand) files(stdin io.Reader, warn func(string)) (files map[string
 			return nil, fmt.Errorf("--input %s is incomplete, expected TABLE=FILE", input)
 		case files[table] != nil, path == "-" && stdin == nil:
 			return nil, fmt.Errorf("--input %s: each table, and standard input, may be given once", input)
+		// stdin becomes nil once a table has taken it, so that the case above refuses a second one.
 		case path == "-":
 			path, stream, stdin = "stdin", stdin, nil
 		}

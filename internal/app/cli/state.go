@@ -21,6 +21,10 @@ import (
 	"github.com/weirstream/weir/sidecar/view"
 )
 
+// This file is weir state, which reads operator state from a checkpoint or a savepoint. A running
+// job may delete the checkpoint during the read. sidecar.LookInto then calls the command's function
+// again, with a newer checkpoint.
+
 func newState() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "state",
@@ -37,8 +41,8 @@ another checkpoint or a savepoint. A running job is not disturbed. The brokers t
 	return cmd
 }
 
-// stateCommand holds what the state commands share: the pipeline, and the checkpoint or savepoint
-// to inspect.
+// stateCommand holds what the state commands share. The field of selects the checkpoint or
+// savepoint to inspect, and names are the arguments after the pipeline file.
 type stateCommand struct {
 	cmd      *cobra.Command
 	of       sidecar.StateOf
@@ -46,7 +50,7 @@ type stateCommand struct {
 	names    []string
 }
 
-// bind gives a command its flags. look is its work with a view of the state.
+// bind gives cmd its flags and its RunE, which opens the selected state and calls look with it.
 func (s *stateCommand) bind(cmd *cobra.Command, look func(context.Context, *view.View) error) *cobra.Command {
 	s.cmd = cmd
 	fileFlag(cmd)
@@ -79,6 +83,8 @@ func (s *stateCommand) bind(cmd *cobra.Command, look func(context.Context, *view
 		defer catalog.Close()
 		ctx, stop := interruptible(cmd.Context())
 		defer stop()
+		// A test that supplies its own signals shares the process, whose handlers must stay as they
+		// are.
 		if programOf(ctx).Signals == nil {
 			signal.Ignore(syscall.SIGPIPE) // exit cleanly if a reader such as head closes the pipe
 			defer signal.Reset(syscall.SIGPIPE)
@@ -105,7 +111,7 @@ func (s *stateCommand) whose() error {
 // which a broken network connection also returns and which is a failure then.
 var errReaderGone = errors.New("the output is closed")
 
-// stdout is standard output.
+// stdout is standard output, with errReaderGone in place of EPIPE.
 type stdout struct{ io.Writer }
 
 // Write implements io.Writer.
@@ -167,7 +173,8 @@ A key with more than 16 MiB of windows, join sides, buffered records or timers n
 	})
 }
 
-// get prints nothing until it has read all keys, because a read may begin again with a newer
+// get prints a line for each of keys that has state, and returns an error that names the other
+// keys. It prints nothing until it has read all keys, because a read may begin again with a newer
 // checkpoint.
 func (s *stateCommand) get(ctx context.Context, v *view.View, operator string, keys []string) error {
 	var lines []byte
@@ -207,9 +214,9 @@ The state of one subtask at a time is put together in state.dir, or in the direc
 	})
 }
 
-// dump prints a line for each row of the operators. A read may begin again with a newer checkpoint
-// after some errors. Once rows are printed, dump hides the type of the error, so that none is
-// repeated.
+// dump prints a line for each row of the operators. After some errors, sidecar.LookInto would call
+// it again with a newer checkpoint, which would print rows twice. So once rows are printed, dump
+// hides the type of the error.
 func (s *stateCommand) dump(ctx context.Context, v *view.View, operators []string) error {
 	out := bufio.NewWriterSize(stdout{s.cmd.OutOrStdout()}, 64<<10)
 	p := render.NewProgress(s.cmd.ErrOrStderr())

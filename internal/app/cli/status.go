@@ -16,6 +16,8 @@ import (
 	"github.com/weirstream/weir/internal/formats/duration"
 )
 
+// This file is weir status, which fetches a job's status over HTTP. Package render formats it.
+
 // statusOptions are the flags of weir status.
 type statusOptions struct {
 	target   *target
@@ -25,7 +27,7 @@ type statusOptions struct {
 	interval time.Duration
 }
 
-// statusTimeout bounds one question to a job.
+// statusTimeout limits one HTTP request to a job.
 const statusTimeout = 5 * time.Second
 
 func newStatus() *cobra.Command {
@@ -68,6 +70,8 @@ what to do. They answer why a window does not close.`,
 	return cmd
 }
 
+// run shows the status once, and with --watch keeps refreshing it. The first request must succeed
+// even with --watch.
 func (o *statusOptions) run(ctx context.Context, w io.Writer) error {
 	if o.interval < minWatch {
 		return usageError{fmt.Errorf("--interval %v is too short, expected at least %v",
@@ -85,6 +89,7 @@ func (o *statusOptions) run(ctx context.Context, w io.Writer) error {
 	return o.follow(ctx, client, v)
 }
 
+// minWatch is the shortest --interval.
 const minWatch = 100 * time.Millisecond
 
 // follow refreshes the status until ctx ends. It keeps polling an unresponsive job, which may be
@@ -124,6 +129,8 @@ type statusView struct {
 	before *admin.Status
 }
 
+// show prints s, and keeps it for the rates of the next call. With --watch, text replaces the
+// screen, and JSON has one line for each status.
 func (v *statusView) show(s admin.Status) error {
 	defer func() { v.before = &s }()
 	if v.json {

@@ -20,7 +20,10 @@ import (
 	"github.com/weirstream/weir/sidecar"
 )
 
-// stopCommand is weir stop.
+// This file is weir stop, which stops a job of one instance through its HTTP API, and can then make
+// a savepoint.
+
+// stopCommand is one run of weir stop. address, savepoint and copyTo are its own flags.
 type stopCommand struct {
 	savepointCommand
 	address, savepoint, copyTo string
@@ -55,6 +58,7 @@ stop a job with several instances, or one that a supervisor restarts, stop each 
 	return cmd
 }
 
+// run finds the job's address, stops the job, and makes the savepoint if --savepoint is given.
 func (s *stopCommand) run(cmd *cobra.Command, args []string) error {
 	if s.copyTo != "" && s.savepoint == "" {
 		return usageError{errors.New("--copy-to needs a savepoint to copy: add --savepoint=NAME")}
@@ -91,7 +95,8 @@ func (s *stopCommand) run(cmd *cobra.Command, args []string) error {
 	return writeStopped(cmd.OutOrStdout(), c.Job, sameJob(cmd, file), saved, *s.output)
 }
 
-// stopAndSave looks for problems with the savepoint before it stops the job.
+// stopAndSave stops the job, makes the savepoint, and copies it if --copy-to is given. It first
+// checks that the name is free in both stores, so that such a mistake leaves the job running.
 func (s *stopCommand) stopAndSave(ctx context.Context, at *target) (*checkpoint.Saved, error) {
 	settings, err := s.settings()
 	if err != nil {
@@ -163,7 +168,8 @@ func free(ctx context.Context, catalog *checkpoint.Catalog, name string) error {
 	return nil
 }
 
-// writeStopped tells of the end of a job, and of its savepoint if there is one. command is as for writeCreated.
+// writeStopped reports the end of a job, and its savepoint if there is one. job is the job's name.
+// command has the pipeline file and the setting flags, for the suggested weir run.
 func writeStopped(w io.Writer, job string, command []string, saved *checkpoint.Saved, output string) error {
 	if output == "json" {
 		doc := map[string]any{"job": job}
@@ -184,8 +190,9 @@ const (
 	stopGrace = 10 * time.Second
 )
 
-// sameStore fails where the running job has its checkpoints in another store than the configuration
-// says, so that none would be found for a savepoint once it has ended.
+// sameStore fails if running, the checkpoint store that the job reports, is not the store that c
+// names. The savepoint would find no checkpoint there after the job has ended. Two paths of the
+// same directory count as the same store.
 func sameStore(c *config.Config, running string) error {
 	here := sidecar.StoreLocation(&c.Checkpoint).String()
 	if running == here {
@@ -205,8 +212,9 @@ func sameStore(c *config.Config, running string) error {
 		"none; add --checkpoint-store=%s", c.Job, running, here, store)}
 }
 
-// stopJob asks the job to stop and waits until nobody answers any more. With save its checkpoints
-// must be where the configuration says.
+// stopJob asks the job to stop, and polls its status until its HTTP server is gone. The last status
+// that it got tells whether the shutdown was graceful. save is true if a savepoint will follow; the
+// job's checkpoints must then be in the store that c names.
 func stopJob(ctx context.Context, c *config.Config, at *target, save bool) error {
 	client := at.Client(statusTimeout)
 	found, err := at.status(ctx, client)
@@ -233,6 +241,7 @@ func stopJob(ctx context.Context, c *config.Config, at *target, save bool) error
 		switch {
 		case errors.Is(err, syscall.ECONNREFUSED), errors.Is(err, syscall.ECONNRESET):
 			return inOrder(&last)
+		// Another start time means that a new process answers at the address.
 		case err == nil && !now.Started.Equal(asked.Started):
 			return errors.New("the job stopped and was restarted: stop it through its supervisor")
 		case err == nil:
@@ -246,8 +255,8 @@ func stopJob(ctx context.Context, c *config.Config, at *target, save bool) error
 	}
 }
 
-// undrainedError says that a job has ended without its last checkpoint, which gives the exit status
-// that the job itself has then.
+// undrainedError means that a job has ended without its last checkpoint, or that a bounded run was
+// stopped before its end. It gives the exit status exitUndrained.
 type undrainedError struct{ error }
 
 // inOrder returns an error unless the last status shows a completed graceful shutdown.

@@ -24,6 +24,9 @@ import (
 	"github.com/weirstream/weir/sidecar"
 )
 
+// This file is weir tail. Package tail decodes and prints the records, and package scan reads them.
+// A scan.Span is a range of offsets in one partition.
+
 // tailCommand holds the flags of weir tail.
 type tailCommand struct {
 	last              int
@@ -34,7 +37,7 @@ type tailCommand struct {
 	format, keyFormat string
 	output            *string
 	printer           tail.Printer
-	// since is the time that from gives.
+	// since is the start time that --from gives. It is zero without the flag, and for earliest.
 	since time.Time
 }
 
@@ -74,7 +77,8 @@ output of --output json.`,
 	return cmd
 }
 
-// hiddenSettingFlags returns the setting flags of weir run, without which a file may not be valid.
+// hiddenSettingFlags returns the setting flags of weir run, because a pipeline file may be valid
+// only together with some of them. The help shows only --job.
 func hiddenSettingFlags() *pflag.FlagSet {
 	flags := pflag.NewFlagSet("", pflag.ContinueOnError)
 	config.AddFlags(flags)
@@ -101,7 +105,8 @@ func (t *tailCommand) check(cmd *cobra.Command) error {
 		return t.checkOffset(cmd.Flags())
 	}
 	if t.printer.Limit > 0 && t.from == "" && !cmd.Flags().Changed("last") {
-		// From a later start, --follow would wait forever if the records have already arrived.
+		// With --count N alone, start N records before the end. From a later start, --follow would
+		// wait forever if the records have already arrived.
 		t.last = t.printer.Limit
 		if t.last > scan.MaxLast {
 			return fmt.Errorf("--count above %d needs a start, such as --from earliest", scan.MaxLast)
@@ -129,6 +134,8 @@ func (t *tailCommand) check(cmd *cobra.Command) error {
 	return nil
 }
 
+// checkOffset checks the flags beside --offset, and makes the printer show all details of the
+// record.
 func (t *tailCommand) checkOffset(flags *pflag.FlagSet) error {
 	if !flags.Changed("partition") || slices.ContainsFunc([]string{"from", "last", "follow", "count"}, flags.Changed) {
 		return errors.New("--offset selects one record; give --partition, and none of --from, --last, --follow and --count")
@@ -137,6 +144,8 @@ func (t *tailCommand) checkOffset(flags *pflag.FlagSet) error {
 	return nil
 }
 
+// run resolves the argument NAME to a topic with its formats, and prints the records. A signal is
+// the normal end of --follow, but an error if --count is not reached yet.
 func (t *tailCommand) run(cmd *cobra.Command, args []string) error {
 	if err := t.check(cmd); err != nil {
 		return usageError{err}
@@ -170,6 +179,8 @@ func (t *tailCommand) run(cmd *cobra.Command, args []string) error {
 	}
 }
 
+// print sets up the decoders, connects to the Kafka cluster that has the topic of stream, and
+// prints the records that the flags select.
 func (t *tailCommand) print(ctx context.Context, cmd *cobra.Command, c *config.Config, stream *tail.Stream) error {
 	c, topic := c.ClusterOf(stream.Values.Topic)
 	stream.Keys.Topic, stream.Values.Topic = topic, topic
@@ -189,11 +200,13 @@ func (t *tailCommand) print(ctx context.Context, cmd *cobra.Command, c *config.C
 	}
 	progress := render.NewProgress(cmd.ErrOrStderr())
 	defer progress.End()
+	// With --follow, a decoder waits for a schema registry that is unavailable, and shows why.
 	if t.follow {
 		p.Values.Waiting = func(cause string) { progress.Show("waiting: " + oneLine(cause)) }
 		p.Keys.Waiting = p.Values.Waiting
 	}
 	p.Printed = func(n int) {
+		// Show progress only if the records are redirected, and the read has an end.
 		if !t.follow && !render.NewScreen(cmd.OutOrStdout()).Terminal {
 			progress.Show(render.Count(n, "record") + " so far")
 		}
@@ -233,7 +246,8 @@ func (t *tailCommand) printOne(ctx context.Context, client *scan.Client, name st
 	return err
 }
 
-// describe returns a topic that has the partition of the flags.
+// describe returns a topic with the offsets of its partitions. It fails if the topic lacks the
+// partition of --partition.
 func (t *tailCommand) describe(ctx context.Context, client *scan.Client, name string) (*scan.Topic, error) {
 	topic, err := client.Describe(ctx, name)
 	if err == nil && (t.partition < 0 || int(t.partition) >= len(topic.Spans)) {
@@ -242,7 +256,8 @@ func (t *tailCommand) describe(ctx context.Context, client *scan.Client, name st
 	return topic, err
 }
 
-// cursor returns a cursor over the records that the flags select.
+// cursor returns a cursor over the records that the flags select. It starts at --from, or else
+// --last records before the end. onePartition is true if --partition is given.
 func (t *tailCommand) cursor(
 	ctx context.Context, client *scan.Client, name string, onePartition bool,
 ) (*scan.Cursor, error) {
@@ -264,6 +279,8 @@ func (t *tailCommand) cursor(
 			return nil, err
 		}
 	}
+	// --follow removes the end of each selected partition. The other partitions keep their empty
+	// spans.
 	for p := range spans {
 		if t.follow && (!onePartition || p == int(t.partition)) {
 			spans[p].To = scan.Forever

@@ -16,6 +16,9 @@ import (
 	"github.com/weirstream/weir/config"
 )
 
+// This file finds the address, the token and the TLS settings with which a command calls the HTTP
+// API of a running instance.
+
 // The variables of the http section that commands read when they are given no pipeline file.
 const (
 	listenVariable    = "WEIR__HTTP__LISTEN"
@@ -95,6 +98,8 @@ func targetFromEnvironment(cmd *cobra.Command) (*target, error) {
 	return newTarget(cmd, job, h)
 }
 
+// tokenFromEnvironment returns the token that one of the two token variables gives, or "" if
+// neither is set.
 func tokenFromEnvironment() (token string, err error) {
 	token, file := os.Getenv(tokenVariable), os.Getenv(tokenFileVariable)
 	switch {
@@ -149,7 +154,8 @@ func (t *target) status(ctx context.Context, client *http.Client) (admin.Status,
 	return s, err
 }
 
-// callInstance finds the command's target, checks that it runs the right job, and passes it to call.
+// callInstance finds the command's target, and checks that it runs the right job if a job is named.
+// It then passes a client and the instance's URL to call. timeout limits each request.
 func callInstance(
 	cmd *cobra.Command, args []string, timeout time.Duration, call func(context.Context, *http.Client, string) error,
 ) error {

@@ -18,6 +18,8 @@ import (
 	"github.com/weirstream/weir/internal/formats/duration"
 )
 
+// This file is the command line and the output of weir test. Package pipelinetest runs the tests.
+
 // testFlags is the command line of weir test.
 type testFlags struct {
 	run, junit             string
@@ -65,6 +67,8 @@ Exit status: 0 all tests passed, 1 a test failed, 2 a file is invalid or no test
 	return cmd
 }
 
+// runTests runs the test files that it finds in paths. A file that cannot run is reported, and does
+// not stop the others.
 func runTests(cmd *cobra.Command, flags testFlags, paths []string) error {
 	pattern, err := regexp.Compile(flags.run)
 	if err != nil {
@@ -93,6 +97,8 @@ func runTests(cmd *cobra.Command, flags testFlags, paths []string) error {
 	return flags.summarize(cmd.OutOrStdout(), suites)
 }
 
+// runFile runs the tests of one file. With --update, it first rewrites the expectations that
+// differ.
 func (f testFlags) runFile(
 	ctx context.Context, w io.Writer, path string, o pipelinetest.Options,
 ) ([]pipelinetest.Result, error) {
@@ -113,6 +119,8 @@ func (f testFlags) runFile(
 	return file.Run(ctx, o)
 }
 
+// writeTestResults prints the failed tests. It prints a passed test only if verbose is true or the
+// test has a note, which tells why a difference in the run with crashes was accepted.
 func writeTestResults(w io.Writer, results []pipelinetest.Result, verbose bool) {
 	for _, r := range results {
 		switch {

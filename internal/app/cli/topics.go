@@ -18,6 +18,8 @@ import (
 	"github.com/weirstream/weir/sidecar"
 )
 
+// This file is weir topics create. Package provision chooses the topics and their settings.
+
 func newTopics() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "topics",
@@ -91,6 +93,8 @@ func (t *topicsCreate) parse(cmd *cobra.Command) error {
 	return nil
 }
 
+// run plans the job's topics, and creates the missing ones unless this is a dry run. It prints the
+// list even if the creation fails, to show which topics exist.
 func (t *topicsCreate) run(cmd *cobra.Command, args []string) error {
 	if err := t.parse(cmd); err != nil {
 		return err
@@ -127,6 +131,7 @@ func (t *topicsCreate) run(cmd *cobra.Command, args []string) error {
 	return errors.Join(err, t.write(cmd.OutOrStdout(), topics))
 }
 
+// write prints the topics. A count of 0 stands for the brokers' default.
 func (t *topicsCreate) write(w io.Writer, topics []provision.Topic) error {
 	if *t.output == "json" {
 		return writeJSON(w, map[string]any{"dry_run": t.dryRun, "topics": topics})

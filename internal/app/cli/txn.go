@@ -15,6 +15,9 @@ import (
 	"github.com/weirstream/weir/sidecar"
 )
 
+// This file is weir txn, which lists, commits and aborts the Kafka transactions that a job has left
+// open. txn_text.go prints the report.
+
 func newTxn() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "txn",
@@ -42,12 +45,13 @@ type txnCommand struct {
 	errOut io.Writer
 }
 
-// txnTimeout bounds a command after it is connected. The markers of a transaction take seconds where a broker is away.
+// txnTimeout limits a command after it is connected. It is long, because writing the commit or
+// abort markers of a transaction takes seconds if a broker is down.
 const txnTimeout = 2 * time.Minute
 
 var errTxnTimeout = errors.New("the brokers did not complete the transactions within " + duration.Format(txnTimeout))
 
-// bind gives a command its flags and do as its work.
+// bind gives cmd its flags and its RunE, which loads the pipeline, connects to Kafka and calls do.
 func (t *txnCommand) bind(cmd *cobra.Command, do func(context.Context) error) *cobra.Command {
 	cmd.Args = arguments(cobra.MaximumNArgs(1))
 	fileFlag(cmd)
@@ -64,6 +68,7 @@ func (t *txnCommand) bind(cmd *cobra.Command, do func(context.Context) error) *c
 	return cmd
 }
 
+// connected calls do with t.txns open, and with txnTimeout as its limit.
 func (t *txnCommand) connected(ctx context.Context, do func(context.Context) error) error {
 	settings, err := sidecar.FromConfig(t.conf, programOf(ctx).Version, newLogger(t.conf.Log, t.errOut))
 	if err != nil {
@@ -146,6 +151,8 @@ func (refusal) OperatorDecides() bool { return true }
 
 func refuse(format string, args ...any) error { return refusal{fmt.Errorf(format, args...)} }
 
+// abort aborts all open transactions. Without --yes, it refuses if that would discard a prepared
+// checkpoint, which could be committed instead.
 func (t *txnCommand) abort(ctx context.Context) error {
 	before, err := t.unattended(ctx)
 	if err != nil {
@@ -156,12 +163,13 @@ func (t *txnCommand) abort(ctx context.Context) error {
 			"weir txn abort --yes throws its results away",
 			prepared[0])
 	}
+	// If the checkpoint store or the ledger cannot tell, any open transaction might be prepared.
 	if doubt := before.Doubt(); doubt != nil && len(before.Open()) > 0 && !t.yes {
 		return refuse("whether a checkpoint is complete and can be committed is not known: %w; "+
 			"weir txn abort --yes aborts the transactions anyway", doubt)
 	}
 	if !before.Known() {
-		// What cannot be written here is no reason to fail.
+		// A failure to print this note must not fail the command.
 		_, _ = fmt.Fprintf(t.errOut, "these brokers know no transactional id of job %s: nothing to abort\n", t.conf.Job)
 		return t.show(before, before) // fencing unused IDs would only create them
 	}
@@ -172,6 +180,8 @@ func (t *txnCommand) abort(ctx context.Context) error {
 	return t.settled(before, after)
 }
 
+// commit commits the transactions of prepared checkpoints, and aborts the other ones. It changes
+// nothing if no checkpoint is prepared, or if it is unknown which ones are.
 func (t *txnCommand) commit(ctx context.Context) error {
 	before, err := t.unattended(ctx)
 	switch {
@@ -192,8 +202,8 @@ func (t *txnCommand) commit(ctx context.Context) error {
 	return t.settled(before, after)
 }
 
-// settled prints the result of a command. A transaction that is open again means that an instance
-// is running.
+// settled prints the result of a commit or an abort, from the transactions before and after it. A
+// transaction that is open afterwards means that an instance is running, which is an error.
 func (t *txnCommand) settled(before, after *sidecar.TransactionList) error {
 	err := t.show(before, after)
 	if open := after.Open(); len(open) > 0 {
@@ -204,7 +214,7 @@ func (t *txnCommand) settled(before, after *sidecar.TransactionList) error {
 }
 
 // unattended lists the transactions. Without --yes, it fails if an instance of the job seems to be
-// active.
+// active: one answers over HTTP, or the job's transactions show activity.
 func (t *txnCommand) unattended(ctx context.Context) (*sidecar.TransactionList, error) {
 	before, err := t.txns.List(ctx)
 	if err != nil || t.yes {
@@ -220,7 +230,9 @@ func (t *txnCommand) unattended(ctx context.Context) (*sidecar.TransactionList, 
 	return before, err
 }
 
-// watch looks for a while whether an instance of the job begins a transaction.
+// watch looks for a while whether an instance of the job begins a transaction. It returns the
+// evidence, or "" if there is none. If open is true, which means that a transaction is open, it
+// announces the wait on a terminal.
 func (t *txnCommand) watch(ctx context.Context, open bool) (string, error) {
 	if open && render.NewScreen(t.errOut).Terminal {
 		_, _ = fmt.Fprintf(t.errOut, "watching for %v whether an instance of the job is active …\n",

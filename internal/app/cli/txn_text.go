@@ -17,6 +17,8 @@ import (
 	"github.com/weirstream/weir/sidecar"
 )
 
+// This file builds and prints the report of the weir txn commands.
+
 // txnReport is a job's transactions, for programs.
 type txnReport struct {
 	Job string `json:"job"`
@@ -46,9 +48,11 @@ type txnLine struct {
 	Prepared record.CheckpointID `json:"prepared_checkpoint"`
 	// Outcome of a transaction that the command has ended: committed or aborted.
 	Outcome string `json:"outcome,omitempty"`
-	parts   []kafka.TopicPartition
+	// parts has the same partitions as Partitions, for the text output.
+	parts []kafka.TopicPartition
 }
 
+// newTxnLine describes t. The age of an open transaction is measured at the time now.
 func newTxnLine(t sidecar.JobTransaction, now time.Time) txnLine {
 	line := txnLine{
 		TransactionalID: t.TransactionalID, State: t.State, ProducerID: t.Identity.ProducerID, Epoch: t.Identity.Epoch,
@@ -65,7 +69,9 @@ func newTxnLine(t sidecar.JobTransaction, now time.Time) txnLine {
 	return line
 }
 
-// report describes what there is, and what the command has done where before is given.
+// report describes the transactions in the list after. The list before has them from before a
+// commit or an abort, and is nil for weir txn list. A transaction that was open then counts as
+// committed if its checkpoint is committed by now, and otherwise as aborted.
 func (t *txnCommand) report(before, after *sidecar.TransactionList) txnReport {
 	now := time.Now()
 	r := txnReport{Job: t.conf.Job, Committed: after.Committed, Open: len(after.Open()), Transactions: []txnLine{}}
@@ -92,6 +98,7 @@ func (t *txnCommand) report(before, after *sidecar.TransactionList) txnReport {
 	return r
 }
 
+// show prints the result of report in the form that --output selects.
 func (t *txnCommand) show(before, after *sidecar.TransactionList) error {
 	r := t.report(before, after)
 	if *t.output == "json" {
@@ -105,7 +112,8 @@ func (t *txnCommand) show(before, after *sidecar.TransactionList) error {
 	return err
 }
 
-// write is the report for a person.
+// write prints the report for people. file has the pipeline file and the setting flags, for the
+// suggested commands.
 func (r *txnReport) write(b *strings.Builder, file string) error {
 	for _, x := range r.Ended {
 		fmt.Fprintf(b, "%s: %s%s\n", x.Outcome, x.name(), x.completes())
@@ -142,6 +150,7 @@ func (x *txnLine) name() string {
 	return fmt.Sprintf("%s (producer %d, epoch %d)", x.TransactionalID, x.ProducerID, x.Epoch)
 }
 
+// completes returns the end of a line that names the transaction's prepared checkpoint, or "".
 func (x *txnLine) completes() string {
 	if x.Prepared == 0 {
 		return ""
@@ -149,8 +158,10 @@ func (x *txnLine) completes() string {
 	return fmt.Sprintf(", checkpoint %d", x.Prepared)
 }
 
+// row returns the cells of x: ID, state, producer, epoch, age, timeout, checkpoint and partitions.
 func (x *txnLine) row() []string {
 	row := []string{x.TransactionalID, x.State, "-", "-", "-", "-", "-", ranges(x.parts)}
+	// An ID that the brokers do not know has no timeout, and no producer either.
 	if x.TimeoutSeconds > 0 {
 		row[2], row[3] = strconv.FormatInt(x.ProducerID, 10), strconv.Itoa(int(x.Epoch))
 		row[5] = duration.Format(seconds(x.TimeoutSeconds))
@@ -166,7 +177,8 @@ func (x *txnLine) row() []string {
 
 func seconds(s float64) time.Duration { return time.Duration(s * float64(time.Second)) }
 
-// advice says how what is open can be ended.
+// advice says how the open transactions can be ended: by a commit if one has a prepared checkpoint,
+// and otherwise by an abort.
 func (r *txnReport) advice(file string) string {
 	for _, x := range r.Transactions {
 		if x.Prepared > 0 {

@@ -13,9 +13,13 @@ import (
 	"github.com/weirstream/weir/sidecar/upgrade"
 )
 
+// This file is weir upgrade. upgrade_roll.go has what it shares with weir rollback and weir
+// rebuild.
+
 // upgradeCommand is one run of weir upgrade.
 type upgradeCommand struct {
 	rollCommand
+	// version is the value of --to-version.
 	version string
 }
 
@@ -39,6 +43,9 @@ command again: it keeps the first savepoint.`,
 	return c.bind(cmd, c.run)
 }
 
+// run shows what the new pipeline does with the job's state. It then carries the upgrade out,
+// unless the job would refuse to start or this is a dry run. The first result is the document for
+// --output json.
 func (c *upgradeCommand) run(ctx context.Context) (any, error) {
 	if err := c.findInstances(); err != nil {
 		return nil, err
@@ -62,6 +69,8 @@ func (c *upgradeCommand) run(ctx context.Context) (any, error) {
 	return u, c.carryOut(ctx, u)
 }
 
+// carryOut takes the savepoint, records the upgrade and waits for the roll. Once the upgrade is
+// recorded, it ends by printing the command for a rollback, even if the roll fails.
 func (c *upgradeCommand) carryOut(ctx context.Context, u *upgrade.Upgrade) error {
 	p := render.NewProgress(c.cmd.ErrOrStderr())
 	err := u.Record(ctx, func(operator string, entries int64) {
@@ -72,10 +81,12 @@ func (c *upgradeCommand) carryOut(ctx context.Context, u *upgrade.Upgrade) error
 		return err
 	}
 	prompt := ""
+	// If all instances have the release already, there is no savepoint and no roll to ask for.
 	if !u.Unchanged {
 		fmt.Fprintf(c.text, "Savepoint %s is recorded.\n", u.Savepoint.Name)
 		prompt = rollPrompt("new")
 	}
+	// The name of the former pipeline file is unknown, so the command has a placeholder.
 	oldFile := "OLD" + cmp.Or(filepath.Ext(c.file), ".yaml")
 	defer render.WayBack(c.text,
 		u, commandLine(slices.Concat([]string{"weir", "rollback", oldFile}, given(c.cmd), c.clientArguments())))

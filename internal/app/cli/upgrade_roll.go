@@ -31,9 +31,11 @@ type rollCommand struct {
 	rollFailed bool
 	// text receives the output for people. It is standard error if standard output is JSON.
 	text io.Writer
-	// dryRunOnlyReads keeps a dry run from writing the records with which a store in Kafka synchronizes.
+	// dryRunOnlyReads makes a dry run open the checkpoint store only for reading. Opened for
+	// changes, a store in Kafka writes records to synchronize, even if no file is changed.
 	dryRunOnlyReads bool
 
+	// The remaining fields are flags; see addFlags.
 	addresses []string
 	consent   consent
 	timeout   time.Duration
@@ -41,8 +43,8 @@ type rollCommand struct {
 	output    *string
 }
 
-// bind adds the flags. do returns the document for --output json, which is also written after an
-// error unless it is nil.
+// bind gives cmd its flags and its RunE, which loads the pipeline, opens the store and calls do. do
+// returns the document for --output json, which is also written after an error unless it is nil.
 func (r *rollCommand) bind(cmd *cobra.Command, do func(context.Context) (any, error)) *cobra.Command {
 	r.cmd = cmd
 	r.addFlags()
@@ -123,7 +125,8 @@ func (r *rollCommand) open(ctx context.Context, args []string) (err error) {
 	return err
 }
 
-// findInstances gives the job its addresses.
+// findInstances sets r.job.Addresses to a function for each --address, or for http.listen, that
+// fetches the status there. It does not contact the instances.
 func (r *rollCommand) findInstances() error {
 	h, addresses := r.conf.HTTP, r.addresses
 	if len(addresses) == 0 && h.Listen == "off" {
@@ -155,7 +158,8 @@ const noRollPrompt = "The job has this pipeline already, and needs no restart.\n
 // rollGrace is the time that the user's command has to exit after SIGTERM.
 const rollGrace = 30 * time.Second
 
-// watch runs the user's command, or prints prompt if there is none, and then calls await.
+// watch runs the user's command, or prints prompt if there is none, and then calls await to wait
+// for the roll. --timeout limits both together.
 func (r *rollCommand) watch(
 	ctx context.Context, prompt string, await func(context.Context, upgrade.Progress) error,
 ) error {
@@ -191,7 +195,8 @@ func (r *rollCommand) startRoll(ctx context.Context) error {
 	return fmt.Errorf("%s: %w", r.roll[0], err)
 }
 
-// refusedStartError means that the instances would refuse to start with a pipeline.
+// refusedStartError means that the instances would refuse to start with a pipeline. from names the
+// checkpoint or savepoint, and cause is the error that they would report.
 type refusedStartError struct {
 	from  string
 	cause error

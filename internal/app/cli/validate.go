@@ -12,6 +12,8 @@ import (
 	"github.com/weirstream/weir/internal/app/cli/render"
 )
 
+// This file is weir validate.
+
 func newValidate() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "validate FILE...",
@@ -50,7 +52,7 @@ status. Kafka is not contacted. The schema registry is, unless --offline is give
 	return cmd
 }
 
-// checked is the verdict on one file, for programs.
+// checked is the verdict on one file, as --output json prints it. Faults are its validation errors.
 type checked struct {
 	File   string         `json:"file"`
 	Valid  bool           `json:"valid"`
@@ -59,6 +61,9 @@ type checked struct {
 	Warnings []config.Fault `json:"warnings,omitempty"`
 }
 
+// validate loads each file, and prints the verdicts in the form that output names. It returns the
+// errors of all files as one *config.InvalidError, which the caller prints. Any other error of
+// load, such as an unavailable registry, counts as a validation error of its file.
 func validate(
 	out, errOut io.Writer, files []string, output string, load func(file string) (*config.Config, error),
 ) error {
