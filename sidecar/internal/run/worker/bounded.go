@@ -22,7 +22,8 @@ const boundPoll = 50 * time.Millisecond
 // flushes has the checkpoints of the last Flush that was requested, and of the last one that is done.
 type flushes struct{ requested, done atomic.Int64 }
 
-// Flush implements Worker.
+// Flush implements Worker. It stops the wall clock of the operators (Seal), so that periodic timers
+// cannot keep the job from ending. runBounded then waits for the destinations.
 func (dep *Deployment) Flush(n record.CheckpointID) {
 	for _, i := range dep.local {
 		dep.subtasks[i].Seal()
@@ -35,9 +36,11 @@ func (dep *Deployment) Flush(n record.CheckpointID) {
 func (dep *Deployment) runBounded(ctx context.Context) (err error) {
 	for exhausted := false; (dep.env.Settings.Until != "" || dep.cut() != nil) && err == nil; {
 		switch n := dep.flush.requested.Load(); {
+		// This instance has just read the last of its input.
 		case !exhausted && dep.consumer.Exhausted():
 			exhausted = true
 			err = dep.report(ctx, control.Report{Report: CheckpointRequest(dep.deploy.Attempt)})
+		// The coordinator has called Flush. acknowledge passes flush.done on with later checkpoints.
 		case n > dep.flush.done.Load():
 			if err = dep.deliveries.AwaitDurable(ctx, dep.env.Kafka); err == nil {
 				dep.flush.done.Store(n)
@@ -50,6 +53,8 @@ func (dep *Deployment) runBounded(ctx context.Context) (err error) {
 }
 
 // CheckpointRequest returns a report that asks for a checkpoint, whichever barriers are under way.
+// The coordinator takes the field Checkpoint for the last barrier that the sender has seen, so the
+// request has the greatest possible number there.
 func CheckpointRequest(n record.Attempt) task.Report {
 	return task.Report{Urgent: true, Attempt: n, Checkpoint: math.MaxInt64}
 }

@@ -59,7 +59,8 @@ type bystanderSink struct {
 // Begin implements task.Sink.
 func (bystanderSink) Begin(record.Identity) {}
 
-// Write implements task.Sink.
+// Write implements task.Sink. It tells the Bystander how many records the job would append. It
+// skips corrections, because the corrector passes those to Bystander.Correct itself.
 func (s bystanderSink) Write(output int, records []record.Record) error {
 	if s.dep.deploy.Repair.In(checkpoint.Correcting) {
 		return nil
@@ -73,7 +74,8 @@ func (bystanderSink) Full() bool { return false }
 // Flush implements task.Sink.
 func (bystanderSink) Flush() {}
 
-// Barrier implements task.Sink.
+// Barrier implements task.Sink. No write is outstanding, so it confirms the writes of checkpoint n
+// at once.
 func (s bystanderSink) Barrier(n record.CheckpointID, _ record.Identity) {
 	s.dep.subtasks[s.subtask].Written(n)
 }

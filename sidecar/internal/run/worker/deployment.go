@@ -44,11 +44,14 @@ type Deployment struct {
 	// uncommitted is shared with the Host. Begin sets it, because records are processed from then
 	// on.
 	uncommitted *atomic.Bool
-	// filesNeeded is shared with the Host, and has the number of files in the last warning.
+	// filesNeeded is shared with the Host. It is the number of open files that the last warning of
+	// checkFiles has asked for.
 	filesNeeded *atomic.Int64
 	// slot is shared with the Host. Close empties it, which lets the next deployment be restored.
-	slot   <-chan struct{}
+	slot <-chan struct{}
+	// limits is shared with the Host. It has the limits that the output topics set for records.
 	limits *topiclimits.Registry
+	// deploy is the coordinator's description of the attempt.
 	deploy control.Deploy
 	plan   *topology.Plan
 	// report takes the acknowledgements to the coordinator.
@@ -70,14 +73,17 @@ type Deployment struct {
 	restored *task.Replay
 	// identities are the transactions that checkpoints not yet reported are written in.
 	identities identities
-	// deliveries reads the topics of the sinks that deliver.
+	// deliveries passes the topics of sinks on to services, databases and files.
 	deliveries *deliver.Group
 	// meter is nil until Run has started.
 	meter atomic.Pointer[load.Meter]
-	ends  logEnds
+	// ends has the ends of the input partitions while fetching is paused, for the status.
+	ends logEnds
+	// flush tracks the calls of Flush at the end of a bounded run.
 	flush flushes
 	// redriven is nil outside a replay.
 	redriven *redriveFilter
+	// lateness has the counts of late records that earlier acknowledgements have reported.
 	lateness reportedLateness
 }
 
@@ -87,8 +93,9 @@ func (dep *Deployment) Spec() control.Deploy { return dep.deploy }
 // Subtasks returns the subtasks that run in this instance.
 func (dep *Deployment) Subtasks() []int { return dep.local }
 
-// buildMesh makes the channels between all subtasks of the job that begin or end here. The peers
-// are numbered as the members.
+// buildMesh makes the channels between all subtasks of the job that begin or end here. The mesh
+// identifies another instance by its index in deploy.Members, and this one by exchange.Here. An
+// edge without a Route is a forward edge: its records stay in their subtask.
 func (dep *Deployment) buildMesh() {
 	peers := make([]int, dep.plan.Subtasks)
 	for i, m := range dep.deploy.Members {
@@ -112,7 +119,9 @@ func (dep *Deployment) buildMesh() {
 	})
 }
 
-// makePlan rebuilds the coordinator's plan locally and checks that it matches.
+// makePlan rebuilds the coordinator's plan from this instance's own pipeline and the choices in the
+// coordinator's message. It fails if the digests of the two plans differ, or if the instances were
+// started with different savepoints. It then finds the local subtasks, and gives each a waker.
 func (dep *Deployment) makePlan() (err error) {
 	d := dep.deploy
 	dep.plan, err = topology.NewPlanWithWidths(dep.graph(), d.Partitions, d.Widths, d.Subtasks, d.Groups)
@@ -123,9 +132,13 @@ func (dep *Deployment) makePlan() (err error) {
 	dep.plan.SetFeatures(d.Features)
 	dep.plan.SetFormerOutputs(d.FormerOutputs)
 	dep.plan.KeepSourceNames(d.Positions)
+	// The outputs may have newer rows than the state after the restore of a savepoint, and in a job
+	// without transactions.
 	dep.plan.OutputsAhead = d.Savepoint != "" || !dep.env.Settings.ExactlyOnce()
 	dep.plan.OutputsInherited = d.Inherited
 	dep.plan.Unmerged = !d.Merges
+	// The backfill is the coordinator's list of stored rows to recompute from. If it does not fit
+	// this plan, the two instances have different pipelines.
 	if err := dep.plan.SetBackfill(d.Backfill); err != nil {
 		return &failure.OtherPipelineError{Instance: dep.env.Settings.Instance}
 	}
@@ -174,6 +187,8 @@ func (dep *Deployment) buildWriter() {
 	})
 }
 
+// outputConfigs returns the loader of the limits of all output topics. That includes the former
+// outputs, which the job's transaction still covers although no sink names them any more.
 func (dep *Deployment) outputConfigs() outputConfigs {
 	topics := dep.env.Settings.Graph.Outputs(dep.deploy.Partitions.Topics())
 	topics = append(topics, dep.deploy.FormerOutputs.Topics()...)
@@ -199,6 +214,8 @@ func unreachableTimeout(s *settings.Settings) time.Duration {
 	return time.Minute
 }
 
+// buildConsumer creates the consumer of the partitions that the local subtasks read, at the
+// restored positions. It also notes the ID of each source's topic in the plan.
 func (dep *Deployment) buildConsumer(ctx context.Context) (err error) {
 	set := dep.env.Settings
 	asking, cancel := progress.WithTimeout(ctx, set.Timeouts.Start, failure.ErrStartTimeout)
@@ -211,7 +228,10 @@ func (dep *Deployment) buildConsumer(ctx context.Context) (err error) {
 		Linger: linger(set), Discovery: set.Discovery, Omits: dep.filterRedriven(),
 		UnheardAfter: unreachableTimeout(set), MissingAfter: set.Timeouts.Missing, Logger: set.Logger,
 	})
-	if err = cmp.Or(dep.sameRemotes(), err); err != nil { // a mistake of this instance alone must not end the job
+	// The error of sameRemotes takes precedence. If this instance is connected to the wrong cluster,
+	// that may have caused the other error, and a mistake of this instance alone must not end the
+	// job.
+	if err = cmp.Or(dep.sameRemotes(), err); err != nil {
 		return err
 	}
 	for i := range dep.plan.Sources {
@@ -220,8 +240,9 @@ func (dep *Deployment) buildConsumer(ctx context.Context) (err error) {
 	return nil
 }
 
-// owner is the subtask of a partition if it is one of this instance; a partition that the plan did
-// not know, added since, goes by its number. Nobody reads an added partition of a source with event
+// owner returns the subtask that reads a partition, or consumer.Elsewhere unless that subtask runs
+// in this instance. A partition that was added after the plan was made goes to the subtask with its
+// number, modulo the number of subtasks. Nobody reads an added partition of a source with event
 // time: the coordinator starts a new attempt for it.
 func (dep *Deployment) owner(source, partition int32) int {
 	subtask := int(partition) % dep.plan.Subtasks
@@ -260,6 +281,8 @@ func (dep *Deployment) addSubtasks(ctx context.Context) error {
 	return g.Wait()
 }
 
+// addSubtask builds subtask i, and restores its state. A subtask starts paused if the checkpoint
+// has in-flight records for any subtask; see Resume.
 func (dep *Deployment) addSubtask(ctx context.Context, i int) error {
 	corrector, err := dep.addCorrector(ctx, i)
 	if err != nil {
@@ -288,8 +311,10 @@ func (dep *Deployment) addSubtask(ctx context.Context, i int) error {
 	return err
 }
 
-// acknowledge forwards a subtask's report. It adds the written offsets and the delivery cursors to
-// an acknowledgement.
+// acknowledge forwards a subtask's report to the coordinator. To the acknowledgement of a
+// checkpoint, it adds what the subtask itself does not know: the delivery cursors, the last
+// completed Flush, the transaction with its written offsets, and the progress of a repair. It also
+// records the durations of the checkpoint's phases in the metrics.
 func (dep *Deployment) acknowledge(ctx context.Context, r task.Report) error {
 	if !r.Acknowledges() {
 		return dep.report(ctx, control.Report{Report: r})
@@ -318,7 +343,7 @@ func (dep *Deployment) endIdleness(ctx context.Context, n record.CheckpointID) e
 	return dep.report(ctx, control.Report{Report: task.Report{Awoke: true, Attempt: dep.deploy.Attempt, Checkpoint: n}})
 }
 
-// Begin starts the subtasks, which write to the transaction first.
+// Begin starts the subtasks. first is the transaction to which they write until the first barrier.
 func (dep *Deployment) Begin(first record.Identity) {
 	dep.uncommitted.Store(true)
 	dep.identities.set(dep.deploy.Checkpoint+1, first)
@@ -334,7 +359,8 @@ func (dep *Deployment) Resume() {
 	}
 }
 
-// Trigger injects a barrier.
+// Trigger injects a barrier into each local subtask. b.Next is the transaction for the results
+// after the barrier. The final barrier of an attempt also stops the deliveries.
 func (dep *Deployment) Trigger(b record.Barrier) {
 	if b.Final {
 		dep.deliveries.Stop(b.Checkpoint)
@@ -389,6 +415,8 @@ func (dep *Deployment) Run(ctx context.Context) error {
 	for i, m := range dep.deploy.Members {
 		if conn := dep.conns[m.ID]; conn != nil {
 			g.Go(func() error {
+				// Leads, internal headers and Record.Dated are optional parts of the link's protocol, each
+				// of which must be switched on. An older peer would refuse Dated.
 				link := dep.mesh.Link(i, conn)
 				link.SendLeads()
 				link.SendInternalHeaders()
@@ -452,7 +480,7 @@ func (i *identities) get(n record.CheckpointID) record.Identity {
 	return i.of[n]
 }
 
-// forget drops those of checkpoints up to n.
+// forget drops the transactions of the checkpoints up to and including n.
 func (i *identities) forget(n record.CheckpointID) {
 	i.mu.Lock()
 	defer i.mu.Unlock()

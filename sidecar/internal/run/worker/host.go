@@ -32,10 +32,12 @@ type Env struct {
 	Catalog  *checkpoint.Catalog
 	// JobCatalog is nil unless Catalog holds the scratch files of a replay beside the job.
 	JobCatalog *checkpoint.Catalog
-	Writes     *storeio.Writes
-	Lease      *statedir.Lease
-	Metrics    *admin.Metrics
-	Status     *status.Tracker
+	// Writes retries the writes to the checkpoint store.
+	Writes *storeio.Writes
+	// Lease keeps other processes out of state.dir.
+	Lease   *statedir.Lease
+	Metrics *admin.Metrics
+	Status  *status.Tracker
 	// JobStatus returns the status of the whole job, as far as this instance knows of the others.
 	JobStatus func() admin.Status
 	// Bystander is nil in the job itself.
@@ -49,9 +51,9 @@ type Host struct {
 	preloads *Preloader
 	// slot is full while a deployment exists, because only one may use the state directory.
 	slot chan struct{}
-	// filesNeeded is the number of files in the last warning.
+	// filesNeeded is the number of open files that the last warning of checkFiles has asked for.
 	filesNeeded atomic.Int64
-	// pace is nil before the first deployment. The holder of slot owns it.
+	// pace sizes the snapshots; see paceOf. Only the holder of slot may use this field.
 	pace *statestore.Pace
 	// uncommitted is true from Deployment.Begin until Settle.
 	uncommitted atomic.Bool
@@ -65,7 +67,9 @@ func NewHost(env Env) *Host {
 // Preloads returns the loader from whose cache the deployments restore.
 func (h *Host) Preloads() *Preloader { return h.preloads }
 
-// Services returns all that the subtasks of this instance depend on, and that another may have.
+// Services returns the external dependencies of this instance's subtasks: the services that the
+// pipeline uses and, unless the state is in memory, the disk. Each can fail for this instance while
+// it works for another one.
 func (h *Host) Services() []topology.Service {
 	s := h.env.Settings
 	if s.State.Backend == statestore.Memory {
@@ -77,7 +81,8 @@ func (h *Host) Services() []topology.Service {
 // Deployed reports whether this process restores or runs subtasks.
 func (h *Host) Deployed() bool { return len(h.slot) > 0 }
 
-// Settled reports whether all records that this process has processed are committed.
+// Settled reports whether all records that this process has processed are committed. Such an
+// instance can stop without a final checkpoint. The word is unrelated to settled checkpoints.
 func (h *Host) Settled() bool { return !h.uncommitted.Load() }
 
 // Settle records that the last attempt of this process was drained, or that a later attempt has
@@ -100,7 +105,9 @@ func (h *Host) Join(ctx context.Context, d control.Deploy, links Links, report R
 	return h.restore(ctx, d, links, report)
 }
 
-// sameStore fails unless the store has the marker that the coordinator wrote for the run.
+// sameStore checks that this instance uses the same checkpoint store as the coordinator. The
+// coordinator has written a marker for the run there, so a store without that marker is another
+// one.
 func (h *Host) sameStore(ctx context.Context, run string) error {
 	found, err := h.env.Catalog.Announced(ctx, run)
 	if err == nil && !found {
@@ -127,6 +134,8 @@ func (h *Host) restore(ctx context.Context, d control.Deploy, links Links, repor
 	if err := dep.makePlan(); err != nil {
 		return dep, err
 	}
+	// This instance may be configured with another Kafka cluster than the coordinator. Some brokers
+	// report no cluster ID, and then nothing can be compared.
 	if own := h.env.Kafka.ID(); own != d.Kafka && own != "" && d.Kafka != "" {
 		return dep, &failure.OtherKafkaError{Own: own, Coordinator: d.Kafka}
 	}
@@ -171,8 +180,9 @@ func (h *Host) restore(ctx context.Context, d control.Deploy, links Links, repor
 	return dep, nil
 }
 
-// snapshotShare is the part of the transaction timeout that a snapshot should take. A transaction is
-// open for about three checkpoints, and a quota lets the first bytes pass at full speed.
+// snapshotShare is the divisor of the transaction timeout that gives the time which a snapshot
+// should take. It leaves a margin, because a transaction is open for about three checkpoints, and a
+// quota lets the first bytes pass at full speed.
 const snapshotShare = 10
 
 // paceOf returns the object that sizes snapshots to the speed of a checkpoint store in Kafka, where

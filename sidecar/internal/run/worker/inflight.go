@@ -36,7 +36,9 @@ func (dep *Deployment) keepInFlight(
 	return h, err
 }
 
-// encodeInFlight returns the file of overtaken records, and its description without the blob.
+// encodeInFlight returns the description of a subtask's in-flight records, and the content of their
+// file. The caller stores the file and sets the description's Blob. The file identifies sources and
+// channels by number, and the description has their names.
 func (dep *Deployment) encodeInFlight(subtask int, overtaken []task.Overtaken) (record.InFlight, []byte, error) {
 	h := record.InFlight{Subtask: subtask, Format: exchange.FileFormat, Subtasks: dep.plan.Subtasks}
 	for _, src := range dep.plan.Sources {
@@ -60,7 +62,8 @@ func (dep *Deployment) encodeInFlight(subtask int, overtaken []task.Overtaken) (
 	return h, file, nil
 }
 
-// addChannel adds the records of c to its channel in h, and returns the number of that.
+// addChannel counts the records of c in h.Channels, and returns the index of their entry. Records
+// share an entry if they have the same edge, the same pair of subtasks and the same destinations.
 func addChannel(h *record.InFlight, c record.Channel) int {
 	at := slices.IndexFunc(h.Channels, func(o record.Channel) bool {
 		return o.Edge == c.Edge && o.From == c.From && o.To == c.To && slices.Equal(o.Into, c.Into)
@@ -73,7 +76,9 @@ func addChannel(h *record.InFlight, c record.Channel) int {
 	return at
 }
 
-// restoreInFlight reads what was in flight at the checkpoint to the subtasks of this instance.
+// restoreInFlight reads the in-flight files of all subtasks of the checkpoint, and keeps the
+// records that belong to the local subtasks. The resulting task.Replay is unrelated to the replay
+// of a repair.
 func (dep *Deployment) restoreInFlight(ctx context.Context) (*task.Replay, error) {
 	replay := task.NewReplay(dep.plan, func(subtask int) bool { return dep.wakers[subtask] != nil })
 	for _, h := range dep.deploy.InFlight {
@@ -85,6 +90,8 @@ func (dep *Deployment) restoreInFlight(ctx context.Context) (*task.Replay, error
 		if err != nil {
 			return nil, err
 		}
+		// Records may spill to the local disk. A failure of that disk does not mean that the checkpoint
+		// is corrupt.
 		if err := dep.readInFlight(replay, &h, file); errors.As(err, new(*os.PathError)) {
 			return nil, fmt.Errorf("keeping forwarded records in state.dir: %w", err)
 		} else if err != nil {
@@ -94,7 +101,9 @@ func (dep *Deployment) restoreInFlight(ctx context.Context) (*task.Replay, error
 	return replay, nil
 }
 
-// readInFlight adds the records of one file to replay.
+// readInFlight adds the records of one file to replay. An edit may have added or removed sources
+// since the checkpoint, so it translates each record's source index to the present plan by name. A
+// record with a negative index has no source, and stays as it is.
 func (dep *Deployment) readInFlight(replay *task.Replay, h *record.InFlight, file []byte) error {
 	sources := make([]int32, len(h.Sources))
 	for i, name := range h.Sources {

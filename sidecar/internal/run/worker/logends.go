@@ -24,7 +24,8 @@ type logEnds struct {
 	offsets atomic.Pointer[map[kafka.TopicPartition]int64]
 }
 
-// atLeast returns the listed end of a partition if that is beyond the fetched one.
+// atLeast returns the high watermark of a partition: the greater of fetched, which is from the last
+// fetch response, and the offset that watchLogEnds has listed.
 func (e *logEnds) atLeast(topic string, partition int32, fetched int64) int64 {
 	if offsets := e.offsets.Load(); offsets != nil {
 		if end, listed := (*offsets)[kafka.TopicPartition{Topic: topic, Partition: partition}]; listed {

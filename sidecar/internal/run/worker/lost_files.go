@@ -9,7 +9,8 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/instance/storeio"
 )
 
-// storedFiles are the files of one snapshot, as in record.StateHandle.
+// storedFiles are the files of one snapshot, as in record.StateHandle. paths[i] is the state
+// backend's name for the file that the checkpoint store has as blobs[i].
 type storedFiles struct {
 	checkpoint record.CheckpointID
 	paths      []string

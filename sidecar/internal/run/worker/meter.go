@@ -20,6 +20,7 @@ func (dep *Deployment) runMeter(ctx context.Context) error {
 	return nil
 }
 
+// traffic returns the number of records read by source, and the number written by topic.
 func (dep *Deployment) traffic() load.Traffic {
 	t := load.Traffic{Read: map[string]int64{}, Written: map[string]int64{}}
 	for _, p := range dep.consumer.Status() {

@@ -9,10 +9,12 @@ import (
 	"github.com/weirstream/weir/internal/report/observe"
 )
 
-// noticeCheckInterval is how often the notices are checked for the log.
+// noticeCheckInterval is how often logNotices looks for new notices.
 const noticeCheckInterval = time.Second
 
-// logNotices logs the notices until ctx ends, and then those that are left.
+// logNotices logs the notices of the operators until ctx ends, and then those that are left. A
+// notice counts records that were late or dropped, or that show a likely mistake; see
+// jobstatus.Notice. With several instances, it uses the status of the whole job while it runs.
 func (dep *Deployment) logNotices(ctx context.Context) {
 	log := observe.NewNoticeLog(dep.env.Settings.Logger, dep.plan, dep.subtaskStats())
 	job := dep.operatorStatus

@@ -10,7 +10,8 @@ import (
 	"github.com/weirstream/weir/internal/broker/topiclimits"
 )
 
-// outputConfigs keeps the limits of the output topics in step with their configuration.
+// outputConfigs keeps the limits of the output topics, such as the largest record batch, in step
+// with the topics' configuration in Kafka.
 type outputConfigs struct {
 	cluster *kafka.Cluster
 	topics  []string
@@ -39,8 +40,9 @@ func (o outputConfigs) load(ctx context.Context) bool {
 // refreshEvery is the longest time for which a limit that was raised still rejects records.
 const refreshEvery = 5 * time.Second
 
-// watch reads the configuration again and again until ctx ends. After a failure it waits for retry,
-// because the cause is most often a missing ACL, and brokers log each denial.
+// watch reads the configuration every refreshEvery until ctx ends. After a failure it waits for at
+// least the duration retry, because the cause is most often a missing ACL, and brokers log each
+// denial.
 func (o outputConfigs) watch(ctx context.Context, retry time.Duration) {
 	for wait := refreshEvery; sleep.For(ctx, wait) == nil; {
 		wait = refreshEvery

@@ -21,7 +21,7 @@ import (
 )
 
 const (
-	// quickRound is the longest round after which little is left to download.
+	// quickRound is the longest that a round may take and still show that the cache has caught up.
 	quickRound = 500 * time.Millisecond
 	// maxSlowRounds is the number of slow or failed rounds in a row after which a move no longer
 	// waits.
@@ -37,19 +37,24 @@ type preloadStore interface {
 // Preloader keeps a local cache of the committed files of the subtasks that this instance will or
 // may get. Any goroutine may call its methods.
 //
-// It works in rounds. Each round reads the newest manifest, removes the files that it no longer
-// names, and downloads the new ones. A restore takes from the cache what is there and downloads the
-// rest, so no result depends on the cache.
+// The coordinator names those subtasks in an order (control.Preload). It delays a move, which hands
+// subtasks to another instance, until the receiver reports them as ready.
+//
+// The Preloader works in rounds. Each round reads the newest manifest, removes the files that it no
+// longer names, and downloads the new ones. A restore takes from the cache what is there and
+// downloads the rest, so no result depends on the cache.
 type Preloader struct {
 	settings  *settings.Settings
 	store     preloadStore
 	diskSpace func(dir string) (free, size int64, known bool)
 	// wake has a value if a round is due.
 	wake chan struct{}
-	// cache is in scratch. Both are nil while nothing is preloaded. Run owns scratch.
+	// cache keeps its files in the directory scratch. Both are nil while nothing is preloaded. Only
+	// the goroutine of Run uses scratch.
 	cache   atomic.Pointer[statestore.FileCache]
 	scratch *statedir.Scratch
-	// total and missing are the bytes of the present or last round.
+	// total is the size in bytes of the files that the present or last round needs. missing is the
+	// part that is not in the cache.
 	total, missing atomic.Int64
 	failing        seldom.Log
 	mu             struct {
@@ -76,7 +81,8 @@ func newPreloader(s *settings.Settings, store preloadStore) *Preloader {
 	return l
 }
 
-// Follow replaces the order. It does not block.
+// Follow replaces the order, and schedules a round. It does not block. The subtasks that both
+// orders name keep their progress. If there are none, the present round is useless and is canceled.
 func (l *Preloader) Follow(order control.Preload) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -135,6 +141,8 @@ func (l *Preloader) Report(onDisk []int) (report control.Preloaded) {
 
 	report.Current = l.mu.current
 	report.Partial = slices.Concat(onDisk, l.mu.order.Subtasks)
+	// A round that is taking long shows that the cache has fallen behind again, so no subtask is
+	// ready meanwhile. That does not apply once moves have stopped waiting for the cache.
 	if l.mu.began.IsZero() || time.Since(l.mu.began) <= quickRound || l.mu.behind >= maxSlowRounds {
 		report.Ready = l.mu.ready
 	}
@@ -144,7 +152,8 @@ func (l *Preloader) Report(onDisk []int) (report control.Preloaded) {
 // OnDisk returns the subtasks that have left files in the state directory.
 func (l *Preloader) OnDisk() []int { return slices.Sorted(maps.Keys(statedir.Stores(l.settings))) }
 
-// Progress returns nil while nothing is to be preloaded.
+// Progress returns the state of the preload for the status, or nil while nothing is to be
+// preloaded.
 func (l *Preloader) Progress() *jobstatus.Preload {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -228,6 +237,7 @@ func (l *Preloader) noteRound(order control.Preload, took time.Duration, err err
 		l.mu.current = subtasks
 	case errors.Is(err, checkpoint.ErrNotFound) && order.Manifest != l.mu.order.Manifest && l.mu.behind < maxSlowRounds:
 		l.mu.err = nil // a newer checkpoint has replaced the file
+	// The rounds keep failing, or the cache was dropped, so the files cannot count as recent.
 	case l.mu.behind >= maxSlowRounds || l.cache.Load() == nil:
 		l.mu.current = nil
 	}

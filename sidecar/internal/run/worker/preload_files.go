@@ -28,6 +28,7 @@ const (
 )
 
 var (
+	// errSuperseded ends a round whose order was replaced or paused. It does not count as a failure.
 	errSuperseded = errors.New("the preload is superseded")
 	errNoRoom     = errors.New("state.dir has no room for the preload")
 )

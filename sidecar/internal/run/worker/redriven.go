@@ -19,10 +19,13 @@ import (
 type redriveFilter struct {
 	// sources are those of the plan.
 	sources []replayedSource
+	// skipped reports whether an administrator has given up an input record.
 	skipped func(*record.Record) bool
+	// crossed is the result of Crossed.
 	crossed atomic.Bool
 }
 
+// replayedSource is what the filter knows about one source of the plan.
 type replayedSource struct {
 	topic string
 	table bool
@@ -47,6 +50,7 @@ func newRedriveFilter(
 	return f
 }
 
+// offsetsOf returns the offsets that positions has for the source s, by partition.
 func offsetsOf(s *topology.Source, positions []record.Position) map[int32]int64 {
 	offsets := map[int32]int64{}
 	for _, p := range positions {
@@ -57,6 +61,8 @@ func offsetsOf(s *topology.Source, positions []record.Position) map[int32]int64 
 	return offsets
 }
 
+// outputsOf returns the outputs that records sent to targets can reach, through any steps and
+// edges.
 func outputsOf(plan *topology.Plan, targets []topology.Target) (outputs []topology.Target) {
 	pending := slices.Clone(targets)
 	for _, step := range plan.Downstream(targets...) {
@@ -73,18 +79,22 @@ func outputsOf(plan *topology.Plan, targets []topology.Target) (outputs []topolo
 	return outputs
 }
 
-// Omits reports whether the replay leaves r out. A table keeps its copies: they replace a row as
-// they did in the job, and compaction removes their originals.
+// Omits reports whether the replay leaves r out, because r is a copy whose original it also reads.
+// A table keeps its copies: they replace a row as they did in the job, and compaction removes their
+// originals. A record beyond the end of the replay is new input, and is kept too.
 func (f *redriveFilter) Omits(r *record.Record) bool {
 	original, isCopy := originalOf(r)
 	own := &f.sources[r.Source]
 	if !isCopy || own.table || r.Offset >= own.ends[r.Partition] {
 		return false
 	}
+	// Within one topic, only an earlier record of the same partition counts as the original.
 	if original.Topic == own.topic {
 		return original.Partition == r.Partition && original.Offset < r.Offset && f.reads(r.Source, original)
 	}
 
+	// The original is in another topic. It stands in for the copy only if a source reads it whose
+	// records reach one of the same outputs.
 	isShared := func(output topology.Target) bool { return slices.Contains(own.outputs, output) }
 	for i := range f.sources {
 		if f.reads(int32(i), original) && slices.ContainsFunc(f.sources[i].outputs, isShared) {
@@ -95,6 +105,7 @@ func (f *redriveFilter) Omits(r *record.Record) bool {
 	return false
 }
 
+// originalOf returns the position of the record of which r is a copy, from a header of r.
 func originalOf(r *record.Record) (_ redrive.Original, isCopy bool) {
 	for _, h := range r.Headers {
 		if string(h.Key) == redrive.Header {

@@ -27,7 +27,10 @@ func (dep *Deployment) cut() []record.Position {
 	return nil
 }
 
-// addCorrector restores the corrector of a subtask. It returns nil if the job needs none.
+// addCorrector restores the corrector of a subtask. It returns nil unless a repair is replaying or
+// correcting. The corrector gets the topics under correction in which the subtask writes a
+// partition. For every output, it also learns the horizon, the time before which rows must stay as
+// they are, and whether the output is silent, so that the replay writes nothing to it.
 func (dep *Deployment) addCorrector(ctx context.Context, subtask int) (_ task.Corrector, err error) {
 	r := dep.deploy.Repair
 	if !r.In(checkpoint.Replaying, checkpoint.Correcting) {
@@ -86,7 +89,8 @@ func (dep *Deployment) correctedOutput(
 	return o, err
 }
 
-// readOutputs gives the correctors the records of their topics.
+// readOutputs reads the output topics back for the correctors. It returns at once unless a repair
+// is correcting.
 func (dep *Deployment) readOutputs(ctx context.Context) error {
 	if !dep.deploy.Repair.In(checkpoint.Correcting) {
 		return nil

@@ -29,8 +29,8 @@ type reportedLateness struct {
 }
 
 // next returns how many records a subtask has read since the previous call, and how many were late.
-// Only the step with the most late records counts, so that a further query over the same input adds
-// none.
+// Two queries over one input would each count the same late record, so only the step with the most
+// late records counts.
 func (l *reportedLateness) next(subtask int, stats *task.Stats) checkpoint.Lateness {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -8,6 +8,8 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/instance/status"
 )
 
+// This file reports on the external services that operators call, in the status and in the log.
+
 // outageCheckInterval is how often the services are checked for the log.
 const outageCheckInterval = time.Second
 

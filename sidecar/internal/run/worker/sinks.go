@@ -9,14 +9,17 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
-// graph returns the graph of the plan.
+// This file prepares the sinks of a Deployment: their schemas, and their deliveries.
+
+// graph returns the pipeline in the form that the coordinator has chosen for this attempt. The form
+// depends on the stored state; see topology.GraphWith.
 func (dep *Deployment) graph() *topology.Graph {
 	return topology.GraphWith(dep.env.Settings.Graph, dep.deploy.Features)
 }
 
-// registerSchemas registers the schemas of a job that keeps its timestamps in milliseconds. A new
-// sink of such a job needs that. The start of the instance has registered only the schemas with all
-// digits.
+// registerSchemas registers the sinks' schemas if the job keeps only the milliseconds of its
+// timestamps, as a job from an earlier release does. At its start, the instance has registered only
+// the schemas for timestamps with all digits. A sink that is added to such a job needs the others.
 func (dep *Deployment) registerSchemas(ctx context.Context) error {
 	if dep.deploy.Features[topology.FeatureMillis] == nil {
 		return nil

@@ -25,7 +25,9 @@ func (dep *Deployment) isSkipped(r *record.Record) bool {
 	return slices.Contains(dep.seeks().Skipped(at), r.Offset)
 }
 
-// offerSkip adds the option that skips the input record of err, if it has one.
+// offerSkip adds to err the --seek flag that would skip the failing input record. It returns err
+// unchanged if no single input record is to blame, as for a result of several records. It also does
+// so in a trial run (Settings.Bounded), whose checkpoints are thrown away.
 func (dep *Deployment) offerSkip(err error) error {
 	bad, ok := errors.AsType[*task.RecordError](err)
 	if !ok || bad.Topic == "" || bad.Partition < 0 || bad.Offset < 0 || dep.env.Settings.Bounded {
@@ -33,6 +35,7 @@ func (dep *Deployment) offerSkip(err error) error {
 	}
 
 	r := seek.Request{Source: bad.Source, Kind: seek.Skip, Partition: bad.Partition, Offset: bad.Offset}
+	// A source with a pattern reads several topics, so the flag must name the topic too.
 	if node := inputs.Node(dep.env.Settings.Graph, bad.Source); node != nil && node.TopicPattern != "" {
 		r.Source = subscription.Name(bad.Source, bad.Topic)
 	}
@@ -68,7 +71,8 @@ func (dep *Deployment) readsJoinedRows(step string) bool {
 	return false
 }
 
-// warnOfWaitingSeeks names the requests that the coordinator does not have.
+// warnOfWaitingSeeks logs each --seek flag of this instance that the job has not applied. Only the
+// coordinator's own flags take effect.
 func (dep *Deployment) warnOfWaitingSeeks() {
 	pending, _ := dep.seeks().Pending(dep.env.Settings.Restore.Seek) // only a coordinator refuses a request
 	for _, r := range pending {

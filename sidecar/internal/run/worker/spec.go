@@ -10,8 +10,10 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
-// SpecOf completes the plan of a starting point, and describes the point for the workers. The caller adds
-// the members and the table files.
+// SpecOf returns the message from which the workers restore an attempt. The parameter at is the
+// point from which the attempt starts: its checkpoint, plan and input positions. SpecOf first adds
+// to that plan the recomputations that an edit needs. The caller adds the members and the table
+// files.
 func SpecOf(s *settings.Settings, brokers *kafka.Cluster, at *restore.Point) (control.Deploy, error) {
 	if err := at.Plan.SetBackfill(topology.BackfillOf(at.Transitions)); err != nil {
 		return control.Deploy{}, &failure.PlanError{Cause: err}

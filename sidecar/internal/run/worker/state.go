@@ -29,22 +29,27 @@ type states struct {
 	// cache.
 	spills []string
 	// local is the number of subtasks of this instance.
-	local   int
-	run     string
-	files   storeio.Files
-	writes  *storeio.Writes
+	local int
+	// run names the attempt in the checkpoint store.
+	run string
+	// files downloads, uploads and deletes state files. writes wraps each upload of a snapshot.
+	files  storeio.Files
+	writes *storeio.Writes
+	// restore has the state of all subtasks in the restored checkpoint.
 	restore []record.StateHandle
 	// corrected is the number of topics that have a store for a repair.
 	corrected int
-	// tailBytes is the size up to which changes of the state go to the journal instead of being
-	// uploaded.
+	// tailBytes is the size up to which changes of the state go to the coordinator's journal instead
+	// of being uploaded; see journalReserve.
 	tailBytes int
 	// preloaded reads a file from the cache of the Preloader, or else from files.
 	preloaded statestore.Fetcher
 	// pool is where the stores get their files from while they are opened, in the directory scratch.
 	pool    *statestore.Pool
 	scratch *statedir.Scratch
-	// shared is what the stores have in common.
+	// shared has the block cache of all stores. compression limits the CPU that they spend on
+	// compressing, and pace sizes their snapshots; both may be nil. volume adds up their changes in
+	// each checkpoint.
 	shared      *statestore.Shared
 	compression *statestore.Compression
 	pace        *statestore.Pace
@@ -53,7 +58,7 @@ type states struct {
 	open        []*operatorState
 	// budgets has the cache that the stores of each subtask share. mu guards open and budgets.
 	budgets map[int]*statestore.Budget
-	// cleanup removes old files, once.
+	// cleanup has the goroutines that delete unused files in the background.
 	cleanup sync.WaitGroup
 }
 
@@ -129,7 +134,8 @@ type operatorState struct {
 	last atomic.Pointer[storedFiles]
 }
 
-// storedSize returns the bytes that the state of h takes in the checkpoint store.
+// storedSize returns the bytes that the state of h takes in the checkpoint store: its files, and
+// the changes that went to the journal with this report (Inline) or with earlier ones (Omitted).
 func storedSize(h record.StateHandle) int64 {
 	return statestore.FileBytes(h) + int64(h.Omitted+len(h.Inline))
 }
@@ -194,6 +200,7 @@ func (s *states) openStore(
 	return state, nil
 }
 
+// budgetOf returns the cache budget that the stores of one subtask share.
 func (s *states) budgetOf(subtask int) *statestore.Budget {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -209,8 +216,12 @@ func (s *states) budgetOf(subtask int) *statestore.Budget {
 // minCache is the smallest cache with which a store opens.
 const minCache = 1 << 20
 
-// cacheOfEach divides state.cache among the stores. The setting is validated for the planned
-// subtasks, and an instance that has taken over those of others exceeds it rather than fail.
+// cacheOfEach returns the bytes of state.cache that an ordinary store gets. It divides the cache
+// into equal parts, of which a spill gets one and any other store spillsPerStore.
+//
+// The setting is validated only for the planned number of subtasks. An instance that also runs
+// those of other instances may have too little. Each store still gets minCache then, because
+// exceeding the setting is better than failing.
 func (s *states) cacheOfEach() int64 {
 	spills := len(s.spills) * s.local
 	parts := (s.stores()-spills)*spillsPerStore + spills
@@ -256,8 +267,8 @@ func (s *states) journalReserve() int64 {
 // stores is the number of stores that share the cache.
 func (s *states) stores() int { return max((plans.KeyedSteps(s.plan)+s.corrected)*s.local, 1) }
 
-// storesOnDisk counts the stores of the operators that have a database. The other subtasks of such
-// an operator are likely to need one soon.
+// storesOnDisk estimates how many stores need open files. If one subtask of an operator has a
+// database on disk, the others are likely to need one soon, so all local subtasks of it count.
 func (s *states) storesOnDisk() int {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -270,7 +281,8 @@ func (s *states) storesOnDisk() int {
 	return len(operators) * s.local
 }
 
-// makeShared makes what the stores have in common.
+// makeShared creates the block cache, which gets an eighth of state.cache, and the limit on
+// compression.
 func (s *states) makeShared() {
 	s.shared = statestore.NewShared(s.settings.State.Cache/8, s.stores())
 	if s.settings.Checkpoint.Store.Kafka == nil { // a store in Kafka compresses all files
@@ -278,7 +290,9 @@ func (s *states) makeShared() {
 	}
 }
 
-// committed lets the stores drop what they keep for checkpoints before n.
+// committed lets the stores drop what they keep for checkpoints before n, and deletes the uploads
+// that no checkpoint will refer to. The first commit of an attempt also removes the local files
+// that the restore has left.
 func (s *states) committed(n record.CheckpointID) {
 	s.mu.Lock()
 	open, work := slices.Clone(s.open), s.scratch
@@ -298,6 +312,7 @@ func (s *states) committed(n record.CheckpointID) {
 	}
 }
 
+// discard deletes files from the checkpoint store. It only logs a failure.
 func (s *states) discard(files []record.Blob) {
 	ctx, cancel := context.WithTimeout(context.Background(), storeio.CleanupTimeout)
 	defer cancel()
@@ -309,6 +324,7 @@ func (s *states) discard(files []record.Blob) {
 	}
 }
 
+// close waits for the deletions in the background, and closes all stores.
 func (s *states) close() {
 	s.cleanup.Wait() // the next attempt may use the directories
 	s.mu.Lock()
@@ -335,6 +351,7 @@ func (o *operatorState) Freeze(n record.CheckpointID) task.Snapshot {
 	return &snapshot{o, n, o.Store.Freeze(n)}
 }
 
+// snapshot is the frozen state of one store at a checkpoint.
 type snapshot struct {
 	state      *operatorState
 	checkpoint record.CheckpointID
@@ -344,7 +361,9 @@ type snapshot struct {
 // Small implements task.SizedSnapshot.
 func (s *snapshot) Small() bool { return s.frozen.Small() }
 
-// Persist implements task.Snapshot.
+// Persist implements task.Snapshot. It uploads the snapshot, and notes its size and its files for
+// the status and for replaceLostFiles. If the local store itself has failed, the error wraps
+// task.ErrStateLost.
 func (s *snapshot) Persist(ctx context.Context) (h record.StateHandle, err error) {
 	what := fmt.Sprintf("the state of operator %s in subtask %d at checkpoint %d",
 		s.state.operator, s.state.subtask, s.checkpoint)

@@ -53,6 +53,7 @@ func (dep *Deployment) fillSources(to *jobstatus.Status, partitions []consumer.P
 			Source: p.Source, Topic: p.Topic, Partition: p.Partition, Position: p.Fetched,
 			HighWatermark: p.HighWatermark, Records: p.Records, Bytes: p.Bytes, FetchOverdue: p.Overdue,
 		}
+		// In a bounded run, HighWatermark is the offset at which the run ends, and must stay so.
 		if dep.env.Settings.Until == "" {
 			s.HighWatermark = dep.ends.atLeast(p.Topic, p.Partition, p.HighWatermark)
 		}
@@ -139,6 +140,7 @@ func buffer(bytes, limit int64) jobstatus.Buffer {
 	return jobstatus.Buffer{Bytes: bytes, LimitBytes: limit, Full: bytes >= limit}
 }
 
+// fill adds the counters of each open store.
 func (s *states) fill(to *jobstatus.Status) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -19,7 +19,9 @@ type Worker interface {
 	// Deploy restores the subtasks and returns when they are ready to begin. Their reports go to report
 	// from then on.
 	Deploy(ctx context.Context, d control.Deploy, report Reporter) error
-	// Begin, Resume, Trigger and Committed do not block.
+	// Begin starts the subtasks, which write to the transaction first. Resume lets paused subtasks
+	// read input. Trigger injects a barrier, and Committed announces the commit of checkpoint n. None
+	// of the four blocks.
 	Begin(first record.Identity)
 	Resume()
 	Trigger(b record.Barrier)
@@ -42,8 +44,9 @@ type Team struct {
 	Members []control.Member
 	// CoordinatorExcluded is true if the first worker gets no subtasks.
 	CoordinatorExcluded bool
-	// Holdings has the state files on each instance, and Brokers the leaders of each subtask's
-	// output partitions. The assignment of subtasks goes by both.
+	// Holdings has, by instance ID, the subtasks whose state files the instance has on its disk.
+	// Brokers has, by subtask, the leaders of its output partitions. The assignment of subtasks to
+	// instances uses both.
 	Holdings map[string]assign.Holding
 	Brokers  [][]string
 	Attempt  record.Attempt
@@ -57,7 +60,8 @@ func (t *Team) Add(w Worker, m control.Member) {
 // Conn is a connection to another worker of the attempt.
 type Conn interface {
 	net.Conn
-	// Peer and Refuse are the methods of peer.Conn.
+	// Peer returns what the other side has said about itself in the handshake. Refuse rejects that
+	// side for a reason. Both are the methods of peer.Conn.
 	Peer() peer.Hello
 	Refuse(peer.Reason, error)
 }
