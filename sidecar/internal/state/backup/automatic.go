@@ -19,8 +19,9 @@ const (
 	automaticBytes             = 5_000_000_000
 )
 
-// PruneAutomatic deletes the oldest automatic savepoints, except those that a request needs. origin
-// is that of the job's last committed checkpoint.
+// PruneAutomatic deletes the oldest automatic savepoints, except those from which a requested
+// rollback or rebuild is to start. origin names the savepoint from which the job's last committed
+// checkpoint descends, and may be nil. It tells whether a rollback has already been carried out.
 func PruneAutomatic(ctx context.Context, c *checkpoint.Catalog, origin *checkpoint.Origin, log *slog.Logger) error {
 	names, err := c.AutomaticNames(ctx)
 	if err != nil || len(names) <= minAutomatic {
@@ -66,6 +67,8 @@ func surplus(ctx context.Context, c *checkpoint.Catalog, names []string) (old []
 			superseded = saved.Taken
 		}
 
+		// The newest minAutomatic always stay. Any other one goes if it is old or unreadable, or
+		// exceeds the limit on the number or on the total size.
 		if i >= minAutomatic && (!recent || i >= maxAutomatic || bytes > automaticBytes) {
 			old = append(old, name)
 		}
@@ -73,7 +76,8 @@ func surplus(ctx context.Context, c *checkpoint.Catalog, names []string) (old []
 	return old, nil
 }
 
-// requested returns the savepoints of the pending requests. No coordinator obeys a damaged request.
+// requested returns the savepoints from which a pending rollback or rebuild is to start. It ignores
+// a damaged request, because no coordinator would carry that out.
 func requested(ctx context.Context, c *checkpoint.Catalog, origin *checkpoint.Origin) (names []string, _ error) {
 	rollback, err := c.Rollback(ctx)
 	if err != nil && !errors.Is(err, checkpoint.ErrUnreadable) {

@@ -1,5 +1,11 @@
 // Package backup creates savepoints on a schedule, and deletes old scheduled and automatic ones.
 //
+// A scheduled savepoint is created at the interval savepoints.every, and has its time in its name.
+// An automatic one is the checkpoint that a job keeps before an edit or a rebuild. It is only a
+// small record until its first use writes its files. A pin is an expiring file in the store that
+// protects a checkpoint, or a savepoint that is being written, from deletion; see package
+// checkpoint.
+//
 // One goroutine on the coordinator runs rounds. A round removes unfinished savepoints, creates one
 // if it is due, and applies the retention. It copies the last committed checkpoint from the store, as
 // weir savepoint create does, and shares neither a lock nor a connection with the checkpoints.

@@ -41,7 +41,8 @@ func List(ctx context.Context, catalog *checkpoint.Catalog) ([]admin.Savepoint, 
 	return list, nil
 }
 
-// listAutomatic returns the automatic savepoints that are not among written.
+// listAutomatic returns the automatic savepoints that have no files yet. written names the
+// savepoints that have files, which List describes itself.
 func listAutomatic(ctx context.Context, c *checkpoint.Catalog, written []string) (list []admin.Savepoint, _ error) {
 	names, err := c.AutomaticNames(ctx)
 	names = slices.DeleteFunc(names, func(name string) bool { return slices.Contains(written, name) })

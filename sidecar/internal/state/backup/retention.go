@@ -50,16 +50,20 @@ func (t *term) applyRetention(ctx context.Context, newest *checkpoint.Saved) err
 	if err != nil {
 		return err
 	}
+	// The newest savepoint is not in names, and counts as the first one that is kept.
 	policy, kept := t.settings.Savepoints, 1
 	for _, name := range names {
 		at, _ := checkpoint.ScheduledAt(name)
+		// A MaxAge of 0 means that there is no limit on the age.
 		expired := kept >= policy.Keep || policy.MaxAge > 0 && startOf(newest).Sub(at) > policy.MaxAge
 		saved, err := t.stores.target.Savepoint(ctx, name)
 		switch {
 		case err != nil && !unreadable(err):
 			return err
+		// Only a readable savepoint counts towards savepoints.keep.
 		case !expired && err == nil:
 			kept++
+		// A damaged savepoint is deleted too. One in an unknown format version stays.
 		case expired && !slices.Contains(inUse, name) && (err == nil || damaged(err)):
 			if err := t.remove(ctx, name, saved); err != nil {
 				return err

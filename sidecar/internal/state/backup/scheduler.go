@@ -27,8 +27,9 @@ type Scheduler struct {
 	ended chan struct{}
 	mu    struct {
 		sync.Mutex
+		// failures counts the failed rounds of all terms.
 		failures int64
-		// term is nil unless the instance coordinates.
+		// term is the schedule of the present period as coordinator, or nil if there is none.
 		term *term
 	}
 }
@@ -79,6 +80,8 @@ func (s *Scheduler) setTerm(t *term) {
 	s.mu.term = t
 }
 
+// run does rounds until ctx ends. It sleeps until the next savepoint is due, but at most for
+// maxPause. After a failed round, it backs off instead.
 func (s *Scheduler) run(ctx context.Context, t *term) {
 	retry := backoff.Delay{Min: time.Second, Max: min(s.settings.Savepoints.Every, maxPause)}
 	for ctx.Err() == nil {

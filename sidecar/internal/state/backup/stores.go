@@ -52,6 +52,7 @@ func (s *stores) catalog(
 	ctx, cancel := context.WithTimeout(ctx, set.Timeouts.Start)
 	defer cancel()
 	store, err := checkpoint.Open(ctx, l, set.Logger)
+	// Open can return a client for S3 together with an error.
 	if bucket, ok := store.(*checkpoint.S3); ok && err != nil {
 		bucket.Close()
 	}

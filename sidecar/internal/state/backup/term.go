@@ -20,12 +20,13 @@ const (
 	commitPoll = 250 * time.Millisecond
 	// checkpointTries is the number of looks for a usable checkpoint before a round fails.
 	checkpointTries = 40
-	// overduePause is the time to the next round while a savepoint is overdue: the job has not
-	// committed since the last one, or that took longer than the interval.
+	// overduePause is the time to the next round while a savepoint is overdue. That is so if the job
+	// has not committed since the last savepoint, or if writing it took longer than the interval.
 	overduePause = 10 * time.Second
 )
 
-// term is the schedule while one instance coordinates. One goroutine owns all of it but progress.
+// term is the schedule during one period in which this instance coordinates. Any goroutine may use
+// the field progress. One goroutine owns the other fields.
 type term struct {
 	settings   *settings.Settings
 	lastCommit func() (checkpoint.Ref, error)
@@ -153,6 +154,8 @@ func (t *term) save(ctx context.Context, ref checkpoint.Ref, newest *checkpoint.
 	switch {
 	case err != nil:
 		return nil, err
+	// The job has committed nothing since the newest savepoint. Both the number and the time of the
+	// checkpoint must show that, so a later checkpoint with a lower number is still saved.
 	case newest != nil && m.Checkpoint <= newest.Checkpoint && !m.Created.After(newest.Taken):
 		t.progress.setNewest(nameOf(newest), began)
 		return newest, nil
