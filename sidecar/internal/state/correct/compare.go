@@ -11,6 +11,7 @@ import "github.com/weirstream/weir/record"
 func (p *partition) compare(c *chunk) error {
 	defer p.countUnread()
 
+	// The partition cannot be read, so the repair goes on without the rest of its records.
 	if c.denied {
 		p.Denied = true
 		p.abandon()
@@ -32,6 +33,8 @@ func (p *partition) compare(c *chunk) error {
 		return p.topic.each(c.records, (*partition).compareBefore)
 	}
 
+	// Before is empty for a replay from an empty state. With a savepoint, a gap after it may hide the
+	// only record of a key that the wrong query has written. Thinned reports that to the user.
 	hasSavepoint := p.Before.To > 0
 	p.Thinned = p.Thinned || c.gaps.Trimmed || hasSavepoint && c.gaps.Compacted > 0
 	return p.topic.each(c.records, func(_ *partition, r *record.Record) error {
@@ -46,6 +49,7 @@ func (p *partition) compareSince(r *record.Record, isForeign bool) error {
 	if err != nil || e.is(live) {
 		return err
 	}
+	// The key has no entry, so the replay has no result for it.
 	if e.flags == 0 {
 		if err := p.list(r.Key); err != nil {
 			return err
@@ -69,6 +73,7 @@ func (p *partition) compareSince(r *record.Record, isForeign bool) error {
 // replay has a result for the key. A key without an entry needs no correction.
 func (p *partition) compareBefore(r *record.Record) error {
 	e, err := p.get(r.Key)
+	// A live key already has its right row.
 	if err != nil || e.flags == 0 || e.is(live) {
 		return err
 	}
@@ -93,6 +98,7 @@ func (p *partition) compareBefore(r *record.Record) error {
 // gap has hidden a later record of the key.
 func (p *partition) confirm(r *record.Record) error {
 	e, err := p.get(r.Key)
+	// Only a wanted row that was taken from a record before the savepoint needs to be confirmed.
 	if err != nil || !e.is(writtenBefore) || e.is(replayed) {
 		return err
 	}

@@ -39,11 +39,14 @@ type Options struct {
 type Output struct {
 	checkpoint.Correction
 	// Index is that of the output in the plan.
-	Index      int
+	Index int
+	// Partitions are those that the subtask writes.
 	Partitions []int32
-	Use        topology.TopicUse
-	State      task.State
-	// Preview is nil in the job itself. It gets each correction, and whether the topic has a row for its key.
+	// Use tells how the sinks write the topic. State stores the entries.
+	Use   topology.TopicUse
+	State task.State
+	// Preview is nil unless a command replays beside the job. It gets each correction, and whether
+	// the topic has a row for its key.
 	Preview func(topic string, r *record.Record, hasRow bool)
 	// PartitionOf returns the partition to which the sink writes a key. known is false if the key
 	// does not determine it.
@@ -62,9 +65,11 @@ type Corrector struct {
 	// records to chunks.
 	unread []spans
 	chunks chan *chunk
-	out    record.Batch
-	mu     struct {
+	// out holds the corrections of the current call of Step.
+	out record.Batch
+	mu  struct {
 		sync.Mutex
+		// tallies has the progress by topic at each barrier, until TakeTallies fetches it.
 		tallies map[record.CheckpointID]map[string]checkpoint.Tally
 	}
 }
@@ -77,7 +82,8 @@ type topic struct {
 	entries, lists topology.Table
 	// partitions has nil for the partitions of other subtasks.
 	partitions []*partition
-	// recoder belongs to Read. It is nil if only bytes are compared.
+	// recoder converts values that were written with another schema to the bytes that the sink would
+	// write. Only the goroutine of Read uses it. It is nil if only bytes are compared.
 	recoder *serde.Recoder
 	// The other fields are scratch memory.
 	row, encoded, hashed []byte
@@ -97,6 +103,8 @@ func New(o Options) (*Corrector, error) {
 	return c, nil
 }
 
+// open adds an output to c. It opens the output's state tables, restores the progress of each
+// partition, and notes the offsets that Read has yet to fetch.
 func (c *Corrector) open(o Output) (err error) {
 	t := &topic{Output: o, horizon: horizon(c.opts.Horizons[o.Index]), partitions: make([]*partition, len(o.To))}
 	c.topics[o.Index] = t
@@ -115,7 +123,9 @@ func (c *Corrector) open(o Output) (err error) {
 		if err != nil {
 			return err
 		}
-		if c.opts.Replays { // the topic has grown since a head start
+		// A replay may continue from a head start: the state of an earlier replay beside the running
+		// job. The topic has grown since then, so the stored offsets to read are outdated.
+		if c.opts.Replays {
 			p.planReading()
 		}
 		p.beginRewrite()
@@ -216,7 +226,8 @@ func (c *Corrector) Refused(output int, r *record.Record) {
 	}
 }
 
-// Barrier implements task.Corrector.
+// Barrier implements task.Corrector. It writes the progress of each partition to the state, and
+// keeps the totals of each topic for TakeTallies.
 func (c *Corrector) Barrier(n record.CheckpointID) error {
 	tallies := map[string]checkpoint.Tally{}
 	for _, p := range c.partitions {
@@ -243,6 +254,8 @@ func (c *Corrector) TakeTallies(n record.CheckpointID) map[string]checkpoint.Tal
 	return tallies
 }
 
+// groupOf returns the partition to which the sink writes r, which is also the key group of its
+// entry.
 func (t *topic) groupOf(r *record.Record) record.KeyGroup {
 	return r.Group % record.KeyGroup(len(t.partitions))
 }

@@ -19,5 +19,9 @@
 //
 // The job writes live results during steps 2 to 5. A live result settles its key.
 //
+// "Step N" in this package refers to that list. Step 5 is also called the second pass (rewrite.go).
+// A key or a record is foreign if it may belong to another producer. A provisional tombstone
+// announces the deletion of a row that may come back at once; see package deletion.
+//
 // One goroutine for each subtask fetches the records (reader.go). The subtask does everything else.
 package correct

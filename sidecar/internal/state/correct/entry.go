@@ -46,6 +46,7 @@ type entry struct {
 	want []byte
 }
 
+// is reports whether e has any of the given flags.
 func (e *entry) is(flags byte) bool { return e.flags&flags != 0 }
 
 func (e *entry) append(dst []byte) []byte {
@@ -97,7 +98,11 @@ func decodeRow(row []byte) (r record.Record, err error) {
 }
 
 // fingerprintOf hashes the value of r. Its timestamp and headers count only if the sink sets them,
-// and not if they are merely copied from the input.
+// and not if they are merely copied from the input. A header with the value's schema ID always
+// counts.
+//
+// A provisional tombstone gets a fingerprint that equals neither a row nor a plain tombstone, so
+// its key is written again whichever of the two is wanted.
 func (t *topic) fingerprintOf(r *record.Record) fingerprint {
 	if deletion.IsProvisional(r, t.Topic) { // a database may still have any row
 		return fingerprint{1}

@@ -77,13 +77,20 @@ func (p *partition) protects(key []byte, e *entry, want *record.Record) bool {
 	switch at := h.timeIn(key); {
 	case at != "":
 		return at <= h.last()
+	// The key has no time, so the timestamp of the replay's result decides. If the sink sets that
+	// timestamp itself, it tells nothing about the age of the row.
 	case e.is(replayed):
 		return h.isEarly(want) || p.topic.Use.Timestamp
+	// The replay has no result for the key, and the key's last record is older than the horizon.
 	case e.is(early):
 		return true
-	case h.Last == "": // the correction is Partial if it lacks input
+	// No key of this topic has a time. If the replay lacks input, Correction.Partial keeps the row,
+	// so the horizon need not.
+	case h.Last == "":
 		return false
 	}
+	// The keys of this topic have a time, but this key has none in that format. It stays, and counts
+	// as foreign if it has a row.
 	if e.have != (fingerprint{}) {
 		p.Foreign++
 	}

@@ -18,7 +18,8 @@ import (
 
 const lagNoteVersion = 1
 
-// lagNote is stored as JSON. It says that a topic had a compaction lag when its partitions ended at Since.
+// lagNote is stored as JSON. It says that a topic had a compaction lag of Millis at a moment when
+// its partitions had the end offsets Since.
 type lagNote struct {
 	Version int     `json:"version"`
 	Millis  int64   `json:"millis"`
@@ -54,6 +55,9 @@ func (l Lags) Note(ctx context.Context, w *checkpoint.Written) error {
 	return nil
 }
 
+// noteTopic replaces the note of a topic, unless that note is still right. It is right if the lag
+// is the same, and if it has an offset for each partition. A lag of 0 proves nothing, and so needs
+// no offsets. Keeping the note keeps its earlier offsets, which cover more records.
 func (l Lags) noteTopic(ctx context.Context, topic string, lag int64, ends []int64) error {
 	was, err := l.noted(ctx, topic)
 	if err != nil || was.Millis == lag && (lag == 0 || len(was.Since) == len(ends)) {
@@ -99,5 +103,6 @@ func (l Lags) firstUncleaned(ctx context.Context, p kafka.TopicPartition) int64 
 	if !known {
 		return 0
 	}
+	// The offset 0 would mean that none is known.
 	return max(offset, 1)
 }

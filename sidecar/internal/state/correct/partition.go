@@ -15,12 +15,14 @@ const pageBytes = 4 << 10
 
 const progressKey = "progress"
 
+// pageKey returns the key under which the table lists has a page of the stack.
 func pageKey(index int64) []byte { return binary.AppendVarint([]byte{'#'}, index) }
 
 // partition is the correction of one partition. A state table cannot be scanned in order, so the
 // keys that await a decision are also listed in pages, which form a stack.
 type partition struct {
 	topic *topic
+	// group is the number of the partition, which is also the key group of its state.
 	group record.KeyGroup
 	progress
 	// page is the top of the stack. It is stored when it is full, and at a barrier.
@@ -31,6 +33,7 @@ type partition struct {
 type progress struct {
 	checkpoint.Tally
 	spans
+	// Pages is the number of stored pages in the stack.
 	Pages int64 `json:"pages"`
 	// Trimmed is true if retention has deleted records.
 	Trimmed bool `json:"trimmed"`
@@ -38,11 +41,13 @@ type progress struct {
 	Uncleaned int64 `json:"uncleaned,omitempty"`
 	// Rewriting is true in the second pass; see rewrite.go.
 	Rewriting bool `json:"rewriting,omitempty"`
-	// Notations lists the ways in which the replay has written its keys. It is filled only if the
-	// readers of the topic decode the keys.
+	// Notations lists the ways in which the replay has encoded its keys; see package notation. It is
+	// filled only if the readers of the topic decode the keys, and so may take two encodings for one
+	// key. hasOtherNotation uses it.
 	Notations notation.Set `json:"notations,omitempty"`
 }
 
+// openPartition restores the progress of a partition. Without stored progress, all is unread.
 func openPartition(t *topic, number int32) (*partition, error) {
 	p := &partition{topic: t, group: record.KeyGroup(number)}
 	stored, found, err := t.lists.Get(p.group, []byte(progressKey))
@@ -97,7 +102,8 @@ func (p *partition) storePage() error {
 	return err
 }
 
-// loadPage makes sure that p.page has keys.
+// loadPage makes sure that p.page has keys, by taking the top stored page off the stack if
+// necessary.
 func (p *partition) loadPage() error {
 	if len(p.page) > 0 {
 		return nil

@@ -112,7 +112,10 @@ func (c *Corrector) Read(ctx context.Context, fetch Fetch) error {
 	return nil
 }
 
-// divide passes a fetch to the subtask in chunks.
+// divide passes a fetch to the subtask in chunks. A chunk ends when it is full, and wherever the
+// job's own records and foreign ones alternate. A fetch without records still gives one chunk,
+// which advances the subtask's position. With OwnsAll, the user has declared that no record is
+// foreign.
 func (c *Corrector) divide(ctx context.Context, p *partition, got Fetched) error {
 	open := &chunk{partition: p, gaps: got.Gaps, denied: got.Denied}
 	producer, isForeign := int64(0), false
@@ -135,6 +138,8 @@ func (c *Corrector) divide(ctx context.Context, p *partition, got Fetched) error
 	return c.send(ctx, open, got.Next)
 }
 
+// send queues a chunk for the subtask, and wakes it. next is the offset at which the span
+// continues.
 func (c *Corrector) send(ctx context.Context, full *chunk, next int64) error {
 	c.recode(ctx, full.partition.topic, full.records)
 	full.next = next

@@ -28,7 +28,8 @@ func (p *partition) beginRewrite() {
 }
 
 // noteRewrite keeps a record as the last one of its key. Another producer's row is not written
-// again, because that producer may have replaced it meanwhile.
+// again, because that producer may have replaced it meanwhile. Nor is a row whose key belongs in
+// another partition; see isHome. The entries of those keys get no wanted row.
 func (p *partition) noteRewrite(r *record.Record, isForeign bool) error {
 	was, err := p.get(r.Key)
 	if err != nil || was.is(live) {

@@ -27,7 +27,8 @@ func (s *spans) current() *scan.Span {
 	return &s.Again
 }
 
-// advance notes that the current span was read up to next.
+// advance notes that the current span was read up to next. A gap in Before extends Again, so that
+// the records before the gap are read a second time.
 func (s *spans) advance(next int64, gaps scan.Gaps) {
 	read := s.current()
 	if read == &s.Before {

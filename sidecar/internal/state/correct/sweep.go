@@ -13,7 +13,8 @@ import (
 // sweepBytes is the size of the corrections at which a step ends.
 const sweepBytes = 256 << 10
 
-// sweep takes up to a page of keys from the list, and adds their corrections to out.
+// sweep takes up to a page of keys from the list, and adds their corrections to out. Once out has
+// sweepBytes, it puts the remaining keys back for the next call.
 func (p *partition) sweep(out *record.Batch) error {
 	if err := p.loadPage(); err != nil {
 		return err
@@ -82,6 +83,7 @@ func (p *partition) correct(key []byte, now int64, out *record.Batch) error {
 // belongs to this job. If it may stay wrong, it is counted as foreign or unknown.
 func (p *partition) decide(key []byte, e *entry, want fingerprint) bool {
 	if p.Rewriting {
+		// The second pass writes each row again, but no tombstone.
 		return !p.Denied && want != fingerprint{}
 	}
 	if e.is(replayed) {
@@ -93,6 +95,8 @@ func (p *partition) decide(key []byte, e *entry, want fingerprint) bool {
 	known := p.knowsRow(e)
 	switch {
 	case known && want == e.have:
+	// The key may not be this job's to change: another producer wrote it last, it belongs in another
+	// partition, or its tombstone could delete the row of a key with another encoding.
 	case e.is(foreign) || !p.isHome(key) || want == fingerprint{} && p.topic.hasOtherNotation(key):
 		p.Foreign++
 	case !known:
@@ -109,6 +113,7 @@ func (p *partition) knowsRow(e *entry) bool {
 		return false
 	}
 	if e.is(writtenBefore) {
+		// A record that no gap follows is the last one of its key. Any other needs the second reading.
 		return e.offset >= p.Again.To || e.is(confirmed)
 	}
 	return p.wasAbsent(e)
@@ -120,13 +125,19 @@ func (p *partition) knowsRow(e *entry) bool {
 // the savepoint shows that the cleaner was there, unless scan.Lag.RuleOut has removed that gap.
 func (p *partition) wasAbsent(e *entry) bool {
 	switch {
+	// The partition was empty at the savepoint, or the replay has started from an empty state.
 	case p.Before.To == 0:
 		return true
+	// Retention may have deleted the key's record.
 	case p.Trimmed:
 		return false
+	// The records before the savepoint have no gap, so none was removed.
 	case p.Again.To == 0:
 		return true
 	}
+	// Some record before the savepoint is gone. It cannot be of this key if the cleaner has not
+	// reached the key's first record after the savepoint, and no record after the savepoint is
+	// missing.
 	return !p.Thinned && p.Uncleaned > 0 && e.offset >= p.Uncleaned
 }
 
@@ -146,8 +157,8 @@ func (t *topic) hasOtherNotation(key []byte) (other bool) {
 	return other
 }
 
-// isHome reports whether the sink may write a key to p. A reader would apply a tombstone in another
-// partition to the key's current row.
+// isHome reports whether the sink may write a key to the partition p. If the key belongs in another
+// partition, its current row is there, and a reader would apply a tombstone in p to that row.
 func (p *partition) isHome(key []byte) bool {
 	home, known := p.topic.PartitionOf(key, len(p.topic.To))
 	return !known || home == int32(p.group)
