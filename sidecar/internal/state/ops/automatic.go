@@ -26,6 +26,8 @@ func OpenSavepoint(
 ) (*checkpoint.Saved, error) {
 	saved, err := stored.FindSavepoint(ctx, catalog, name)
 	job, short := path.Split(name)
+	// The name is NAME, JOB/NAME, or a longer path. Only the first two forms can refer to an
+	// automatic savepoint whose files are yet to be written.
 	if !errors.Is(err, checkpoint.ErrNotFound) || !checkpoint.IsAutomatic(short) || strings.Count(job, "/") > 1 {
 		return saved, err
 	}
@@ -41,7 +43,8 @@ func OpenSavepoint(
 	return saved, err
 }
 
-// writeAutomatic does nothing unless the job has an automatic savepoint of that name.
+// writeAutomatic copies the checkpoint of an automatic savepoint into files of its own. It opens
+// the store for writing. It does nothing unless the job has an automatic savepoint of that name.
 func writeAutomatic(ctx context.Context, s *settings.Settings, name string) error {
 	catalog, err := storeio.Open(ctx, s)
 	if err != nil {

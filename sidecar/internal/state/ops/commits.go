@@ -39,7 +39,8 @@ func NewCommitPoller(s *settings.Settings, cluster *kafka.Cluster, catalog *chec
 	return &CommitPoller{settings: s, catalog: catalog, txns: txns}
 }
 
-// Last returns the last committed checkpoint as of commitPollInterval ago or later.
+// Last returns the last committed checkpoint. It repeats the previous result, also an error, if
+// that is younger than commitPollInterval.
 func (p *CommitPoller) Last() (checkpoint.Ref, error) {
 	if time.Since(p.polled) >= commitPollInterval {
 		ctx, cancel := context.WithTimeout(context.Background(), commitPollTimeout)
@@ -52,7 +53,8 @@ func (p *CommitPoller) Last() (checkpoint.Ref, error) {
 	return p.ref, p.err
 }
 
-// Query returns the last committed checkpoint as of now.
+// Query looks the last committed checkpoint up, without using an earlier result. In a job with
+// transactions, that is the checkpoint of the last visible witness in the ledger.
 func (p *CommitPoller) Query(ctx context.Context) (checkpoint.Ref, error) {
 	if !p.settings.ExactlyOnce() {
 		return lastCommitted(ctx, p.settings, p.catalog)

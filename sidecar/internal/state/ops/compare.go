@@ -83,6 +83,8 @@ func CompareUpgrade(
 	return c, err
 }
 
+// compareUpgrade does the work of CompareUpgrade, and also returns the transitions. s must be a
+// result of stored.Continuing.
 func compareUpgrade(
 	ctx context.Context, s *settings.Settings, catalog *checkpoint.Catalog, from stored.Checkpoint,
 ) (*Comparison, []topology.Transition, error) {
@@ -98,7 +100,9 @@ func compareUpgrade(
 	return c, list, c.compareStarts(ctx, s, catalog, from.Positions)
 }
 
-// tryEntries adds the refusals that only the stored entries show. Other obstacles are warnings.
+// tryEntries runs the conversions in list on the stored entries, and discards the results. An entry
+// that a conversion rejects adds a refusal. Any other failure adds a warning. It reads nothing if
+// the start is refused already.
 func (c *Comparison) tryEntries(
 	ctx context.Context, s *settings.Settings, entries stored.Entries, list []topology.Transition,
 ) error {
@@ -119,7 +123,8 @@ func (c *Comparison) tryEntries(
 	return context.Cause(ctx)
 }
 
-// compareStarts adds a warning for each source that continues from the positions with a changed start.
+// compareStarts adds a warning for each source whose option start was edited, although the source
+// continues from positions. The edit has no effect on such a source.
 func (c *Comparison) compareStarts(
 	ctx context.Context, s *settings.Settings, catalog *checkpoint.Catalog, positions []record.Position,
 ) error {
@@ -199,6 +204,8 @@ func (c *Comparison) checkInFlight(
 	return err
 }
 
+// compare extends compareState by the checks of the sources: added inputs whose earlier records
+// would be late, and the source names in the stored positions.
 func compare(
 	s *settings.Settings, from stored.State, list []topology.Transition, cursors []record.Position,
 ) *Comparison {
@@ -208,7 +215,9 @@ func compare(
 	return c
 }
 
-// compareState compares the operators and deliveries, but not the sources.
+// compareState compares the operators and the cursors of the sinks, but not the sources. It lists
+// the changes of each transition, with notes on older forms of keys and timestamps. It adds the
+// refusals that a start would give for lost state and for null values.
 func compareState(
 	s *settings.Settings, from stored.State, list []topology.Transition, cursors []record.Position,
 ) *Comparison {

@@ -22,8 +22,11 @@ func ComparePipelines(before, now *topology.Graph, name string) (*Comparison, er
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", name, err)
 	}
+	// Assume that the job started empty, with the optimizer's rules that change what is stored.
 	plan.ChooseFeatures(nil, func(f topology.StateFeature) bool { return f == topology.FeatureShortcuts })
 	now = topology.GraphFor(now, []byte(plan.Blueprint().Text()))
+	// The edit may remove sorting steps that passed their records on at once. Assume that they hold
+	// none.
 	empty := topology.RemovedArrivalSteps(plan.Blueprint(), now.Blueprint())
 	from := assumedCheckpoint{name, plan.Blueprint().Text(), inputs.AssumedPositions(before, now), empty}
 	var cursors []record.Position
@@ -92,6 +95,8 @@ func assumptions(before, now *topology.Graph, name string) []string {
 	for i := range before.Sources {
 		was := &before.Sources[i]
 		switch is := inputs.Node(now, was.Name); {
+		// Only a source with a topic pattern needs an assumption, because the pipeline does not tell
+		// which topics the pattern has matched.
 		case was.TopicPattern == "":
 		case is == nil:
 			list = append(list, "No other pattern takes over a topic that source "+was.Name+" has read.")

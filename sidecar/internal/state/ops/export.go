@@ -81,6 +81,9 @@ func (e *export) cleanUp(ctx context.Context) (err error) {
 	return err
 }
 
+// savepoint copies the checkpoint at ref, which is pinned already, and publishes the copy under
+// name. It refuses a checkpoint from which no job could continue correctly: that of a bounded run
+// with event time, and that of a repair under way.
 func (e *export) savepoint(ctx context.Context, name string, ref checkpoint.Ref) (*checkpoint.Saved, error) {
 	m, err := e.From.Read(ctx, ref.Location, "")
 	if err != nil {
@@ -113,6 +116,8 @@ func (e *export) savepoint(ctx context.Context, name string, ref checkpoint.Ref)
 			return cmp.Or(cmp.Compare(a.Source, b.Source), cmp.Compare(a.Partition, b.Partition))
 		}),
 	}
+	// Written is of use in a savepoint only with the end offsets of upsert topics, from which a
+	// rollback corrects them.
 	if m.Written.HasEnds() {
 		s.Written = m.Written
 	}
@@ -122,8 +127,9 @@ func (e *export) savepoint(ctx context.Context, name string, ref checkpoint.Ref)
 	return e.writer.Publish(ctx, s)
 }
 
-// addFiles writes the in-flight records and the state of all operators, and lists them in s. That may
-// take hours, so it keeps the checkpoint meanwhile.
+// addFiles writes the in-flight records, the files of table sources and the state of all operators,
+// and lists them in s. That may take hours, so it renews the pins meanwhile. It stops if a pin is
+// lost.
 func (e *export) addFiles(ctx context.Context, c stored.Checkpoint, s *checkpoint.Savepoint) error {
 	var stops []func()
 	defer func() {
@@ -172,7 +178,7 @@ func (e *export) copyFile(ctx context.Context, blob *record.Blob, name string) (
 	return errors.Join(err, os.Remove(path))
 }
 
-// operatorsOf are the operators that a checkpoint has state of, sorted.
+// operatorsOf returns the sorted names of the operators that have state in a checkpoint.
 func operatorsOf(m *checkpoint.Manifest) []string {
 	var names []string
 	for _, h := range m.States {
@@ -188,13 +194,14 @@ const savepointFile = 256 << 20
 // progressEvery is the number of entries after which Progress is told.
 const progressEvery = 1 << 14
 
-// part is a file of a savepoint that is being written.
+// part is a file of a savepoint that is being written. bytes is the size of its keys and values.
 type part struct {
 	dump  *statestore.DumpFile
 	bytes int64
 }
 
-// operator writes the state of one operator.
+// operator writes the state of one operator. It collects the entries in a local file, and uploads
+// that file whenever it has savepointFile bytes.
 func (e *export) operator(ctx context.Context, c stored.Checkpoint, operator string) (checkpoint.SavedState, error) {
 	state := checkpoint.SavedState{Operator: operator, Format: statestore.DumpFormat, Files: []record.Blob{}}
 	var p part

@@ -14,7 +14,8 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/state/stored"
 )
 
-// Progress is told now and then how far a savepoint is: the operator that is being written, and the entries so far.
+// Progress is called from time to time while a savepoint is written, with the current operator and
+// the number of its entries so far.
 type Progress func(operator string, entries int64)
 
 // ErrInFlight means that a checkpoint has in-flight records, and that its savepoint is meant for a
@@ -45,6 +46,8 @@ func CreateAlignedSavepoint(
 	return createSavepoint(ctx, s, name, Export{Progress: p, NoInFlight: true})
 }
 
+// createSavepoint exports the last committed checkpoint, and tries a newer one if the job deletes
+// that first. The caller sets only Progress and NoInFlight in export.
 func createSavepoint(ctx context.Context, s settings.Settings, name string, export Export) (*checkpoint.Saved, error) {
 	if checkpoint.IsScheduled(name) || checkpoint.IsAutomatic(name) {
 		return nil, fmt.Errorf("savepoint %s: %w", name, ErrReservedName)
@@ -124,6 +127,7 @@ func lastCommitted(ctx context.Context, s *settings.Settings, catalog *checkpoin
 	if err != nil {
 		return checkpoint.Ref{}, fmt.Errorf("read the ledger: %w", err)
 	}
+	// Only a checkpoint after the ledger's can be a newer commit. refs[0] was checked above.
 	isCovered := func(r checkpoint.Ref) bool { return w != nil && r.Checkpoint <= w.Checkpoint }
 	plain, err = newestPlain(ctx, catalog, slices.DeleteFunc(refs[1:], isCovered))
 	switch {

@@ -27,7 +27,8 @@ type JobTransactions struct {
 	settings *settings.Settings
 	cluster  *kafka.Cluster
 	txns     *txsink.Transactions
-	// catalog is nil where the checkpoint store is not there.
+	// catalog is nil if the checkpoint store could not be opened. storeErr is why the store cannot be
+	// opened or read.
 	catalog  *checkpoint.Catalog
 	storeErr error
 }
@@ -65,7 +66,7 @@ func (l *TransactionList) Open() []JobTransaction {
 		func(t JobTransaction) bool { return !t.TransactionState.Open() })
 }
 
-// Known says that the brokers know a transactional id of the job.
+// Known reports whether the brokers know any transactional ID of the job.
 func (l *TransactionList) Known() bool {
 	return slices.ContainsFunc(l.Transactions, func(t JobTransaction) bool { return t.State != txsink.Absent })
 }
@@ -123,8 +124,9 @@ func (t *JobTransactions) openCatalog() {
 	t.storeErr = err
 }
 
-// formerOutputs returns the topics that the newest checkpoint wrote although its pipeline no longer
-// has them. It returns nil after an error, because the command must also work without the store.
+// formerOutputs returns the topics that belong to the transaction of the newest checkpoint,
+// although its pipeline no longer writes them. It returns nil after an error, because the command
+// must also work without the store.
 func (t *JobTransactions) formerOutputs(ctx context.Context) []checkpoint.Topic {
 	if t.catalog == nil {
 		return nil
@@ -142,7 +144,8 @@ func (t *JobTransactions) formerOutputs(ctx context.Context) []checkpoint.Topic 
 	return m.Written.Former
 }
 
-// outputs are the output topics that exist.
+// outputs returns the output topics that exist in Kafka, including the former ones. It logs a
+// warning for each that is missing.
 func (t *JobTransactions) outputs(ctx context.Context) ([]txsink.Output, error) {
 	matched, _, err := outputs.Discover(ctx, t.cluster, t.settings.Graph)
 	if err != nil {
@@ -173,7 +176,9 @@ func (t *JobTransactions) outputs(ctx context.Context) ([]txsink.Output, error) 
 	return found, nil
 }
 
-// List looks at every transactional id of the job.
+// List returns the state of each transactional ID of the job, and marks the open transactions that
+// belong to a prepared checkpoint. An emptied ledger or an unreadable checkpoint store is noted in
+// the result, and is no error.
 func (t *JobTransactions) List(ctx context.Context) (*TransactionList, error) {
 	states, err := t.txns.States(ctx)
 	if err != nil {
@@ -203,7 +208,9 @@ func (t *JobTransactions) List(ctx context.Context) (*TransactionList, error) {
 	return list, nil
 }
 
-// prepared returns the last visible witness and the checkpoints after it that are prepared.
+// prepared returns the last visible witness and the checkpoints after it that are prepared. It
+// returns neither if the ledger does not exist. If the checkpoint store is unavailable, the result
+// lacks the checkpoints, and t.storeErr has the reason.
 func (t *JobTransactions) prepared(ctx context.Context) (*txsink.Witness, []txsink.Witness, error) {
 	ledger, err := t.cluster.Exists(ctx, t.settings.Ledger)
 	if err != nil || !ledger {
