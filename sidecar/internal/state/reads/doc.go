@@ -14,6 +14,7 @@
 //
 // # Collected checkpoints
 //
-// A pin would cost two writes to the store for each instance and checkpoint, so there is none. A
-// lookup that needs a deleted file begins again with a later checkpoint.
+// The job deletes (collects) its old checkpoints. A pin, a file in the checkpoint store that
+// prevents that, would cost two writes for each instance and checkpoint, so there is none. A lookup
+// that needs a deleted file begins again with a later checkpoint.
 package reads

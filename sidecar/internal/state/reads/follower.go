@@ -15,8 +15,9 @@ import (
 )
 
 const (
-	// recheckInterval is the longest wait for the announcement of a commit. An instance that has handed
-	// over gets none. retryInterval is the pause after a failure of the checkpoint store.
+	// recheckInterval is the longest wait for the announcement of a commit. An instance that has
+	// handed the job over to another one gets no announcements. retryInterval is the pause after a
+	// failure of the checkpoint store.
 	recheckInterval, retryInterval = 250 * time.Millisecond, 500 * time.Millisecond
 	// idleAfter is the time without lookups after which the follower ends.
 	idleAfter = 5 * time.Minute
@@ -48,13 +49,14 @@ type follower struct {
 	closing sync.WaitGroup
 }
 
-// follow runs until the Reader is closed or idle.
+// follow opens each new commit, until the Reader is closed or idle. It then frees the cache.
 func (r *Reader) follow() {
 	f := &follower{Reader: r, cache: lookup.NewCache(r.ctx, r.catalog, CacheBytes(r.settings), r.settings.Logger)}
 	for !r.retire() {
 		announced, pause, began := r.nextCommit(), recheckInterval, time.Now()
 		if err := f.advance(); err != nil {
 			r.fail(err, began)
+			// The store itself is failing. Wait for the whole pause, however often the job commits.
 			if failure.OfStoreServer(err) && !errors.Is(err, checkpoint.ErrNotFound) {
 				announced, pause = nil, retryInterval
 			}
@@ -70,9 +72,13 @@ func (r *Reader) follow() {
 	f.cache.Close()
 }
 
-// advance makes the last committed checkpoint the current one.
+// advance makes the last committed checkpoint the current one. It preloads the operators that
+// lookups have used in the previous checkpoint.
 func (f *follower) advance() error {
 	ref, err := f.committed()
+	// Lookups never go back to an earlier checkpoint. After a change of the coordinator, the instance
+	// may know only of an earlier commit, or of none. The checkpoint that was current last then
+	// stays.
 	if latest := f.latest(); latest.Location != "" && (err != nil || ref.Checkpoint <= latest.Checkpoint) {
 		ref, err = latest, nil
 	}
@@ -80,6 +86,7 @@ func (f *follower) advance() error {
 		return err
 	}
 	if c := f.current; c != nil && c.Checkpoint == ref.Checkpoint {
+		// There is no new commit, but lookups may have used further operators since the last preload.
 		if operators := c.InUse(); len(operators) > f.preloaded {
 			f.preload(c, operators)
 		}
@@ -112,8 +119,8 @@ func (f *follower) open(ref checkpoint.Ref) (*opened, error) {
 	return &opened{Cached: v}, nil
 }
 
-// preload only logs a failure. A lookup that needs the same file reports it, and other keys stay
-// readable.
+// preload loads the files of some operators into the cache. It only logs a failure, because a
+// lookup that needs the same file reports it, and other keys stay readable.
 func (f *follower) preload(c *opened, operators []string) {
 	ctx, cancel := context.WithTimeout(f.ctx, preloadTimeout)
 	defer cancel()
@@ -123,7 +130,8 @@ func (f *follower) preload(c *opened, operators []string) {
 	f.preloaded = len(operators)
 }
 
-// replace closes the previous checkpoint after its last lookup. The Reader must no longer have it.
+// replace makes next, which may be nil, the follower's checkpoint, and closes the previous one
+// after its last lookup. The Reader must have stopped handing the previous one out.
 func (f *follower) replace(next *opened) {
 	if previous := f.current; previous != nil {
 		f.closing.Go(func() {

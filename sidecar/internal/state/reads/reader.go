@@ -21,7 +21,8 @@ type Reader struct {
 	settings *settings.Settings
 	catalog  *checkpoint.Catalog
 	// committed returns the last commit that the instance knows of, or failure.ErrNoCheckpoint.
-	committed  func() (checkpoint.Ref, error)
+	committed func() (checkpoint.Ref, error)
+	// nextCommit returns a channel that is closed at the next commit.
 	nextCommit func() <-chan struct{}
 	// ctx ends at Close.
 	ctx       context.Context //nolint:containedctx // followers outlive the lookups that start them
@@ -30,11 +31,13 @@ type Reader struct {
 	mu        struct {
 		sync.Mutex
 		// current is nil while no follower runs, and until it has opened a checkpoint.
-		current   *opened
+		current *opened
+		// following is true while a follower runs.
 		following bool
 		// latest is the last checkpoint that was current. It outlives a follower, because committed
 		// may return an earlier one after a change of the coordinator.
-		latest   checkpoint.Ref
+		latest checkpoint.Ref
+		// lastRead is the time of the last lookup; see idleAfter.
 		lastRead time.Time
 		// failure is why the follower cannot open a later checkpoint, since failingSince.
 		failure      error
@@ -51,8 +54,8 @@ type opened struct {
 }
 
 // New returns a Reader that uses no memory or goroutine until its first lookup. committed returns
-// the last commit that the instance knows of, or failure.ErrNoCheckpoint. nextCommit is that of
-// status.Commits.
+// the last commit that the instance knows of, or failure.ErrNoCheckpoint. nextCommit returns a
+// channel that is closed at the next commit.
 func New(
 	s *settings.Settings, catalog *checkpoint.Catalog,
 	committed func() (checkpoint.Ref, error), nextCommit func() <-chan struct{},
@@ -98,7 +101,8 @@ var (
 	errWaiting = errors.New("no committed checkpoint could be opened in time")
 )
 
-// await begins a lookup in the current checkpoint, once that is later than after.
+// await begins a lookup in the current checkpoint. It waits for up to maxWait until there is one
+// whose number is greater than the parameter after. The caller must end the lookup with opened.use.
 func (r *Reader) await(ctx context.Context, after record.CheckpointID) (*opened, error) {
 	var timeout <-chan time.Time
 	for {
@@ -120,7 +124,8 @@ func (r *Reader) await(ctx context.Context, after record.CheckpointID) (*opened,
 	}
 }
 
-// acquire is one try of await. Without a result it returns a channel to wait on.
+// acquire is one try of await, and starts a follower if none runs. It returns a checkpoint, or an
+// error, or else a channel that is closed when another try is worthwhile.
 func (r *Reader) acquire(after record.CheckpointID) (*opened, <-chan struct{}, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -134,11 +139,14 @@ func (r *Reader) acquire(after record.CheckpointID) (*opened, <-chan struct{}, e
 	}
 	c, failure := r.mu.current, r.mu.failure
 	switch {
+	// The follower has failed for so long that the current checkpoint counts as too old.
 	case failure != nil && time.Since(r.mu.failingSince) >= maxWait:
 		return nil, nil, failure
 	case c != nil && c.Checkpoint > after:
 		c.lookups.Add(1)
 		return c, nil, nil
+	// No checkpoint is usable. Waiting is worthwhile only if the one that failed was deleted, because
+	// a later commit then replaces it.
 	case failure != nil && !errors.Is(failure, checkpoint.ErrNotFound):
 		return nil, nil, failure
 	}
@@ -171,7 +179,7 @@ func (r *Reader) fail(err error, since time.Time) {
 	r.announce()
 }
 
-// announce requires r.mu.
+// announce wakes the lookups that wait in await. The caller holds r.mu.
 func (r *Reader) announce() {
 	close(r.mu.changed)
 	r.mu.changed = make(chan struct{})

@@ -13,6 +13,9 @@ import (
 	"github.com/weirstream/weir/sidecar/view"
 )
 
+// This file answers the state requests of the HTTP API: it renders rows as JSON, and classifies
+// errors.
+
 // Lookup implements admin.StateReader.
 func (r *Reader) Lookup(ctx context.Context, operator, key string) (text []byte, err error) {
 	err = r.read(ctx, func(v *view.View) error {
@@ -40,6 +43,7 @@ func keysReply(ctx context.Context, v *view.View, operator string, keys []string
 	text := fmt.Appendf(nil, `{"checkpoint":%d,"taken":%q,"operator":`, v.Checkpoint,
 		v.Taken.UTC().Format(time.RFC3339Nano))
 	text = append(lazyjson.AppendQuoted(text, []byte(operator)), `,"entries":[`...)
+	// done counts the answered keys, so it is the index of the key at which GetEach fails.
 	done := 0
 	err := v.GetEach(ctx, operator, keys, func(i int, row *view.Row) error {
 		done++
@@ -66,7 +70,8 @@ func keysReply(ctx context.Context, v *view.View, operator string, keys []string
 	return append(text, end...), nil
 }
 
-// stateError gives the errors of a lookup their reasons.
+// stateError converts the error of a lookup to an admin.StateError, whose Reason tells the HTTP API
+// how to answer. It returns an error of unknown kind unchanged.
 func stateError(err error) error {
 	var operator *view.OperatorError
 	var key *view.KeyError
