@@ -32,8 +32,9 @@ func (j *Job) eventTimes() map[string]checkpoint.EventTime {
 }
 
 // cut returns the end of the replay for each partition of the plan, in their order. If r has a cut
-// already, its offsets stay. If the replay discards records or counts rows, it ends where the last
-// checkpoint is. Otherwise it ends at the ends of the topics, so that no partition lags another.
+// already, its offsets stay. If the repair is exact, or the replay discards records or counts rows,
+// it ends where the last checkpoint is. Otherwise it ends at the ends of the topics, so that no
+// partition lags another.
 func (j *Job) cut(ctx context.Context, r *checkpoint.Repair) (cut []record.Position, err error) {
 	known, keepsOffsets := r.Cut, true
 	if known == nil {
@@ -54,7 +55,11 @@ func (j *Job) cut(ctx context.Context, r *checkpoint.Repair) (cut []record.Posit
 				was = record.Position{}
 			}
 
+			// hasRead is false for a source that is new in this pipeline. Its replay ends at the end of
+			// its topic.
 			hasRead := len(earlier) > 0 || resuming[name]
+			// The job's own watermark replaces the idle mark of endsOf. Without such a watermark, the
+			// mark is still removed if the job had records left to read in the partition.
 			if clock := j.clockAfter(was, times[name]); clock.Timed || hasRead && was.Offset < p.Offset {
 				p.Clock = clock
 			}
@@ -74,7 +79,9 @@ func discards(r *checkpoint.Repair) bool {
 	})
 }
 
-// endsOf returns the last stable offsets of a source, and marks the partitions that are idle.
+// endsOf returns the last stable offsets of a source. If the source has event time and an idle
+// timeout, it marks each partition without a record in that period as idle, by giving it the
+// watermark record.EndOfTime. A source without a topic has no ends.
 func (j *Job) endsOf(ctx context.Context, s *topology.Source) (ends []record.Position, err error) {
 	if s.Topic == "" {
 		return nil, nil
@@ -97,6 +104,7 @@ func (j *Job) endsOf(ctx context.Context, s *topology.Source) (ends []record.Pos
 
 	recent, err := j.Kafka.ListOffsets(ctx, partitions, time.Now().Add(-s.Time.Idle).UnixMilli(), kafka.ReadUncommitted)
 	for i, p := range partitions {
+		// ListOffsets returns a negative offset if no record is as recent as the given time.
 		if recent[p] < 0 {
 			ends[i].Clock = record.Clock{Timed: true, Watermark: record.EndOfTime}
 		}
@@ -131,6 +139,7 @@ func (j *Job) clockAfter(p record.Position, is checkpoint.EventTime) record.Cloc
 	}
 
 	clock := record.Clock{Timed: true, Watermark: p.Clock.Watermark}
+	// A value outside this range is a marker, such as record.EndOfTime, and must not be shifted.
 	if clock.Watermark >= record.MinTime && clock.Watermark <= record.MaxTime {
 		clock.Watermark += was.DelayMillis - is.DelayMillis
 	}

@@ -18,20 +18,21 @@ import (
 
 // evidence is what is known about one output of a rebuild.
 type evidence struct {
-	topic   string
+	topic string
+	// upserts is true for an upsert topic.
 	upserts bool
 	// exists is true if the job has written the topic, and unchanged if it did so with the same query.
 	exists, unchanged bool
 	// named is true if the user has accepted lost history for this very topic.
 	named bool
-	// keep is true if the request lists the topic as one to leave alone. The second flag is true if
+	// keep is true if the request lists the topic as one to leave alone. The field also is true if
 	// the user has named the topic with --also, to have it corrected although its query is unchanged.
 	keep, also bool
 	// hasStart is true if a source has a start time.
 	hasStart bool
-	// lost describes the results that depend on input which the replay lacks. excluded describes those
-	// that depend on the input before --since. The third field covers the two kinds of input together.
-	// Each is nil without such input.
+	// lost describes the results that depend on input which the replay lacks. excluded describes
+	// those that depend on the input before --since. The field both covers the two kinds of input
+	// together. Each is nil without such input.
 	lost, excluded, both *topology.Reach
 	// cause says why input is lost.
 	cause string
@@ -54,8 +55,12 @@ func (e *evidence) decide() checkpoint.Decision {
 // the user asks for it. Later rows can be corrected if all windows that need the lost records have
 // closed.
 func (e *evidence) withLostInput() checkpoint.Decision {
+	// closed is true if no open window needs a lost record. proven is true if, moreover, no result
+	// after the reach depends on one.
 	closed := !e.lost.Stateful || e.watermark > e.lost.Time+e.lost.Wait
 	proven := closed && e.lost.Obstacle == ""
+	// The user asks for an unchanged query by accepting its lost history by name. If the later rows
+	// of an upsert topic are proven, --since, a source's start time or --also is enough.
 	asked := e.named || proven && e.upserts && (e.excluded != nil || e.hasStart || e.also)
 	switch {
 	case e.unchanged && !asked:
@@ -64,8 +69,10 @@ func (e *evidence) withLostInput() checkpoint.Decision {
 		return e.decision(checkpoint.FromHorizon, e.excluded, e.cause)
 	case e.lost.Obstacle != "":
 		return e.decision(checkpoint.Lossy, e.protected(), e.cause+", and "+e.lost.Obstacle)
+	// The user has accepted the loss, and wants rows from before the safe horizon corrected too.
 	case e.named && e.excluded != nil && e.excluded.Time < e.lost.Time:
 		return e.decision(checkpoint.Lossy, e.excluded, e.cause+", and --since is earlier")
+	// --since is later than the lost input, so it determines the horizon.
 	case closed && e.both.Time > e.lost.Time:
 		return e.decision(checkpoint.FromHorizon, e.both, sinceIsSet)
 	case closed:

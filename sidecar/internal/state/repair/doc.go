@@ -71,4 +71,23 @@
 //
 // A topic that is deleted and created again cannot be corrected. The job fills it from the state once
 // the repair has ended (recreated.go).
+//
+// # Terms
+//
+// An upsert topic has the current row of each key as that key's last record. In an append topic
+// every record counts, so a repair cannot correct it. The query of a topic is all that feeds its
+// sinks, and "former" refers to the pipeline of the last checkpoint. A revision identifies a
+// version of the pipeline, and a blueprint is the job graph that a checkpoint stores.
+//
+// A kept query continues from its current state, and is not replayed. A silent topic gets no
+// records during the replay. A repair is exact if its replay must end precisely where the former
+// pipeline has stopped. The scope of a rebuild says which rows of each topic it may change
+// (scope.go).
+//
+// checkpoint.Written is the part of a manifest that describes the output topics: their end offsets,
+// the encoding of their keys, and the history of their queries. This package maintains it in every
+// job with transactions, so that a later repair has it.
+//
+// A source of the plan reads one topic. A source of the pipeline with a topic pattern becomes
+// several of them, and subscription.SourceOf leads back to its name.
 package repair

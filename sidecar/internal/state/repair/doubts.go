@@ -16,7 +16,10 @@ import (
 
 // The kinds of risk that only a replay shows.
 const (
-	Late     = "late"
+	// Late means that the replay has dropped many more records as late than the job did.
+	Late = "late"
+	// Redriven means that the replay has left out the copy of a dead letter, which weir dlq redrive
+	// had written to another topic than that of the original.
 	Redriven = "redriven"
 )
 
@@ -100,6 +103,7 @@ func (e *DoubtError) Option() string {
 // Doubt returns why the job must not begin the corrections after the replay r, or nil. r may be
 // nil.
 func (o Orders) Doubt(r *checkpoint.Repair) error {
+	// Only the finished replay of the requested rebuild can be held up by doubts.
 	if !r.In(checkpoint.Replaying) || !r.Done || !o.Request.Caused(r) {
 		return nil
 	}
@@ -126,7 +130,8 @@ func consents(catalog *checkpoint.Catalog, id string) checkpoint.Notes {
 	return catalog.Notes("accepted-" + id)
 }
 
-// AcceptLater stores the consent to risks of the replay for a rebuild that is under way.
+// AcceptLater stores the consent to risks of the replay for a rebuild that is under way. It ignores
+// the kinds that a replay cannot show; see replayRisks.
 func AcceptLater(ctx context.Context, catalog *checkpoint.Catalog, id string, kinds []string) error {
 	for _, kind := range kinds {
 		if kind != Late && kind != Redriven && kind != LostHistory {

@@ -26,6 +26,9 @@ type edit struct {
 	unchanged map[string]bool
 }
 
+// edit compares the new pipeline with that of the last checkpoint. A topic is unchanged if the job
+// has written that very topic with the same query, the same windows and watermarks (Timing), and
+// the same encoding and partitioning of its keys.
 func (j *Job) edit() *edit {
 	e := &edit{Job: j, before: new(topology.Blueprint), unchanged: map[string]bool{}}
 	before, err := topology.ParseBlueprint([]byte(j.Last.Plan))
@@ -45,6 +48,7 @@ func (j *Job) edit() *edit {
 
 // changes reports whether a topic is new, or has another query or other connector options.
 func (e *edit) changes(topic string) bool {
+	// The stored options are empty if the checkpoint has no history, and then cannot show a change.
 	was := e.Last.Written.Query(topic).Options
 	return !e.unchanged[topic] || was != "" && was != e.optionsOf(topic)
 }
@@ -70,6 +74,8 @@ func (e *edit) formerInputs(output string) (all []checkpoint.FormerInput) {
 			continue
 		}
 		all = addInputs(all, e.Last.Written.Query(k.Topic).FormerInputs)
+		// The edit has removed that sink and moved its source to another topic. The new output may be
+		// its successor, so it also inherits the topics that this edit stops reading.
 		if e.Settings.Graph.SinkOf(k.Topic) == nil && e.hasMovedSource(k.Topic) {
 			all = addInputs(all, e.leftInputs(k.Topic, output))
 		}
@@ -100,7 +106,9 @@ func (e *edit) leftInputs(was, output string) (left []checkpoint.FormerInput) {
 	return left
 }
 
-// replacedInput returns a topic that the query of an output gives up for another one, or "".
+// replacedInput returns a topic that the query of an output gives up for another one, or "". That
+// is so if the query stops reading a topic, and also gets a stream whose topic it did not read
+// before.
 func (e *edit) replacedInput(output string) string {
 	left, former := e.leftInputs(output, output), e.formerPositions(output)
 	upstream := topology.StreamsBefore(e.Settings.Graph, output)
@@ -124,7 +132,8 @@ func (j *Job) inputsOf(output string) (topics []string) {
 	return topics
 }
 
-// latestBefore returns the latest time of a record before a position that was stored at the given time.
+// latestBefore returns the latest time of a record before the position p, in milliseconds. If p has
+// no event time, it uses the time at which p was stored.
 func latestBefore(p record.Position, stored time.Time) int64 {
 	if greatest, known := greatestTime(p); known {
 		return greatest
@@ -132,7 +141,9 @@ func latestBefore(p record.Position, stored time.Time) int64 {
 	return stored.UnixMilli()
 }
 
-// greatestTime returns the greatest event time before a position.
+// greatestTime returns the greatest event time before a position. That includes records which are
+// far ahead and have not raised the watermark yet. known is false if the source has no event time,
+// or if the partition has had no record with one.
 func greatestTime(p record.Position) (_ int64, known bool) {
 	c := p.Clock
 	return max(c.Greatest, c.Ahead), c.Timed && c.Greatest >= record.MinTime && c.Greatest <= record.MaxTime

@@ -54,7 +54,9 @@ func (j *Job) Misfit(ctx context.Context, r *checkpoint.Repair, m *checkpoint.Ma
 // quietAfter is the least time without records after which a running job takes a partition as quiet.
 const quietAfter = 10 * time.Second
 
-// Active returns the positions of a cut whose partitions have recent records, or any that the job has not read.
+// Active returns the positions of a cut whose partitions have recent records, or any that the job
+// has not read. A record is recent for quietAfter, or for the source's idle timeout or watermark
+// delay if that is longer.
 func (j *Job) Active(ctx context.Context, cut []record.Position) (active []record.Position, err error) {
 	for _, s := range j.Sources {
 		if s.Topic == "" || s.Time == nil {

@@ -25,12 +25,13 @@ type Beginning struct {
 	Kept  []string
 }
 
-// History adds the changes of an attempt to the history of the last checkpoint. revision is that of
-// the attempt, and began is nil unless it begins a repair.
+// History returns the history of the last checkpoint with the changes of a new attempt. revision
+// identifies the attempt's pipeline, and began is nil unless the attempt begins a repair.
 func (j *Job) History(revision string, began *Beginning) *checkpoint.History {
 	h := &checkpoint.History{Tables: map[string]string{}, Queries: map[string]checkpoint.QueryHistory{}}
 	j.noteTables(h, began)
 
+	// edit stays nil if the pipeline is the same as at the last checkpoint.
 	var edit *edit
 	if j.Last.Written == nil || j.Last.Written.Revision != revision {
 		edit = j.edit()
@@ -38,6 +39,8 @@ func (j *Job) History(revision string, began *Beginning) *checkpoint.History {
 	for _, t := range j.sinkTopics() {
 		topic := t.written.Topic
 		q, options := j.Last.Written.Query(topic), j.optionsOf(topic)
+		// The query or its connector options have changed, so the last checkpoint is the last with the
+		// old ones.
 		if q.Options != options || edit != nil && !edit.unchanged[topic] {
 			q.Options, q.Edited = options, j.Last.Checkpoint
 		}
@@ -89,6 +92,7 @@ func (j *Job) noteTables(h *checkpoint.History, began *Beginning) {
 		}
 		was, is := former.Tables[s.Name], short(topology.SourceOptions(g, s.Name))
 		h.Tables[s.Name] = is
+		// A table stays mixed until a repair reads it from its topic again.
 		isMixed := was != "" && was != is || slices.Contains(former.Mixed, s.Name)
 		if isMixed && !began.rereads(g, s.Name) {
 			h.Mixed = append(h.Mixed, s.Name)
@@ -96,7 +100,9 @@ func (j *Job) noteTables(h *checkpoint.History, began *Beginning) {
 	}
 }
 
-// rereads reports whether the repair replaces the rows of a table by those in its topic. b may be nil.
+// rereads reports whether the repair replaces the rows of a table by those in its topic. It does
+// not if it starts from a savepoint, takes the rows from the job's state, or has only kept queries
+// that use the table. b may be nil.
 func (b *Beginning) rereads(g *topology.Graph, table string) bool {
 	if b == nil || b.From != nil || slices.Contains(b.Scope.StoredTables(), table) {
 		return false
@@ -104,6 +110,7 @@ func (b *Beginning) rereads(g *topology.Graph, table string) bool {
 	return !topology.Division{Topics: b.Kept}.Unused(g.Blueprint())[table]
 }
 
+// optionsOf returns a digest of the connector options of the sources and sinks of a topic's query.
 func (j *Job) optionsOf(topic string) string {
 	return short(topology.QueryOptions(j.Settings.Graph, topic))
 }

@@ -41,6 +41,8 @@ func DivisionOf(r *checkpoint.Repair) topology.Division {
 func (j *Job) Keep(plan *Rebuild, request *checkpoint.Rebuild) error {
 	d := topology.Divide(j.Settings.Graph, plan.Kept, plan.Incomplete)
 	now := j.Settings.Graph.Blueprint()
+	// A step whose results reach no topic belongs to no kept query, so it would be computed from
+	// incomplete input.
 	if step := d.Uncovered(now, plan.Incomplete); step != "" && !slices.Contains(request.Accepted, LostHistory) {
 		return refuse("part of the input of %s is gone, and a rebuild keeps only state whose results go to a topic; "+
 			"first deploy a sink for it, or compute it from the remaining input alone with --accept=%s",
@@ -51,6 +53,8 @@ func (j *Job) Keep(plan *Rebuild, request *checkpoint.Rebuild) error {
 	}
 
 	for _, topic := range d.Topics {
+		// A kept query may share a step with totals with a replayed one, and the replay could then
+		// change those totals. That does not happen if the query is kept because it lacks input.
 		isCovered := !slices.Contains(request.Keep, topic) && j.readsAny(topic, plan.Incomplete) // Divide keeps its totals
 		if reason := d.SharedTotals(now, topic); reason != "" && !isCovered {
 			return cannotKeep(topic, reason)
@@ -110,12 +114,17 @@ func (j *Job) checkKept(d topology.Division) error {
 
 // requirePause makes the former pipeline finish its work at the cut. A kept step would otherwise
 // lose its in-flight records, and a shared step could be at another point than its readers.
+// sharesState is true if a step with state serves both a kept and a replayed query.
+//
+// Unlike for an append topic, the user cannot waive this pause with --accept=unfinished.
 func (j *Job) requirePause(plan *Rebuild, request *checkpoint.Rebuild, sharesState bool) error {
 	if !plan.Exact {
 		plan.Risks = append(plan.Risks, j.sharedTableRisks()...)
 	}
 	plan.Exact = true
 
+	// checkPause works on a copy, so that it cannot clear the Unfinished that an append topic has
+	// caused.
 	ofKept := *plan
 	if err := j.checkPause(&ofKept, sharesState); err != nil || !ofKept.Unfinished {
 		return err
@@ -174,6 +183,7 @@ func NeededTransitions(
 	return topology.Division{Topics: kept}.Needed(saved, g.Blueprint(), list)
 }
 
+// cannotKeep returns the *KeepError for a topic whose query cannot keep its state.
 func cannotKeep(topic, reason string) error {
 	refusal := refuse("part of the input for topic %s is gone, and its query cannot keep its current state either: %s",
 		topic, reason)

@@ -37,7 +37,8 @@ type losses struct {
 	causes map[string]string
 }
 
-// add notes that a source of the plan lacks records up to a time, unless that is record.NoTime.
+// add notes that a source of the plan lacks records up to the time latest, unless that is
+// record.NoTime. Only the latest loss of each source is kept, with its cause.
 func (l *losses) add(source string, latest int64, format string, args ...any) {
 	name := subscription.SourceOf(source)
 	if was, lacks := l.latest[name]; latest != record.NoTime && (!lacks || latest > was) {
@@ -58,12 +59,18 @@ func (l *losses) remove(name string) {
 func (e *edit) lossesOf(t *sinkTopic, shared *losses, from *checkpoint.Savepoint) *losses {
 	l := &losses{latest: maps.Clone(shared.latest), causes: maps.Clone(shared.causes)}
 	topic := t.written.Topic
+	// isRestored is true if the savepoint has the state of this query.
 	isRestored := from != nil && includes(from.Outputs, t.Topic)
+	// The job writes the topic, but did not yet at the savepoint. planted.Is is false except in test
+	// builds that plant a bug on purpose.
 	if from != nil && !isRestored && includes(e.Last.Outputs, t.Topic) && !planted.Is(planted.IgnoreNewerQuery) {
 		e.addInputBefore(from, topic, l)
 	}
 
 	for _, former := range e.formerInputs(topic) {
+		// The savepoint has the records that the query had read from a former input by then. They are
+		// lost without that state, or if the query went on reading the topic. Nothing is lost if the
+		// new query reads the topic again.
 		isLost := !isRestored || former.IsLostAfter(from.Checkpoint, from.Positions)
 		if !isLost || slices.Contains(e.inputsOf(topic), former.Topic) || planted.Is(planted.ForgetFormerInput) {
 			continue
@@ -114,6 +121,7 @@ func (j *Job) findLosses(ctx context.Context, from *checkpoint.Savepoint) (*loss
 		s := &j.Sources[i]
 		policy, _ := j.cleanupPolicy(ctx, s.Topic) // historyRisks reports an error
 		switch name := subscription.SourceOf(s.Name); {
+		// Records of any time may be missing in the first two cases, so the loss lasts until EndOfTime.
 		case slices.Contains(lost, name):
 			l.add(s.Name, record.EndOfTime, "source %s has read a topic that was deleted or replaced since", name)
 		case needsEachRecord(s) && strings.Contains(policy, "compact"):
@@ -127,7 +135,9 @@ func (j *Job) findLosses(ctx context.Context, from *checkpoint.Savepoint) (*loss
 	return l, nil
 }
 
-// findTrimmed adds the records before the start of a source to l.
+// findTrimmed adds to l the records before the first offsets that the replay reads from a source.
+// Retention has deleted them, or the source's start time skips them. It also notes those offsets in
+// l.starts. source is an index into j.Sources.
 func (j *Job) findTrimmed(ctx context.Context, source int, l *losses) error {
 	s := &j.Sources[source]
 	partitions := partitionsOf(s.Topic, len(s.Owner))

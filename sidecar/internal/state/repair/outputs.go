@@ -33,6 +33,7 @@ type Job struct {
 	Catalog *checkpoint.Catalog
 }
 
+// short returns a digest of text with 12 characters, or "" for an empty text.
 func short(text string) string {
 	if text == "" {
 		return ""
@@ -50,14 +51,18 @@ func includes(list []checkpoint.Topic, t checkpoint.Topic) bool {
 // sinkTopic is an output that a sink names.
 type sinkTopic struct {
 	checkpoint.Topic
+	// use tells how the sinks write the topic.
 	use topology.TopicUse
-	// written lacks the offsets.
+	// written is the topic's entry for checkpoint.Written, without the end offsets.
 	written checkpoint.WrittenTopic
 }
 
 // hasPast reports whether a replay replaces state or rows of the topic.
 func (t *sinkTopic) hasPast() bool { return t.use.Upserts || t.use.Waits }
 
+// sinkTopics returns the outputs that a sink names as its topic, which leaves out others such as
+// the ledger. If the encoding or the partitioning of a topic's keys differs from that at the last
+// checkpoint, its count Rekeyed goes up by one.
 func (j *Job) sinkTopics() (list []sinkTopic) {
 	g := j.Settings.Graph
 	for _, t := range j.Outputs {
@@ -80,7 +85,9 @@ func (j *Job) sinkTopics() (list []sinkTopic) {
 	return list
 }
 
-// Written describes the outputs at the start of an attempt, whose predecessors must be fenced.
+// Written describes the outputs at the start of an attempt, with the current end offsets of the
+// upsert topics. The earlier attempts must be fenced, so that they cannot write beyond those
+// offsets.
 func (j *Job) Written(ctx context.Context, revision string) (*checkpoint.Written, error) {
 	lost, err := j.lostTopics(ctx)
 	if err != nil {
@@ -92,6 +99,7 @@ func (j *Job) Written(ctx context.Context, revision string) (*checkpoint.Written
 	}
 	if j.Last.Written != nil {
 		w.Producers, w.Lateness = j.Last.Written.Producers, j.Last.Written.Lateness
+		// What the topics were known to reflect (settled.go) holds only for the same pipeline.
 		if j.Last.Written.Revision == revision {
 			w.Settled, w.SettledTopics = j.Last.LastSettled(), settledTopicsOf(j.Last)
 		}
@@ -115,6 +123,8 @@ func (j *Job) Written(ctx context.Context, revision string) (*checkpoint.Written
 	}
 	for _, p := range partitions {
 		w.Topic(p.Topic).Ends[p.Partition] = ends[p]
+		// The topic has records although the last checkpoint's transaction did not cover it, so they
+		// may be from someone else.
 		w.Inherited = w.Inherited || ends[p] > 0 && !j.hasCommittedTo(p.Topic)
 	}
 	return w, nil
@@ -159,9 +169,13 @@ func (j *Job) Corrections(from *checkpoint.Savepoint) (list []checkpoint.Correct
 		if c.Skipped == "" {
 			c.From, c.Skipped = t.offsetsAt(from)
 		}
+		// If the topic was recreated since the savepoint, the correction keeps its former ID, so that
+		// the topic is filled after the repair; see recreated.go.
 		if from != nil {
 			c.TopicID, _ = replacedID(from.Outputs, t.Topic)
 		}
+		// A skipped topic that was recreated since the last checkpoint has no wrong rows. Setting From
+		// marks that.
 		if _, isEmpty := replacedID(j.Last.Outputs, t.Topic); isEmpty && c.Skipped != "" {
 			c.From = make([]int64, t.Partitions)
 		}
@@ -205,6 +219,7 @@ func (j *Job) Fit(ctx context.Context, r *checkpoint.Repair, w *checkpoint.Writt
 	j.noteRecreated(r)
 	for i := range r.Outputs {
 		c := &r.Outputs[i]
+		// If the replay may lack input or is in doubt, a key without a result must keep its row.
 		c.Partial = c.Partial || skips || len(rollbackRisks(r)) > 0
 		if c.To == nil {
 			c.To = w.Topic(c.Topic).Ends
@@ -213,6 +228,8 @@ func (j *Job) Fit(ctx context.Context, r *checkpoint.Repair, w *checkpoint.Writt
 			c.RewriteTo = w.Topic(c.Topic).Ends
 		}
 
+		// The topic must still be the one that the repair began with, and have the same number of
+		// partitions.
 		fits := func(t checkpoint.Topic) bool {
 			return t.Topic == c.Topic && !t.ID.Replaces(c.TopicID) && t.Partitions == len(c.To)
 		}

@@ -59,7 +59,9 @@ func (o Orders) Pauses() bool {
 	return o.Request.Pending(time.Now()) && o.Request.Pause && (o.HandsOver || o.Rebuilds() || !o.Request.AtHandover)
 }
 
-// OwesPause reports whether a job whose last checkpoint has r must pause before another revision takes over.
+// OwesPause reports whether the job must still pause before another revision takes over. That is so
+// if a request with AtHandover is meant for another pipeline, and its pause is not done. r is the
+// repair in the last checkpoint, or nil.
 func (o Orders) OwesPause(r *checkpoint.Repair) bool {
 	paused := o.Request.Caused(r) && r.In(checkpoint.Pausing) && r.Done
 	return o.Request.Pending(time.Now()) && o.Request.AtHandover && !o.Rebuilds() && !paused
@@ -70,11 +72,14 @@ func (o Orders) OwesPause(r *checkpoint.Repair) bool {
 // cannot use that checkpoint, so the job waits for the previous pipeline.
 func (o Orders) Abandons(r *checkpoint.Repair) bool {
 	switch {
+	// r is not the replay of a rebuild, so there is no checkpoint to return to.
 	case r.Former().Name == "":
 		return false
 	case !o.IsOwn(r.Rebuilding.Revision):
 		return true
 	}
+	// After a cancel, the job returns only if its pipeline can use that checkpoint, or if a new
+	// request makes it begin another rebuild.
 	return o.cancels(r) && (r.Rebuilding.Unchanged || o.Rebuilds())
 }
 
@@ -85,6 +90,9 @@ func (o Orders) cancels(r *checkpoint.Repair) bool {
 }
 
 // Next returns the repair of an attempt that continues from a checkpoint with r. Both may be nil.
+// Finished corrections end the repair. A finished replay leads to the corrections, unless it is
+// canceled or in doubt. Without a replay or corrections, the attempt pauses if a request asks for
+// that.
 func (o Orders) Next(r *checkpoint.Repair) *checkpoint.Repair {
 	switch {
 	case r.In(checkpoint.Correcting) && r.Done:
@@ -111,6 +119,8 @@ func (o Orders) EndsAttempt(r *checkpoint.Repair) bool {
 	case r == nil:
 		return o.Pauses() || o.Rebuilds()
 	case r.In(checkpoint.Pausing):
+		// The request no longer asks for a pause, or was replaced. Or the pause is done, and the new
+		// pipeline can start, here or on another instance.
 		return !o.Pauses() || !o.Request.Caused(r) || r.Done && (o.Rebuilds() || o.HandsOver)
 	case slices.ContainsFunc(r.Outputs, awaitsRewrite):
 		return true
@@ -118,6 +128,7 @@ func (o Orders) EndsAttempt(r *checkpoint.Repair) bool {
 	return o.Abandons(r) || o.mayCorrect(r)
 }
 
+// total adds up the progress of all topics that r corrects.
 func total(r *checkpoint.Repair) (sum checkpoint.Tally) {
 	for _, c := range r.Corrected() {
 		sum.Add(c.Tally)
@@ -137,6 +148,8 @@ func (o Orders) Describe(r *checkpoint.Repair) string {
 		return "the job is paused until it gets the pipeline of the rebuild; weir rebuild --cancel ends the pause"
 	case r.In(checkpoint.Pausing):
 		return "pausing for a rebuild: the job writes the results that are due"
+	// The input is read, but the replay is not done. Pending counts the keys whose rows it has
+	// stored.
 	case r.In(checkpoint.Replaying) && r.Remaining == 0 && sum.Pending > 0:
 		return fmt.Sprintf("replaying for a repair: the input is read, and %d rows are held back until all "+
 			"windows, calls and retries that are due have ended", sum.Pending)
@@ -163,7 +176,9 @@ func LeftKeys(c *checkpoint.Correction) int64 {
 // another producer, or those whose input is gone. It would also skip a topic whose keys have changed
 // their format, which written tells.
 func NeedsRebuild(r *checkpoint.Repair, c *checkpoint.Correction, written *checkpoint.Written) bool {
+	// The topic was skipped, and may still have the wrong rows from before the repair.
 	hasEarlierRows := c.Skipped != "" && c.From == nil && written.Topic(c.Topic).Rekeyed == 0 // see recreated.go
+	// A rollback whose replay was in doubt has kept the rows that it would have deleted.
 	keptOutOfDoubt := c.Unknown > 0 && len(rollbackRisks(r)) > 0
 	return LeftKeys(c) > 0 || c.Denied || hasEarlierRows || keptOutOfDoubt
 }

@@ -28,7 +28,8 @@ const (
 // has deleted the records before such a leap, nothing else tells how old they were. Any goroutine
 // may use it.
 type QuietPeriods struct {
-	mu       sync.Mutex
+	mu sync.Mutex
+	// last has the marks at the previous checkpoint. unstored has those that Store has yet to write.
 	last     map[sourcePartition]checkpoint.TimeMark
 	unstored []checkpoint.TimeMark
 }
@@ -54,7 +55,9 @@ func marksOf(positions []record.Position, w *checkpoint.Written) map[sourceParti
 	return marks
 }
 
-// Observe takes the positions at the start of an attempt, and then those of each checkpoint.
+// Observe takes the positions at the start of an attempt, and then those of each checkpoint. If the
+// greatest event time of a partition has risen by quietPeriod or more since the previous call, the
+// previous position becomes a mark.
 func (q *QuietPeriods) Observe(positions []record.Position, w *checkpoint.Written) {
 	q.mu.Lock()
 	defer q.mu.Unlock()

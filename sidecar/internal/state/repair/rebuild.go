@@ -17,16 +17,27 @@ import (
 
 // The kinds of risk. A rebuild needs consent to each that applies.
 const (
-	LostHistory    = "lost-history"
+	// LostHistory means that input is missing, so totals come out too low.
+	LostHistory = "lost-history"
+	// UnknownHistory means that an input topic may be compacted, and its setting cannot be read.
 	UnknownHistory = "unknown-history"
-	EarlierStart   = "earlier-start"
-	Timing         = "timing"
-	Calls          = "calls"
-	Deliveries     = "deliveries"
-	OtherWriters   = "other-writers"
-	Unfinished     = "unfinished"
-	SharedTable    = "shared-table"
-	LaterRepair    = "later-repair"
+	// EarlierStart means that the replay reads records from before the start of a source.
+	EarlierStart = "earlier-start"
+	// Timing means that a result depends on timing, so the replay can change rows that were right.
+	Timing = "timing"
+	// Calls means that the replay calls services again for all its input.
+	Calls = "calls"
+	// Deliveries means that a sink passes the rebuilt results on to its destination.
+	Deliveries = "deliveries"
+	// OtherWriters means that another producer has written rows which the repair would replace.
+	OtherWriters = "other-writers"
+	// Unfinished means that the job has not yet written appended records that are due.
+	Unfinished = "unfinished"
+	// SharedTable means that a temporal join shares its table with another stream; see
+	// sharedTableRisks.
+	SharedTable = "shared-table"
+	// LaterRepair means that going back to a savepoint would undo a repair that came after it.
+	LaterRepair = "later-repair"
 )
 
 // Risk is a way in which a rebuild may do harm.
@@ -84,7 +95,10 @@ type Rebuild struct {
 // for one query while it corrects another. No stored record has this version.
 const SharedLookupVersion = checkpoint.SelectiveRecordVersion + 1
 
-// PlanRebuild returns the repair for a request, or a *RefusedError. from is nil for an empty state.
+// PlanRebuild returns the repair for a request, or a *RefusedError. from is the savepoint at which
+// the replay starts, or nil for an empty state. It decides on the scope, finds the silent topics,
+// and collects the risks that come from the input. The caller checks that the user has accepted
+// them.
 func (j *Job) PlanRebuild(
 	ctx context.Context, request *checkpoint.Rebuild, from *checkpoint.Savepoint,
 ) (plan *Rebuild, err error) {
@@ -205,15 +219,19 @@ func (j *Job) silence(plan *Rebuild) error {
 // due. It refuses a job that cannot pause. waits is true if such records can wait in the job's
 // state.
 func (j *Job) checkPause(plan *Rebuild, waits bool) error {
+	// A table is loading until it has reached the end offset that it had at the job's first start.
 	loads := func(p record.Position) bool { return p.Offset < p.Clock.InitialEnd }
 	if waits && slices.ContainsFunc(j.Last.Positions, loads) {
 		return refuse("it is still loading a table; try again when it has")
 	}
+	// The former pipeline loops if one of its inputs is also one of its outputs.
 	loops := func(p record.Position) bool { return j.Last.Written.Topic(p.Topic).Topic != "" }
 	if plan.Exact && slices.ContainsFunc(j.Last.Positions, loops) {
 		return refuse("its former pipeline reads its own output")
 	}
 	paused := j.Last.Repair.In(checkpoint.Pausing) && j.Last.Repair.Done
+	// Records may still be due if they can wait in state or were in flight, unless a finished pause
+	// has written them.
 	plan.Unfinished = plan.Exact && !paused && (waits || len(j.Last.InFlight) > 0)
 	return nil
 }

@@ -43,6 +43,7 @@ func (j *Job) CheckDrained(ctx context.Context, topics []string) error {
 	if j.edit().hasInFlightFor(d) {
 		return undrained
 	}
+	// A settled checkpoint has all results of its input in the topics, so no step can hold one back.
 	if j.Last.LastSettled().Checkpoint == j.Last.Checkpoint {
 		return nil
 	}
@@ -68,6 +69,8 @@ func (j *Job) CheckDrained(ctx context.Context, topics []string) error {
 	return nil
 }
 
+// hasInFlightFor reports whether the last checkpoint has in-flight records that a kept query may
+// need.
 func (e *edit) hasInFlightFor(d topology.Division) bool {
 	isNeeded := func(destination string) bool { return d.MayNeed(e.before, destination) }
 	for _, file := range e.Last.InFlight {

@@ -19,6 +19,8 @@ import (
 func (j *Job) scopeOf(
 	ctx context.Context, request *checkpoint.Rebuild, from *checkpoint.Savepoint,
 ) (*checkpoint.Scope, error) {
+	// The request has the scope with which the head start was computed, and the job must use the
+	// same.
 	if request.Scope != nil {
 		return request.Scope, nil
 	}
@@ -46,6 +48,7 @@ func (j *Job) scopeOf(
 	}
 	j.trimStartsAndTables(scope)
 
+	// No input is missing, no table comes from the job's state, and nothing limits any output.
 	isLimited := func(d checkpoint.Decision) bool { return d.Treatment != checkpoint.Complete }
 	if len(scope.Missing)+len(scope.Tables) == 0 && request.Since.IsZero() &&
 		!slices.ContainsFunc(scope.Decisions, isLimited) {
@@ -54,6 +57,8 @@ func (j *Job) scopeOf(
 	return scope, nil
 }
 
+// addMissing merges the losses of one query into scope.Missing, which has the latest for each
+// source.
 func addMissing(scope *checkpoint.Scope, l *losses) {
 	for source, latest := range l.latest {
 		if known, lacks := scope.Missing[source]; !lacks || latest > known {
@@ -84,6 +89,7 @@ func (j *Job) trimStartsAndTables(scope *checkpoint.Scope) {
 // evidenceFor gathers the facts from which the treatment of one output is decided. l is the input
 // that its query lacks. The caller sets the field unchanged.
 func (j *Job) evidenceFor(t *sinkTopic, request *checkpoint.Rebuild, l *losses) evidence {
+	// floor is the last millisecond before --since, or record.NoTime.
 	g, topic, floor := j.Settings.Graph, t.written.Topic, record.NoTime
 	if !request.Since.IsZero() {
 		floor = request.Since.UnixMilli() - 1
@@ -103,6 +109,8 @@ func (j *Job) evidenceFor(t *sinkTopic, request *checkpoint.Rebuild, l *losses) 
 	times := j.eventTimes()
 	for _, s := range j.Sources {
 		name := subscription.SourceOf(s.Name)
+		// Only the sources of this query count. A table counts only if a join reads it as of event
+		// times.
 		if !upstream[name] || s.Table && !s.ReadAsOf {
 			continue
 		}
@@ -149,6 +157,9 @@ func (j *Job) applyScope(plan *Rebuild) {
 	}
 
 	dropKeptCorrections(plan.Repair)
+	// In a Partial correction, a key without a result keeps its row. That is needed if history is
+	// lost, and also if input is missing and the keys have no time that would place them before the
+	// horizon.
 	for i, c := range plan.Outputs {
 		d, lacksInput := plan.Scope.Of(c.Topic), j.readsAny(c.Topic, plan.Incomplete)
 		hasUndatedKeys := d.Treatment == checkpoint.FromHorizon && d.Horizon.Last == ""
@@ -162,6 +173,7 @@ func (j *Job) readsAny(topic string, sources []string) bool {
 	return slices.ContainsFunc(sources, func(source string) bool { return upstream[source] })
 }
 
+// dropKeptCorrections removes the kept topics from the outputs that r corrects.
 func dropKeptCorrections(r *checkpoint.Repair) {
 	r.Outputs = slices.DeleteFunc(r.Outputs, func(c checkpoint.Correction) bool {
 		return slices.Contains(r.Kept, c.Topic)

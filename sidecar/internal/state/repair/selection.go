@@ -64,6 +64,7 @@ func (j *Job) SelectForRebuild(request *checkpoint.Rebuild) *Selection {
 // then undoes the rebuild.
 func (j *Job) SelectForRollback(to *checkpoint.Savepoint, also []string) *Selection {
 	e := j.edit()
+	// A rollback that removes a query has an effect even if it keeps all the others.
 	removesQuery := slices.ContainsFunc(e.before.Sinks, func(k topology.SinkBlueprint) bool {
 		return j.Settings.Graph.SinkOf(k.Topic) == nil
 	})
@@ -75,7 +76,10 @@ func (j *Job) SelectForRollback(to *checkpoint.Savepoint, also []string) *Select
 }
 
 // selectOthers keeps the topics that are neither changed nor included. hasPurpose is true if the
-// repair has an effect even if it keeps all topics.
+// repair has an effect even if it keeps all topics. A repair that would have no effect keeps none.
+//
+// An unchanged query is still replayed if the checkpoint has no history that proves it unchanged,
+// or if it has an input from outside the pipeline that may have changed.
 func (e *edit) selectOthers(hasPurpose bool, isIncluded func(topic string) bool) *Selection {
 	s := &Selection{Reasons: map[string]string{}}
 	for _, t := range e.sinkTopics() {
@@ -105,6 +109,7 @@ func (e *edit) selectOthers(hasPurpose bool, isIncluded func(topic string) bool)
 	return s
 }
 
+// namesLostHistory reports whether the request has --accept=lost-history:TOPIC for this very topic.
 func namesLostHistory(request *checkpoint.Rebuild, topic string) bool {
 	return slices.Contains(request.Accepted, Risk{Kind: LostHistory, Topic: topic}.Consent())
 }
@@ -116,6 +121,8 @@ func (j *Job) undoneRepairs(from *checkpoint.Savepoint, kept []string, intended 
 	for _, t := range j.sinkTopics() {
 		topic := t.written.Topic
 		span, isRepaired := j.Last.Written.Query(topic).RepairOf(from.Checkpoint)
+		// The savepoint brings back old state only for a replayed topic that it has, and whose query
+		// has state or rows to replace.
 		isRestored := t.hasPast() && includes(from.Outputs, t.Topic) && !slices.Contains(kept, topic)
 		if isRestored && isRepaired && span.To != intended {
 			risks = append(risks, Risk{Kind: LaterRepair, Text: fmt.Sprintf("topic %s was repaired after savepoint %s, "+

@@ -59,8 +59,10 @@ func (s *summary) noteSettled(n record.CheckpointID, all *reports) {
 	}
 
 	switch {
-	case s.repair != nil: // the topics do not follow the positions
+	// During a repair, the topics do not reflect the input positions, so no input counts as settled.
+	case s.repair != nil:
 		s.settleAll(checkpoint.Settled{})
+	// Some subtask still holds results of the input that it has read.
 	case behind:
 		s.settleTopics(read, all)
 	default:
@@ -68,14 +70,19 @@ func (s *summary) noteSettled(n record.CheckpointID, all *reports) {
 	}
 }
 
+// settleAll records one settled input for the whole job, and forgets the progress of single topics.
 func (s *summary) settleAll(at checkpoint.Settled) {
 	s.written.Settled, s.written.SettledTopics, s.pending = at, nil, nil
 }
 
+// settleTopics follows each upsert topic separately, at a checkpoint that is not settled as a
+// whole. read is the input of that checkpoint. It lists the topics that are further than the job's
+// last settled checkpoint.
 func (s *summary) settleTopics(read checkpoint.Settled, all *reports) {
 	var groups []checkpoint.SettledTopics
 	pending := map[string][]pendingInput{}
 	for _, t := range s.written.Topics {
+		// Only an upsert topic has end offsets.
 		if len(t.Ends) == 0 {
 			continue
 		}
@@ -98,6 +105,8 @@ func (s *summary) advanceTopic(
 		return reached, s.pending[topic]
 	}
 
+	// The input of this checkpoint joins the list at step -1, before the first step of the plan. Once
+	// some input has reached the topic, all earlier input has too.
 	for _, p := range append(slices.Clip(s.pending[topic]), pendingInput{Settled: read, step: -1}) {
 		if p.advance(read.Checkpoint, waiting) {
 			reached, rest = p.Settled, nil
@@ -129,6 +138,7 @@ func (all *reports) waitingBefore(topic string) (waiting waitingSteps, known boo
 	return waiting, true
 }
 
+// withTopic adds a topic to the group that is settled at the same checkpoint, or to a new group.
 func withTopic(groups []checkpoint.SettledTopics, topic string, at checkpoint.Settled) []checkpoint.SettledTopics {
 	for i := range groups {
 		if group := &groups[i]; group.Checkpoint == at.Checkpoint {

@@ -111,6 +111,8 @@ func (j *Job) moveRisks(plan *Rebuild) (risks []Risk) {
 	for _, t := range j.sinkTopics() {
 		topic := t.written.Topic
 		former := e.replacedInput(topic)
+		// The risk applies only if the replay replaces state or rows. A Lossy topic has it from
+		// applyScope.
 		if former != "" && t.hasPast() && plan.Scope.Of(topic).Treatment != checkpoint.Lossy {
 			risks = append(risks, Risk{Kind: LostHistory, Topic: topic, Text: fmt.Sprintf("the totals and rows of topic "+
 				"%s will lose the records of topic %s, unless the new input has them too", topic, former)})
@@ -123,7 +125,7 @@ func (j *Job) moveRisks(plan *Rebuild) (risks []Risk) {
 // last row of each key, unless a join reads it as of earlier event times.
 func needsEachRecord(s *topology.Source) bool { return !s.Table || s.ReadAsOf }
 
-// cleanupPolicy returns "" if the setting cannot be read.
+// cleanupPolicy returns the cleanup.policy of a topic, or "" if the setting cannot be read.
 func (j *Job) cleanupPolicy(ctx context.Context, topic string) (string, error) {
 	const key = "cleanup.policy"
 	configs, err := j.Kafka.TopicSettings(ctx, []string{topic}, key) // after an error, the topic has no entry
@@ -143,6 +145,7 @@ func (j *Job) maySkipInput(ctx context.Context, starts []record.Position) (bool,
 
 		at := kafka.TopicPartition{Topic: p.Topic, Partition: p.Partition}
 		logs, err := j.Kafka.Extents(ctx, []kafka.TopicPartition{at})
+		// The position is outside the log: retention has passed it, or the log was truncated.
 		if err != nil || logs[at].First > p.Offset || logs[at].End < p.Offset {
 			return true, err
 		}

@@ -26,6 +26,8 @@ func (e *edit) canUseRows(source string) bool {
 	if !last.Written.HasHistory() || last.Written.History.Tables[source] != short(topology.SourceOptions(g, source)) {
 		return false
 	}
+	// The rows are incomplete during a replay or a backfill, and absent if the source has no stored
+	// position.
 	if last.Repair.In(checkpoint.Replaying) || e.before.Backfill != nil || !inputs.Resuming(g, last.Positions)[source] {
 		return false
 	}
@@ -50,6 +52,7 @@ func (e *edit) chooseTables(ctx context.Context, request *checkpoint.Rebuild, l 
 		return nil, err
 	}
 
+	// fixesQueries is true if the rebuild is only meant to correct edited queries.
 	changes := func(t sinkTopic) bool { return e.changes(t.written.Topic) }
 	fixesQueries := len(request.Also) == 0 && slices.ContainsFunc(e.sinkTopics(), changes)
 	for _, s := range e.Settings.Graph.Sources {
@@ -57,6 +60,8 @@ func (e *edit) chooseTables(ctx context.Context, request *checkpoint.Rebuild, l 
 			continue
 		}
 		_, lacks := l.latest[s.Name]
+		// Stored rows are used if the topic lacks some, or if nothing suggests that they are wrong. A
+		// mixed table has rows that were decoded under other options.
 		if lacks || fixesQueries && !slices.Contains(e.Last.Written.History.Mixed, s.Name) {
 			tables = append(tables, s.Name)
 			l.remove(s.Name)
@@ -68,6 +73,8 @@ func (e *edit) chooseTables(ctx context.Context, request *checkpoint.Rebuild, l 
 // tablesToCount returns the tables that the replay reads from topics which seem to be complete.
 // Compaction can still have removed the only record with a large value.
 func (j *Job) tablesToCount(plan *Rebuild, request *checkpoint.Rebuild) (tables []string) {
+	// There is nothing to compare if the user has accepted any loss, or if the job's own rows are
+	// incomplete.
 	if slices.Contains(request.Accepted, LostHistory) || j.Last.Repair.In(checkpoint.Replaying) {
 		return nil
 	}
@@ -75,6 +82,8 @@ func (j *Job) tablesToCount(plan *Rebuild, request *checkpoint.Rebuild) (tables 
 	unused := topology.Division{Topics: plan.Kept}.Unused(g.Blueprint())
 	decided := slices.Concat(plan.Incomplete, plan.Scope.StoredTables())
 	for _, s := range g.Sources {
+		// Leave out a table from a file, one that only kept queries use, and one that is known to lack
+		// rows or takes them from the job's state.
 		if s.Shape.Table && s.File == nil && !unused[s.Name] && !slices.Contains(decided, s.Name) {
 			tables = append(tables, s.Name)
 		}

@@ -70,8 +70,9 @@ type Databases struct {
 	failing seldom.Log
 }
 
-// AwaitDatabases keeps the corrections from ending before Databases.Check has succeeded. It must
-// precede the first report.
+// AwaitDatabases keeps the corrections from ending before Databases.Check has succeeded. It marks
+// the effect of the tombstones as unknown for each sink that writes to a database table. It must
+// precede the first report, and does nothing unless the attempt is correcting.
 func (t *Tracker) AwaitDatabases(g *topology.Graph) *Databases {
 	d := &Databases{tracker: t, sinks: map[string]*topology.SinkNode{}, ends: map[string][]record.Position{}}
 	if t == nil || !t.Progress().In(checkpoint.Correcting) {
@@ -86,7 +87,8 @@ func (t *Tracker) AwaitDatabases(g *topology.Graph) *Databases {
 	return d
 }
 
-// setEffect applies to the checkpoints for which no subtask has reported yet.
+// setEffect records what the tombstones of a topic have done to its database. That applies only to
+// the checkpoints for which no subtask has reported yet.
 func (t *Tracker) setEffect(topic string, effect tombstoneEffect) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -122,7 +124,8 @@ func (d *Databases) Check(ctx context.Context, log *slog.Logger) (needsCheckpoin
 	return awaitsDatabase(last.repair)
 }
 
-// awaitsDatabase reports whether the subtasks have no work left in a repair that has not ended.
+// awaitsDatabase reports whether only a database keeps the repair r from ending: the subtasks have
+// finished their corrections, and those included tombstones.
 func awaitsDatabase(r *checkpoint.Repair) bool {
 	sum := total(r)
 	return r.In(checkpoint.Correcting) && !r.Done && sum.Finished() && sum.Deleted > 0

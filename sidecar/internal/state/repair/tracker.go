@@ -26,13 +26,17 @@ const (
 // derives how far the outputs are written, and how far a repair has come. Any goroutine may use it.
 // The nil Tracker belongs to a job without transactions.
 type Tracker struct {
-	ends     map[string][]int64
+	// ends has the offsets of the cut, by source and partition.
+	ends map[string][]int64
+	// advanced wakes Await when a checkpoint of a repair is committed.
 	advanced chan struct{}
 	mu       struct {
 		sync.Mutex
 		committed summary
-		open      map[record.CheckpointID]*reports
-		// effects is keyed by topic. The map is replaced, and never changed.
+		// open has the reports for the checkpoints that are not committed yet.
+		open map[record.CheckpointID]*reports
+		// effects has, by topic, what the repair's tombstones have done to a database; see
+		// tombstones.go. The map is replaced, and never changed.
 		effects map[string]tombstoneEffect
 	}
 }
@@ -40,7 +44,9 @@ type Tracker struct {
 // reports holds the reports of all subtasks for one checkpoint.
 type reports struct {
 	bySubtask map[int]*control.Report
-	effects   map[string]tombstoneEffect
+	// effects is the Tracker's map at the first report, so that the checkpoint's summary does not
+	// change between its manifest and its commit.
+	effects map[string]tombstoneEffect
 }
 
 // summary describes the job at a checkpoint. Its values are never changed.
@@ -49,11 +55,13 @@ type summary struct {
 	repair  *checkpoint.Repair
 	// settled counts the last checkpoints that had no work left.
 	settled int
-	// pending is keyed by topic. Each list begins with its oldest checkpoint.
+	// pending has, by topic, the input whose results may not all have reached it; see settled.go.
+	// Each list begins with its oldest checkpoint.
 	pending map[string][]pendingInput
 }
 
-// NewTracker returns nil if w is nil. r may be nil.
+// NewTracker returns the Tracker of an attempt that starts with the outputs w and the repair r. It
+// returns nil if w is nil. r may be nil.
 func NewTracker(w *checkpoint.Written, r *checkpoint.Repair) *Tracker {
 	if w == nil {
 		return nil
@@ -109,7 +117,8 @@ func (t *Tracker) Committed(n record.CheckpointID) {
 	}
 }
 
-// minLook limits the rate of the checkpoints that a caller of Await requests.
+// minLook is the least time that Await takes. It limits the rate of the checkpoints that its caller
+// requests.
 const minLook = 50 * time.Millisecond
 
 // Await returns when a checkpoint of a repair is committed, or after the timeout. One goroutine may call it.
@@ -149,7 +158,8 @@ func (t *Tracker) at(n record.CheckpointID) summary {
 	return s
 }
 
-// extend adds the writes of the checkpoint to w.
+// extend returns a copy of w with the writes of the checkpoint: the new end offsets of the upsert
+// topics, and the producer ID that wrote them. Other topics have no end offsets, and are skipped.
 func (all *reports) extend(w checkpoint.Written) *checkpoint.Written {
 	w.Topics = slices.Clone(w.Topics)
 	for i := range w.Topics {
@@ -213,7 +223,7 @@ func (all *reports) tally(topic string) (sum checkpoint.Tally) {
 	return sum
 }
 
-// remaining returns the number of input offsets before ends.
+// remaining returns the number of input offsets that the subtasks have yet to read before ends.
 func (all *reports) remaining(ends map[string][]int64) (offsets int64) {
 	for _, list := range ends {
 		for _, end := range list {

@@ -27,7 +27,8 @@ const (
 // UnsortedInput notes where the records of a partition are far out of order, as in an import. Any
 // goroutine may use it.
 type UnsortedInput struct {
-	mu       sync.Mutex
+	mu sync.Mutex
+	// unstored has the ranges that Store has yet to write.
 	unstored []checkpoint.UnsortedRange
 	// stored is the time of the last write.
 	stored time.Time
@@ -107,6 +108,7 @@ func (u *UnsortedInput) take() (ranges []checkpoint.UnsortedRange) {
 func mergeRanges(ranges []checkpoint.UnsortedRange) (merged []checkpoint.UnsortedRange) {
 	indexes := map[checkpoint.TimeMark]int{}
 	for _, r := range ranges {
+		// The map key is the range's mark without its offset, and with its time in whole hours.
 		hour := r.TimeMark
 		hour.Offset, hour.Greatest = 0, r.Greatest/time.Hour.Milliseconds()
 		i, isKnown := indexes[hour]
