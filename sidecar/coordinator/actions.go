@@ -64,6 +64,7 @@ func (c *Coordinator) async(ctx context.Context, f func() (barrier.Event, error)
 	})
 }
 
+// trigger begins the record of a checkpoint's progress, and sends its barrier to all subtasks.
 func (c *Coordinator) trigger(b record.Barrier) {
 	now := time.Now()
 	c.triggered, c.idle.triggered = b.Checkpoint, now
@@ -75,6 +76,12 @@ func (c *Coordinator) trigger(b record.Barrier) {
 	c.opts.Subtasks.Trigger(b)
 }
 
+// prepare stores the manifest of a checkpoint that all subtasks have acknowledged.
+//
+// It also decides whether the next barriers must be settled. A subtask asks for that while it holds
+// back results until a settled checkpoint. Such a barrier pauses the sources, so prepare resumes
+// them once no subtask asks any more. It also resumes them while a service is down, because no
+// pause can settle a barrier then.
 func (c *Coordinator) prepare(ctx context.Context, a barrier.Prepare) {
 	p := c.open[a.Checkpoint]
 	p.Identity = a.Identity
@@ -144,6 +151,7 @@ func (c *Coordinator) store(ctx context.Context, p Complete, show *showing) (man
 	return manifest, err
 }
 
+// commit commits the checkpoint that the core has permitted, in the background.
 func (c *Coordinator) commit(ctx context.Context, permit barrier.Permit) {
 	p := c.open[permit.Checkpoint()]
 	p.phase, p.since = "commit", time.Now()
@@ -153,7 +161,8 @@ func (c *Coordinator) commit(ctx context.Context, permit barrier.Permit) {
 	})
 }
 
-// committed closes a checkpoint.
+// committed forgets checkpoint n and its transaction after the commit, and reports the commit to
+// the observer and to Options.Checkpoints.
 func (c *Coordinator) committed(n record.CheckpointID) {
 	p := c.open[n]
 	delete(c.open, n)
@@ -162,6 +171,9 @@ func (c *Coordinator) committed(n record.CheckpointID) {
 	for len(c.opened) > 0 && c.opened[0].checkpoint <= n {
 		c.opened = c.opened[1:]
 	}
+	// Later checkpoints may be skipped only if this one has left nothing to do. No subtask has read
+	// a record, the consumer group has the offsets, and neither in-flight records nor held results
+	// wait for another checkpoint.
 	if !p.busy && p.shown && len(p.InFlight) == 0 && !p.asksToSettle {
 		c.idle.quiet = n
 	}

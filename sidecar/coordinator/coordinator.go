@@ -20,8 +20,9 @@ import (
 
 // Coordinator drives the checkpoints of one attempt.
 type Coordinator struct {
-	opts   Options
-	core   *barrier.Coordinator
+	opts Options
+	core *barrier.Coordinator
+	// events carries reports and the results of actions into the loop. work runs the actions.
 	events chan barrier.Event
 	stop   chan struct{}
 	work   *errgroup.Group
@@ -29,15 +30,17 @@ type Coordinator struct {
 	// firstInterval. The loop owns both.
 	interval *time.Ticker
 	soon     bool
-	open     map[record.CheckpointID]*progress
+	// open has the checkpoints between trigger and commit.
+	open map[record.CheckpointID]*progress
 	// opened has the transactions not yet ended, in the order of the checkpoints that they belong to.
 	opened []opened
-	next   record.CheckpointID
+	// next is the checkpoint to which the next opened transaction will belong.
+	next record.CheckpointID
 	// triggered is the newest checkpoint whose barrier is out.
 	triggered record.CheckpointID
 	// replayed lists the subtasks that have processed their restored in-flight records.
 	replayed []int
-	// settling is true if the last complete checkpoint has task.Report.AsksToSettle, and no ServiceDown.
+	// settling is true while triggers ask for a settled checkpoint; see prepare.
 	settling bool
 	// shown is closed when the latest offset commit to the consumer group has finished. shownAt is
 	// when it began.
@@ -60,15 +63,19 @@ type opened struct {
 // progress is what is known of a checkpoint between its trigger and its commit.
 type progress struct {
 	Complete
-	manifest  record.Blob
-	acked     []int
+	manifest record.Blob
+	// acked lists the subtasks that have acknowledged the barrier.
+	acked []int
+	// phase is the current phase, which began at the time since.
 	phase     string
 	triggered time.Time
 	since     time.Time
-	final     bool
+	// final is true for the last checkpoint of the attempt.
+	final bool
 	// busy is true if a subtask has read records for it; shown if it publishes its offsets.
 	busy, shown bool
-	// asksToSettle and serviceDown are true if they are in one of the reports.
+	// asksToSettle is true if a subtask holds back results until a settled checkpoint. serviceDown
+	// is true if a subtask waits for a service that is unavailable.
 	asksToSettle, serviceDown bool
 }
 
@@ -84,7 +91,11 @@ type prepared struct {
 	manifest record.Blob
 }
 
-// urgent is a subtask's request for a barrier after the one that it has seen.
+// urgent is a subtask's request for an early checkpoint. seen is the checkpoint of the last barrier
+// that the subtask has seen.
+//
+// This type, replayed, awoke and pulsed embed a nil barrier.Event only to fit into the channel of
+// events. The method note keeps them from the core.
 type urgent struct {
 	barrier.Event
 	attempt record.Attempt
@@ -170,6 +181,9 @@ func (c *Coordinator) Run(ctx context.Context) error {
 	return err
 }
 
+// loop feeds the core one event at a time until the attempt ends. A tick of the interval asks for a
+// checkpoint, unless a transaction is about to time out or an idle job skips the checkpoint. The
+// event is nil in the latter case, and the core ignores it.
 func (c *Coordinator) loop(ctx context.Context) error {
 	c.interval = time.NewTicker(c.opts.Interval)
 	defer c.interval.Stop()
@@ -199,7 +213,8 @@ func (c *Coordinator) loop(ctx context.Context) error {
 	}
 }
 
-// expiring finds a transaction that comes near its timeout.
+// expiring returns a barrier.Expiring if the oldest open transaction has used up expiringShare of
+// its timeout, and nil otherwise. A job without transactions has no timeout.
 func (c *Coordinator) expiring() barrier.Event {
 	limit := time.Duration(float64(c.opts.TransactionTimeout) * expiringShare)
 	if len(c.opened) == 0 || limit == 0 || time.Since(c.opened[0].at) < limit {
@@ -309,8 +324,8 @@ func (c *Coordinator) resume(e replayed) {
 	}
 }
 
-// gather adds a report to its checkpoint. One that is stale or comes twice adds nothing, and the
-// core ignores it as well.
+// gather adds a subtask's report to its checkpoint. A stale or duplicate report adds nothing, and
+// the core ignores such a report as well.
 func (c *Coordinator) gather(e reported) {
 	p := c.open[e.Checkpoint]
 	if p == nil || e.Attempt != c.opts.Core.Attempt || slices.Contains(p.acked, e.Subtask) {

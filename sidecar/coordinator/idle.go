@@ -50,7 +50,9 @@ type idleness struct {
 	triggered time.Time
 	// confirmed is the last moment at which the job was known to be alive with nothing to commit.
 	confirmed time.Time
-	pulse     struct {
+	// pulse has the state of the pulses: whether one is being sent (running), whether the last one
+	// succeeded (ok), and the earliest time of the next one.
+	pulse struct {
 		running, ok bool
 		next        time.Time
 		retry       backoff.Delay
@@ -82,10 +84,13 @@ func idleInterval(o *Options) time.Duration {
 	return min(o.Idle.Interval, usable/time.Duration(o.Core.Slots)-o.Interval)
 }
 
-// isIdle reports whether all that the job has read is committed, as far as the subtasks have told.
+// isIdle reports whether skipping is enabled and all that the job has read is committed. That holds
+// if no subtask has reported a record since the barrier of the checkpoint quiet.
 func (i *idleness) isIdle() bool { return i.interval > 0 && i.quiet > i.awoke }
 
-// skips reports whether the checkpoint that is due now can be left out.
+// skips reports whether the checkpoint that is due now can be left out. That requires an idle job,
+// a successful last pulse, and a last barrier that is younger than the idle interval. skips also
+// keeps the pulses going, and adds the skipped time to the idle time of the open transactions.
 func (c *Coordinator) skips(ctx context.Context) bool {
 	if !c.idle.isIdle() || c.idle.interval <= c.opts.Interval {
 		return false

@@ -19,12 +19,14 @@ type collector struct {
 	maxRecords, maxBytes int
 	// whole is true if the destination should get whole Kafka transactions. A batch then ends where
 	// a transaction ends, unless its first transaction alone exceeds the limits.
-	whole   bool
+	whole bool
+	// pending holds the records that were polled and are not written yet.
 	pending record.Batch
 	// starts has the offsets at which the transactions in pending begin.
 	starts []int64
 }
 
+// noteStart records that a Kafka transaction begins at offset.
 func (c *collector) noteStart(offset int64) {
 	if c.whole {
 		c.starts = append(c.starts, offset)
@@ -35,8 +37,9 @@ func (c *collector) full() bool {
 	return len(c.pending.Records) >= c.maxRecords || c.pending.Bytes >= c.maxBytes
 }
 
-// take returns the batch that follows the position from, and reports whether there is one. It may
-// have only a new offset. The caller passes the batch to drop once it is written.
+// take returns the batch that follows the position from, and reports whether there is one. The
+// batch may have no records and only a later offset, as after transaction markers. The caller
+// passes the batch to drop once it is written.
 func (c *collector) take(l recordSource, from record.Position) (b destination.Batch, ok bool) {
 	for ok = c.full(); !c.full(); ok = true {
 		polled := l.Poll()
@@ -53,6 +56,8 @@ func (c *collector) take(l recordSource, from record.Position) (b destination.Ba
 
 	b = destination.Batch{Records: c.pending.Records, Next: from, Starts: c.starts}
 	b.Next.Offset, b.Next.LeaderEpoch = c.pending.Next, c.pending.LeaderEpoch
+	// The batch needs no trimming if transactions may be split, if it has no records, or if it
+	// reaches the last stable offset.
 	if end, _ := l.End(c.pending.At); !c.whole || len(b.Records) == 0 || b.Next.Offset >= end {
 		return b, true // the last stable offset is never inside a transaction
 	}

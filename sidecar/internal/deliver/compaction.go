@@ -48,6 +48,7 @@ func (r *reader) checkCompaction(ctx context.Context, cluster *kafka.Cluster) {
 	case r.Keyed:
 		r.keepsTombstones.Store(known && !compacts)
 		r.locateExpiry(ctx, cluster, tombstoneExpiry(config, time.Now()))
+	// Without the settings, the last finding stays in force.
 	case !known:
 	case !compacts:
 		r.compacted.Store(false)

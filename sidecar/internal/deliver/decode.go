@@ -35,7 +35,7 @@ func schemasOf(keys, values *serde.Writer) (s schemas) {
 // text, and a value as JSON.
 type decoder struct {
 	keys, values *serde.Decoder
-	// lookedUp has an element after the registry has responded.
+	// lookedUp wakes decode when the schema registry has responded.
 	lookedUp chan struct{}
 }
 
@@ -50,11 +50,14 @@ func (s schemas) newDecoder() *decoder {
 	return d
 }
 
-// decode returns one or more of the first records of b. It fails if their schemas do not arrive soon.
+// decode returns one or more of the first records of b in decoded form, up to about
+// maxDecodedBytes. A record that cannot be decoded keeps its bytes, and has its error in
+// Batch.Undecodable. decode fails if the schema registry does not respond within stuckAfter.
 func (d *decoder) decode(ctx context.Context, b destination.Batch) (destination.Batch, error) {
 	if d.keys == nil && d.values == nil {
 		return b, nil
 	}
+	// Wait until the schemas of all keys and values in b have been looked up in the registry.
 	for d.keys != nil && !d.keys.Ready(b.Records) || d.values != nil && !d.values.Ready(b.Records) {
 		select {
 		case <-d.lookedUp:
@@ -77,6 +80,8 @@ func (d *decoder) decode(ctx context.Context, b destination.Batch) (destination.
 	return out, nil
 }
 
+// record returns a copy of r with its key and value decoded. A nil key or value stays nil, so a
+// tombstone remains one.
 func (d *decoder) record(r *record.Record) (out record.Record, err error) {
 	out = *r
 	if d.keys != nil && r.Key != nil {

@@ -27,4 +27,14 @@
 //
 // No failure of a destination or of a reader ends the attempt. A reader retries and shows the cause
 // in the status. A partition whose records are gone or unreadable is halted until the next attempt.
+//
+// # Terms
+//
+// A destination is keyed if it keeps one row for each key, and so needs only the key's last record.
+// A writer has taken a record once it is responsible for it, which may be long before the record is
+// durable. A lane is the consumer's queue of fetched records for one partition. A note is a short
+// text in the checkpoint store that belongs to no checkpoint (checkpoint.Notes).
+//
+// Many functions take two contexts. The end of ctx stops reading, and no further request to the
+// destination starts. A request that is in flight may go on until the context calls ends.
 package deliver

@@ -36,6 +36,8 @@ func (g *Group) buffers() bool {
 // flushAtEnd implements Group.Flush for a partition whose writer has taken all records before next.
 // It fails only when ctx ends, or with destination.ErrMoved.
 func (p *partition) flushAtEnd(ctx, calls context.Context, next record.Position) error {
+	// Flush only after Group.Flush, if the writer has records that are not durable, and if the
+	// partition has no more records to deliver.
 	if now := p.progress(); !p.reader.flushing.Load() || now.buffered == 0 || next.Offset < now.end {
 		return nil
 	}
@@ -59,6 +61,8 @@ func (p *partition) flushLast(calls context.Context) {
 	}
 }
 
+// flush makes the taken records durable and advances the cursor. It does nothing for a writer that
+// does not buffer records.
 func (p *partition) flush(ctx context.Context) error {
 	f, ok := p.writer.(destination.Flusher)
 	if !ok {

@@ -76,11 +76,13 @@ func NewGroup(
 		acknowledged: make(chan struct{}, 1), stop: make(chan struct{}), stopped: make(chan struct{}),
 	}
 	for _, sink := range s.Graph.ReadingBack() {
+		// sink.Deliver is set for a service. Any other destination needs the partition counts.
 		if sink.Deliver == nil && partitions == nil {
 			continue
 		}
 		r, all := newReader(s, sink, g.targetOf(s, catalog, sink)), cursors
 		r.catalog = catalog
+		// Only the reader of a service has this channel; see targetOf.
 		if r.acknowledged == nil {
 			r.width = partitions[sink.Topic]
 			all = unknownCursors(sink, r.width)
@@ -124,8 +126,11 @@ func (g *Group) SetRestored(n record.CheckpointID) {
 	g.mu.restored = n
 }
 
-// covering returns a checkpoint that has all committed results. The attempt commits a checkpoint only
-// after each subtask has called Snapshot for it, whereas the news of the commit can trail its records.
+// covering returns a checkpoint that includes every result that a reader can have fetched so far.
+//
+// The last known commit would not do, because a reader can fetch the records of a commit before
+// this instance learns of that commit. But the attempt commits a checkpoint only after each subtask
+// has called Snapshot for it, so no commit is later than the last call of Snapshot.
 func (g *Group) covering() record.CheckpointID {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -135,6 +140,9 @@ func (g *Group) covering() record.CheckpointID {
 	return max(g.mu.restored, g.mu.snapshot)
 }
 
+// envOf returns what the destination of a sink needs from the instance: a logger, a tracer, a way
+// to write files, access to the sink's topic, and the database destinations of the other sinks.
+// catalog is nil when envOf opens one of those other destinations.
 func envOf(s *settings.Settings, catalog *checkpoint.Catalog, sink *topology.SinkNode) destination.Env {
 	logger := s.Logger.With("sink", sink.Name)
 	scratch := func() (filesink.Scratch, error) { return statedir.NewScratch(s) }
@@ -162,8 +170,9 @@ func envOf(s *settings.Settings, catalog *checkpoint.Catalog, sink *topology.Sin
 	return env
 }
 
-// Run delivers until ctx ends or Stop is called. It calls unsaved when the service has acknowledged
-// records that only a checkpoint after n can store. It fails only if unsaved does.
+// Run delivers until ctx ends or Stop is called. When a service has acknowledged records, its
+// cursors are ahead of those in the latest checkpoint n. Run then calls unsaved, because only a
+// later checkpoint can store them. Run fails only if unsaved does.
 func (g *Group) Run(ctx context.Context, unsaved func(ctx context.Context, n record.CheckpointID) error) error {
 	defer close(g.stopped)
 	if len(g.readers) == 0 {
@@ -227,6 +236,8 @@ func (g *Group) Snapshot(ctx context.Context, n record.CheckpointID, subtask int
 	g.mu.snapshot = max(g.mu.snapshot, n)
 	final := g.mu.final == n
 	g.mu.Unlock()
+	// Waiting is useful only if the subtask delivers to a service, or if a writer has records that
+	// are not durable yet.
 	if final && (len(g.bySubtask[subtask]) > 0 || g.buffers()) {
 		select {
 		case <-g.stopped:

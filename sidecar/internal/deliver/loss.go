@@ -12,7 +12,8 @@ import (
 // This file decides when that leaves the destination incomplete, and reports it.
 //
 // A fill is the first delivery of a partition to an empty destination that keeps one row for each
-// key. A recent fill cannot miss a delete, because it has not read the deleted value either.
+// key. A recent fill cannot miss a delete: if Kafka has removed a tombstone, it had removed the key's
+// value before the fill began, so the destination never got that row.
 
 // losses decides whether a destination lacks records of one partition that Kafka has removed. Any
 // goroutine may use it. The consumer reports retention that overtakes a stored cursor.
@@ -36,8 +37,9 @@ func (l *losses) restore(h history, acceptLoss bool) {
 	}
 }
 
-// forget drops the losses of an empty destination that starts at an offset. It reports whether that
-// start is accepted, now or since an earlier attempt.
+// forget drops the recorded losses, because the destination is empty and starts again at the offset
+// start. It reports whether an administrator has accepted that the records before start are
+// missing, either with this run's --accept-loss or in an earlier attempt.
 func (l *losses) forget(start int64, acceptLoss bool) (accepted bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -49,6 +51,8 @@ func (l *losses) forget(start int64, acceptLoss bool) (accepted bool) {
 	return accepted
 }
 
+// setFill records when a fill began, and the offset at which it is complete. Zero values erase the
+// record of the fill.
 func (l *losses) setFill(began time.Time, end int64) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -88,7 +92,8 @@ func (l *losses) mayMissDelete(offset int64) bool {
 	return offset < l.keptFrom && l.history.FillBegan.Before(l.expiry)
 }
 
-// add keeps the first accepted loss and the first other one. It reports whether it has kept loss.
+// add records the description of a loss, and reports whether it has kept it. It keeps only the
+// first loss that --accept-loss covers, and the first one that it does not cover.
 func (l *losses) add(loss string, accepted bool) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -120,7 +125,8 @@ func (p *partition) resumeAt(cursor, first record.Position, end int64) {
 	before := p.progress().cursor
 	p.moveTo(cursor)
 
-	// Retention can also have caught up with a cursor, but such a cursor has a leader epoch.
+	// An empty destination returns first, whose leader epoch is -1. A stored cursor can have the same
+	// offset if retention has caught up with it, but such a cursor has a real leader epoch.
 	switch {
 	case cursor.Offset == first.Offset && cursor.LeaderEpoch == first.LeaderEpoch:
 		p.beginFill(first.Offset, end)
@@ -129,7 +135,9 @@ func (p *partition) resumeAt(cursor, first record.Position, end int64) {
 	}
 }
 
-// beginFill checks that an empty destination can get the whole partition.
+// beginFill starts the delivery to an empty destination. The partition has the offsets from start
+// to end. If start is not 0, the earlier records were deleted. The partition then halts if the
+// destination needs all keys and the loss is not accepted. Otherwise the loss is only reported.
 func (p *partition) beginFill(start, end int64) {
 	r := p.reader
 	accepted := p.losses.forget(start, r.acceptsLoss())
@@ -149,7 +157,9 @@ func (p *partition) beginFill(start, end int64) {
 		"restore a backup, or restart with --accept-loss=%s and set cleanup.policy=compact", loss, r.sink.Topic))
 }
 
-// noteCompacted judges records that compaction has removed, at offset or after it.
+// noteCompacted is called when the consumer finds that compaction has removed records, at offset or
+// after it. That is always a loss for a destination that needs every record. For a keyed one, it is
+// a loss only if a tombstone may be among those records.
 func (p *partition) noteCompacted(offset int64) {
 	var loss string
 	switch {
@@ -164,8 +174,10 @@ func (p *partition) noteCompacted(offset int64) {
 	p.reportLoss(loss, p.reader.acceptsLoss())
 }
 
-// checkMovedKeys looks for an old value whose key has moved to another partition. A tombstone there
-// does not remove the value here, and may have expired since.
+// checkMovedKeys reports a loss if an old value in records has a key that belongs to another
+// partition today, as after the topic has grown. A tombstone for that key went to the other
+// partition, so compaction has not removed the value here. If the tombstone has expired since, the
+// destination gets a row that was deleted. Only values older than the tombstone retention count.
 func (p *partition) checkMovedKeys(records []record.Record) {
 	r := p.reader
 	if !r.Keyed || r.keepsTombstones.Load() {

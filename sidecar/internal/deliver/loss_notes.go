@@ -62,6 +62,7 @@ func (r *reader) loadHistories(ctx context.Context) error {
 			return fmt.Errorf("notes/losses in the checkpoint store has the version %d; upgrade Weir", n.Version)
 		case err != nil:
 			return fmt.Errorf("notes/losses in the checkpoint store is damaged; remove it: %w", err)
+		// r.Key is the configuration key that selects the destination, not the key of a record.
 		case n.Destination == r.Key && n.Topic == r.sink.Topic:
 			stored[n.Partition] = n.history
 		}

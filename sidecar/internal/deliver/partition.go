@@ -29,9 +29,11 @@ type partition struct {
 	// records.
 	fetched chan struct{}
 	losses  losses
-	// halted belongs to the goroutine of the reader.
+	// halted is true once the partition is out of delivery for the rest of the attempt. It belongs
+	// to the goroutine of the reader.
 	halted bool
-	// savedHistory, collector, writer, decoder and delay belong to the goroutine of run, while there is one.
+	// savedHistory is the history that the checkpoint store has (loss_notes.go). delay is the pause
+	// before the next retry. These five fields belong to the goroutine of run, while there is one.
 	savedHistory history
 	collector    collector
 	writer       destination.Writer
@@ -68,7 +70,8 @@ func newPartition(r *reader, cursor record.Position) *partition {
 }
 
 // run writes the records of lane until ctx ends or the writer returns destination.ErrMoved. A call
-// in flight goes on until calls ends.
+// in flight goes on until calls ends. While no records arrive, the writer regularly gets an empty
+// batch, so that it can complete a file or retry refused records.
 func (p *partition) run(ctx, calls context.Context, lane *consumer.Lane) error {
 	p.collector = collector{maxRecords: p.reader.Batch, maxBytes: p.reader.prefetch(), whole: p.reader.Atomic}
 	defer p.collector.pending.Reset()
@@ -125,7 +128,9 @@ func (p *partition) deliver(ctx, calls context.Context, b destination.Batch) err
 	}
 }
 
-// write decodes the first records of b, and writes them until one write fails.
+// write decodes the first records of b, and passes them to the writer until it has taken them all
+// or a write fails. It returns the number of records that the writer has taken, also after an
+// error.
 func (p *partition) write(ctx, calls context.Context, b destination.Batch) (taken int, err error) {
 	if err := p.saveHistory(ctx); err != nil {
 		return 0, err
@@ -153,7 +158,10 @@ func (p *partition) write(ctx, calls context.Context, b destination.Batch) (take
 	}
 }
 
-// awaitRetry reports a failed write of b and pauses. It returns an error if there is no retry.
+// awaitRetry handles a failed write of b. It records the cause for the status, and pauses unless
+// the destination asks for an immediate retry. destination.ErrWaiting is no failure, and only
+// causes a short pause. awaitRetry returns an error if there is no retry: ctx has ended, or the
+// stored cursor has moved and the reader must start again.
 func (p *partition) awaitRetry(ctx context.Context, cause error, b destination.Batch) error {
 	if ctx.Err() != nil {
 		return ctx.Err()
@@ -187,7 +195,8 @@ func (p *partition) awaitRetry(ctx context.Context, cause error, b destination.B
 	return sleep.For(ctx, max(p.delay.Next(), failed.RetryAfter))
 }
 
-// advance records a successful write. next follows the taken records.
+// advance records a successful write. next is the position after the taken records. It clears the
+// partition's problem, unless the destination keeps refusing a parked record.
 func (p *partition) advance(done destination.Progress, next record.Position) {
 	var lasting *problem
 	if c, r := done.Conflict, p.reader; c != nil {
@@ -221,6 +230,7 @@ func (p *partition) unblock() {
 	p.mu.problem = nil
 }
 
+// block records why the cursor does not advance. refused is the ID of the record at fault, or "".
 func (p *partition) block(cause error, refused string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -60,7 +60,7 @@ type reader struct {
 	schemas    schemas
 	// catalog holds the histories of the partitions, unless it is nil.
 	catalog *checkpoint.Catalog
-	// historiesLoaded belongs to the goroutine of run.
+	// historiesLoaded is true once loadHistories has succeeded. It belongs to the goroutine of run.
 	historiesLoaded bool
 	// flushing is set by Group.Flush.
 	flushing atomic.Bool
@@ -68,10 +68,13 @@ type reader struct {
 	compacted atomic.Bool
 	// keepsTombstones is true while the topic of a keyed destination is known not to be compacted.
 	keepsTombstones atomic.Bool
-	// width is the number of partitions on all instances. It is set only for a destination.Resumer.
+	// width is the number of the topic's partitions that all instances together deliver. It is set
+	// only for a destination that stores its own cursors.
 	width int
 	// problem is why reading cannot start or continue, or nil.
-	problem             atomic.Pointer[problem]
+	problem atomic.Pointer[problem]
+	// unreadable and failing limit the rate of two warnings: that reading cannot start or continue,
+	// and that a write to the destination fails.
 	unreadable, failing seldom.Log
 }
 
@@ -120,6 +123,7 @@ func (r *reader) run(ctx, calls context.Context) {
 		if r.halt(err) {
 			continue
 		}
+		// A failure after a long period of reading begins a new series of retries.
 		if time.Since(began) > maxRetry {
 			delay.Reset()
 		}
@@ -217,8 +221,8 @@ func (r *reader) consumerOptions(active []*partition) consumer.Options {
 	}
 }
 
-// halt takes a partition out of the reader if err concerns only that one and would occur again.
-// It reports whether it did.
+// halt takes a partition out of the reader if err concerns only that one and would occur again: the
+// records at its cursor are gone, or a record batch is damaged. It reports whether it did.
 func (r *reader) halt(err error) bool {
 	var number int32
 	if gap, ok := errors.AsType[*consumer.GapError](err); ok {
@@ -243,6 +247,7 @@ func (r *reader) haltPartition(number int32, err error) {
 	r.logger.Error(r.Key+" has halted in a partition", "topic", r.sink.Topic, "partition", number, "error", err)
 }
 
+// explainGap describes a cursor that lies outside the log, and names the option that skips the gap.
 func (r *reader) explainGap(gap *consumer.GapError) error {
 	what := fmt.Sprintf("offsets %d to %d were deleted before they were delivered", gap.Wanted, gap.First-1)
 	if gap.Wanted >= gap.First {
@@ -251,7 +256,8 @@ func (r *reader) explainGap(gap *consumer.GapError) error {
 	return fmt.Errorf("%s; restart with --accept-loss=%s to continue after the gap", what, r.sink.Topic)
 }
 
-// measureLag updates the end offsets until ctx ends. Fetches cannot, because a full lane has none.
+// measureLag updates the end offsets while a partition is behind or blocked, until ctx ends. Fetch
+// responses cannot provide them, because the consumer does not fetch for a full lane.
 func (r *reader) measureLag(ctx context.Context, cluster *kafka.Cluster) {
 	behind := func(p *partition) bool {
 		now := p.progress()

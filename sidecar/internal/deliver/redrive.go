@@ -11,7 +11,8 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
-// Redrive writes the rejected records of a sink with a table of rejects again.
+// Redrive tries again to write the records that the database of a sink has refused, and that were
+// therefore set aside in its table of rejects. The sink's destination must be a database table.
 func Redrive(
 	ctx context.Context, client *scan.Client, sink *topology.SinkNode, o sqltable.RedriveOptions,
 ) (sqltable.RedriveReport, error) {

@@ -29,6 +29,7 @@ func (p *problem) followedBy(cause error, refused string) *problem {
 	return next
 }
 
+// lasts reports whether the problem is old enough for its partition to count as stuck.
 func (p *problem) lasts() bool { return p != nil && time.Since(p.since) >= stuckAfter }
 
 // Fill adds the calls and the partitions to s, and a warning for each sink that is stuck or may

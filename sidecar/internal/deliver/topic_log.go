@@ -10,7 +10,8 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
-// topicLog reads any part of a sink's topic, apart from its reader.
+// topicLog gives a destination access to any range of offsets in the sink's topic. It is
+// independent of the reader that delivers the topic.
 type topicLog struct {
 	client  *scan.Client
 	topic   *scan.Topic
@@ -55,7 +56,7 @@ func (l *topicLog) EpochEnd(ctx context.Context, partition, epoch int32) (int64,
 // Close implements destination.Log.
 func (l *topicLog) Close() { l.client.Close() }
 
-// Read implements sqltable.Log.
+// Read implements sqltable.Log. It skips records that cannot be decoded.
 func (l *topicLog) Read(ctx context.Context, partition int32, from, to int64, visit func(*record.Record)) error {
 	spans := scan.Only(partition, scan.Span{From: from, To: to})
 	return l.client.Each(ctx, l.topic, spans, func(fetched *scan.Record) error {

@@ -20,6 +20,7 @@ import (
 )
 
 const (
+	// version is that of the stored form of a period.
 	version = 1
 	// maxPeriods limits the periods of one topic. The oldest one also stands for all earlier records.
 	maxPeriods = 32
@@ -93,6 +94,8 @@ func (h History) Begin(ctx context.Context, next files.Period, extents func() ([
 func (h History) prune(ctx context.Context, periods []files.Period, logs []kafka.Extent) error {
 	id := periods[len(periods)-1].TopicID
 	for ; len(periods) > 1; periods = periods[1:] {
+		// The oldest period stays if the limit allows it, the topic has not been recreated since,
+		// and the topic may still have records of that period.
 		if len(periods) <= maxPeriods && !id.Replaces(periods[0].TopicID) && needsPrevious(&periods[1], logs) {
 			return nil
 		}
@@ -103,7 +106,9 @@ func (h History) prune(ctx context.Context, periods []files.Period, logs []kafka
 	return nil
 }
 
-// needsPrevious reports whether the logs can have records of the period before p.
+// needsPrevious reports whether the logs can have records with the layout of the period before p.
+// That holds if a partition still begins before p does. It also holds if p is mixed, which means
+// that in-flight records of the previous layout may have been written during p.
 func needsPrevious(p *files.Period, logs []kafka.Extent) bool {
 	for i, start := range p.Starts[:min(len(p.Starts), len(logs))] {
 		if logs[i].First < start {
