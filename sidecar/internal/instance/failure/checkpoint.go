@@ -74,7 +74,8 @@ func (e *LostCheckpointError) Unwrap() error { return e.Cause }
 func (e *LostCheckpointError) OperatorDecides() bool { return true }
 
 // WrapCheckpoint returns a *LostCheckpointError if err means that files of committed checkpoint n
-// are missing, corrupt or in an unknown format. Otherwise it returns err.
+// are missing, corrupt or in an unknown format. Otherwise it returns err. location is the place of
+// the checkpoint in the store.
 func WrapCheckpoint(err error, job string, n record.CheckpointID, location string) error {
 	lost := &LostCheckpointError{Job: job, Checkpoint: n, Location: location, Cause: err}
 	if corrupt := (*checkpoint.CorruptError)(nil); errors.As(err, &corrupt) || errors.Is(err, statestore.ErrCorrupt) ||

@@ -23,7 +23,9 @@ func IsFinal(err error) bool {
 }
 
 // IsLocal reports whether the settings or the disk of this instance caused err, so that the other
-// instances can continue without it.
+// instances can continue without it. The cases are another checkpoint store or Kafka cluster than
+// the coordinator's, a Kafka cluster in which no topic has the ID that the checkpoint recorded, and
+// a state directory with files that are not Weir's.
 func IsLocal(err error) bool {
 	var (
 		store   *OtherStoreError
@@ -48,15 +50,17 @@ func MayBeFenced(err error) bool {
 	return txsink.MayBeFenced(err) || errors.As(err, &remote) && remote.Fault.Fenced
 }
 
-// OfMergedRow reports whether err is the error of a row that stands for several changes, on any
-// instance. Only an attempt without control.Deploy.Merges can tell which input record is to blame.
+// OfMergedRow reports whether err is the error of a row into which a worker has merged several
+// changes, on any instance. Only an attempt that does not merge changes (control.Deploy.Merges) can
+// tell which input record is to blame.
 func OfMergedRow(err error) bool {
 	var bad *task.RecordError
 	var remote *RemoteError
 	return errors.As(err, &bad) && bad.Merged || errors.As(err, &remote) && remote.Fault.Merged
 }
 
-// CauseOf returns the cause under which the status and the metrics count a failed attempt.
+// CauseOf returns the cause under which the status and the metrics count a failed attempt. An error
+// can match several cases, and the first one counts.
 func CauseOf(err error) jobstatus.Cause {
 	var (
 		code  *kafka.Error

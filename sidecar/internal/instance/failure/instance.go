@@ -13,8 +13,9 @@ type AnotherInstanceError struct {
 	Name string
 	// Evidence describes how the other instance was detected.
 	Evidence string
-	// Fenced is true if the other instance has taken over from this one. Stays is true if this one
-	// cannot take over: both use the same directory, or nothing would fence the other.
+	// Fenced is true if the other instance has taken over from this one. Stays is true if
+	// --take-over cannot displace the other instance: both use the same directory, or nothing would
+	// fence it.
 	Fenced, Stays bool
 }
 

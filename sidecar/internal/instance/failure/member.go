@@ -21,8 +21,9 @@ func (e *RemoteError) Error() string {
 	return fmt.Sprintf("instance %s: %s", e.Fault.Instance, e.Fault.Text)
 }
 
-// Redacted implements redact.Redacter. The error of an earlier release is hidden if its class may
-// quote records.
+// Redacted implements redact.Redacter: it returns the message without the contents of records. An
+// instance of an earlier release sends no redacted text. Its whole message is then hidden if errors
+// with that cause may quote records.
 func (e *RemoteError) Redacted() string {
 	text := e.Fault.Text
 	if slices.Contains([]jobstatus.Cause{jobstatus.CauseOperator, jobstatus.CauseData, jobstatus.CauseState},
@@ -41,7 +42,8 @@ func (e *RemoteError) Loss() string { return e.Fault.Loss }
 // Option returns the option of weir run that overrides the error, or "".
 func (e *RemoteError) Option() string { return e.Fault.Option }
 
-// ToFault converts an error of the given instance into the form that is sent to other instances.
+// ToFault converts an error of the given instance into the form that is sent to other instances. An
+// error that came from another instance is passed on unchanged.
 func ToFault(instance string, err error) control.Fault {
 	if remote := (*RemoteError)(nil); errors.As(err, &remote) {
 		return remote.Fault
@@ -122,6 +124,7 @@ func (e *OtherPipelineError) Error() string {
 
 // OtherKafkaError says that this instance has its brokers in another Kafka cluster than the coordinator.
 type OtherKafkaError struct {
+	// Own and Coordinator identify the Kafka clusters of this instance and of the coordinator.
 	Own, Coordinator string
 	// Section is the entry of kafka_clusters, or "" for the section kafka.
 	Section string

@@ -1,6 +1,8 @@
 package failure
 
-// NotPausedError means that a rebuild cannot begin until the former pipeline has paused.
+// NotPausedError means that a rebuild cannot begin, because the pipeline that ran before has not
+// paused for it. To pause, that pipeline stops reading and writes all results that are due, so that
+// its state stands for exactly the input up to known offsets. Package repair describes the phases.
 type NotPausedError struct{}
 
 // Error says how to get the pause.

@@ -14,7 +14,8 @@ type NullsError struct {
 	From string
 	// Changes has one element for each field, grouped by operator.
 	Changes []topology.Change
-	names   *scriptnames.Names
+	// names translates operators and fields into the names that the job's SQL script uses.
+	names *scriptnames.Names
 }
 
 // NewNulls returns an error without fields, for a start of g.

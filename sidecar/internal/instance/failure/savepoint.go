@@ -33,7 +33,8 @@ func (e *SavepointError) Unwrap() error { return e.Cause }
 // OperatorDecides reports that a restart cannot fix the error: an administrator must act.
 func (e *SavepointError) OperatorDecides() bool { return true }
 
-// WrapSavepoint returns a *SavepointError if a restart cannot fix err. Otherwise it returns err.
+// WrapSavepoint returns a *SavepointError if a restart cannot fix err: the savepoint does not
+// exist, has an invalid name or an unknown format, or is corrupt. Otherwise it returns err.
 func WrapSavepoint(savepoint string, err error) error {
 	var corrupt *checkpoint.CorruptError
 	for _, final := range []error{

@@ -16,19 +16,23 @@ type StateLossError struct {
 	// From is the checkpoint or savepoint that has the state.
 	From string
 	// Operators lists the operators that would lose some or all of their state. A removed operator
-	// has its name in From. Changes describes each loss and its reason.
+	// is listed under the name that it has in the stored state. Changes describes each loss and its
+	// reason.
 	Operators []string
 	Changes   []topology.Change
-	// keys are those of Operators that only have another key expression.
+	// keys names the operators whose key expression has changed, as --same-keys takes them.
 	keys []string
 	// resuming names the sources and operators that continue upstream of a table among Operators,
 	// and so will not send its rows again.
 	resuming []string
-	// Remedy is the first topology.Transition.Remedy of Operators.
+	// Remedy tells the user how to avoid a loss, or is empty. It is the first such advice that any
+	// of Operators has.
 	Remedy string
 	// dropNames are the values of --drop-state for Operators.
 	dropNames []string
-	names     *scriptnames.Names
+	// names translates operators and fields into the names of the SQL script. It is nil without
+	// one.
+	names *scriptnames.Names
 }
 
 // NewStateLoss returns an error without losses. names is nil for a job without a script.
@@ -41,6 +45,7 @@ func (e *StateLossError) Error() string {
 	return e.what() + ". Undo the change, or " + cmp.Or(e.Rebuild(), e.afterRemedy("drop that state")) + e.keep()
 }
 
+// afterRemedy returns alternative, preceded by Remedy if there is one.
 func (e *StateLossError) afterRemedy(alternative string) string {
 	if e.Remedy == "" {
 		return alternative
@@ -120,7 +125,8 @@ func (e *StateLossError) Option() string {
 	return "--drop-state=" + strings.Join(e.Operators, ",")
 }
 
-// AddLoss adds the state that a transition would drop to e. dropName is its value of --drop-state.
+// AddLoss adds to e the state that one operator would lose. t describes how the stored state of
+// that operator maps to the new pipeline. dropName is the operator's value of --drop-state.
 func AddLoss(e *StateLossError, t *topology.Transition, dropName string) {
 	e.dropNames = appendNew(e.dropNames, dropName)
 	lost := t.Losses()

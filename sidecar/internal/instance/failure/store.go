@@ -56,6 +56,8 @@ func OfStoreServer(err error) bool {
 // StoreUnavailable reports whether the server of a store has failed, and a retry may succeed.
 func StoreUnavailable(err error) bool { return OfStoreServer(err) && !storeRefused(err) }
 
+// storeRefused reports whether the S3 server or the Kafka broker of a store has rejected a request
+// in a way that a retry cannot fix.
 func storeRefused(err error) bool {
 	var bucket *checkpoint.S3Error
 	var topic *checkpoint.KafkaError

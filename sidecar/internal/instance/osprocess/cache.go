@@ -78,6 +78,7 @@ func lineAfter(root fs.FS, file, prefix string) string {
 
 // kibibytes parses a value of /proc/meminfo, such as "1024 kB". It returns 0 for any other text.
 func kibibytes(text string) config.Size {
+	// A number of 50 bits cannot overflow in the conversion to bytes.
 	n, err := strconv.ParseInt(strings.TrimSuffix(text, " kB"), 10, 50)
 	if err != nil || n < 0 {
 		return 0

@@ -16,6 +16,7 @@ import (
 // see. Zero means no limit.
 func cgroupLimit() config.Size {
 	most, err := memlimit.FromCgroup()
+	// A value of 1 PiB or more stands for no limit.
 	if err != nil || most >= 1<<50 {
 		return 0
 	}
@@ -41,7 +42,9 @@ type memoryCgroup struct {
 	v1   bool
 }
 
-// memoryCgroupOf prefers cgroup v1, because a hybrid system lists a v2 cgroup without controllers too.
+// memoryCgroupOf reads the process's cgroup from /proc/self/cgroup, whose lines have the form
+// ID:CONTROLLERS:PATH. The ID 0 marks cgroup v2. The function prefers cgroup v1, because a hybrid
+// system lists a v2 cgroup without controllers too.
 func memoryCgroupOf(root fs.FS) (own memoryCgroup) {
 	content, _ := fs.ReadFile(root, "proc/self/cgroup") // an unreadable file lists no cgroup
 	for line := range strings.Lines(string(content)) {
@@ -72,7 +75,8 @@ func (c memoryCgroup) limitFile(line string) (string, bool) {
 		name, matches = "memory.limit_in_bytes", system[0] == "cgroup" && listsMemory(system[2])
 	}
 
-	// Without a cgroup namespace, a container's mount begins at the container's cgroup.
+	// Without a cgroup namespace, a container's mount begins at the container's cgroup. The paths
+	// in mountinfo have octal escapes for white space and backslashes.
 	unescape := strings.NewReplacer(`\040`, " ", `\011`, "\t", `\012`, "\n", `\134`, `\`).Replace
 	top, mountPoint := unescape(mount[3]), unescape(mount[4])
 	below, shown := strings.CutPrefix(c.path+"/", strings.TrimSuffix(top, "/")+"/")

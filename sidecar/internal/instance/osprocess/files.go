@@ -54,8 +54,10 @@ type OpenFiles struct {
 	Members int
 }
 
+// state returns the most files that the state stores may open.
 func (o OpenFiles) state() int { return o.Stores * statestore.MaxOpenFiles }
 
+// rest estimates all other open files. Only an instance with other members has a peer port.
 func (o OpenFiles) rest() int {
 	n := otherFiles + o.Brokers*brokerFiles + o.Members*memberFiles
 	if o.Members > 0 {
@@ -64,8 +66,9 @@ func (o OpenFiles) rest() int {
 	return n
 }
 
-// Warn logs a warning if the job may need more files than limit and more than before, the need in
-// the previous warning. It returns the highest need that it has warned of.
+// Warn logs a warning if the job may need more open files than limit. before is the result of the
+// previous call, and only a higher need causes another warning. Warn returns the highest need that
+// it has warned of.
 func (o OpenFiles) Warn(logger *slog.Logger, limit, before int) int {
 	need := o.state() + o.rest()
 	if need <= limit || need <= before {

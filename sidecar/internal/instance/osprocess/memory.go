@@ -29,8 +29,9 @@ func MemoryLimit(c *config.Config, logger *slog.Logger) config.Size {
 	return withinContainer(c, container, logger)
 }
 
-// withinContainer returns the part of a container's memory that an instance may use. It warns if
-// the settings may need more.
+// withinContainer returns the part of a container's memory that an instance may use, which is 90%.
+// most is the container's limit. It warns if the user has set state.cache and the settings may need
+// more than that part.
 func withinContainer(c *config.Config, most config.Size, logger *slog.Logger) config.Size {
 	limit := most / 10 * 9
 	if need := c.Within(limit).MemoryNeeded(); c.Origin("state.cache").Layer != "default" && need > limit {
@@ -89,7 +90,9 @@ func readHeap() heap {
 	return heap{at: time.Now(), live: value(0), allocated: value(1), scanned: value(2), limit: value(3)}
 }
 
-// growth returns the GC percentage for the next collection.
+// growth returns the GC percentage for the next collection. before has the statistics of the
+// previous one. It works out how many bytes of garbage to allow, by the two rules at the constants
+// above, and expresses the larger result as a percentage of the live heap.
 func (h heap) growth(before heap) int {
 	rate := float64(h.allocated-before.allocated) / max(h.at.Sub(before.at), time.Millisecond).Seconds()
 	garbage := min(max(rate*collectEach.Seconds(), leastGarbage), mostGarbage)
@@ -103,7 +106,8 @@ func (h heap) growth(before heap) int {
 // because the tiny allocator combines smaller objects.
 type cycle struct{ _ [4]uint64 }
 
-// watchHeap adjusts the GC percentage after each collection.
+// watchHeap adjusts the GC percentage after each collection. percent is the value in force, which
+// stays unless the new one differs by more than a tenth. Each finalizer sets up the next one.
 func watchHeap(before heap, percent int) {
 	runtime.SetFinalizer(new(cycle), func(*cycle) {
 		h := readHeap()
@@ -123,6 +127,8 @@ func LimitMemory(limit int64) {
 		watchHeap(readHeap(), collectAt)
 	}
 	if limit > 0 {
+		// Leave a margin of about 3%, and room for the memory that the runtime does not count.
+		// Under a small limit, the runtime still gets half.
 		debug.SetMemoryLimit(max(limit-limit/32-outsideHeap, limit/2))
 	}
 }

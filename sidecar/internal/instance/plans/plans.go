@@ -17,7 +17,7 @@ func Digest(p *topology.Plan, g *topology.Graph) string {
 }
 
 // DigestInVersion1 returns the digest that a binary with plan version 1 computes if it plans the
-// same steps.
+// same steps. The job graph of that version lacks the field KeptTimestamps.
 func DigestInVersion1(p *topology.Plan, g *topology.Graph) string {
 	b := *g.Blueprint()
 	b.KeptTimestamps = nil
@@ -35,6 +35,9 @@ func DigestInVersion3(p *topology.Plan, g *topology.Graph) string {
 	return digestOf(3, p, g.Blueprint())
 }
 
+// digestOf hashes the plan version, the plan, the stored job graph b, and the input schema of each
+// step (Step.Takes). A change to the JSON below changes the digest of every pipeline, and instances
+// with different digests do not work together.
 func digestOf(version int, p *topology.Plan, b *topology.Blueprint) string {
 	var takes []string
 	for _, s := range p.Steps {

@@ -66,7 +66,9 @@ func Choose(c Cluster) Instance {
 	return Instance{}
 }
 
-// Settled reports whether no member that connects later can outvote the result of Choose.
+// Settled reports whether no member that connects later can outvote the result of Choose. For that,
+// a revision that takes over needs more than half of all members, connected or not. The current
+// revision needs only half, because no other one can then have a majority.
 func (c Cluster) Settled() bool {
 	chosen, members := Choose(c).Revision, len(c.Instances)+c.Connecting+c.Absent
 	return slices.ContainsFunc(c.groups(), func(g group) bool {
@@ -108,8 +110,9 @@ type group struct {
 	size     int
 	// leader would coordinate. It is the zero value if no instance can.
 	leader Instance
-	// checked is true if an instance has passed the check, or if the leader can simply try. One failed
-	// check makes the revision unfit, unless it has made the last checkpoint.
+	// checked is true if an instance has passed the check. It is also true for the leader's
+	// revision, because the leader can simply try to run the job. unfit is true if an instance has
+	// failed the check, unless the revision has made the last checkpoint.
 	checked, unfit bool
 }
 
@@ -124,6 +127,8 @@ func (c Cluster) groups() (all []group) {
 		g.size++
 		g.checked = g.checked || in.Fitness == Fit || in.ID == c.Leader
 		g.unfit = g.unfit || in.Fitness == Unfit && !c.HasState(in.Revision)
+		// The first instance that can lead is the candidate. An instance that has passed the check
+		// replaces a candidate that has not, unless that candidate is the present leader.
 		better := in.Fitness == Fit && g.leader.Fitness != Fit && g.leader.ID != c.Leader
 		if in.CanLead && (g.leader.ID == "" || better) {
 			g.leader = in

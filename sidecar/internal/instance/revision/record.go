@@ -58,8 +58,9 @@ func (r Record) Command(attempt record.Attempt) raftcoord.Command {
 	return raftcoord.SetMember{Member: raftcoord.Member{ID: entryID, Address: entryID, Version: string(text)}}
 }
 
-// Stored returns the record in s. It returns the zero value after an attempt of a coordinator whose
-// version keeps no record.
+// Stored returns the record in s, or the zero value if there is none. A record is out of date if a
+// later attempt was registered without it, as a coordinator of a release that keeps no record does.
+// Stored returns the zero value then too.
 func Stored(s raftcoord.State) Record {
 	for _, m := range s.Members {
 		var e entry

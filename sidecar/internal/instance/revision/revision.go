@@ -24,7 +24,8 @@ func Of(s *settings.Settings) (string, error) {
 }
 
 // Earlier returns the revisions that the releases fd4853a, 28af074 and be179e9 give to the pipeline
-// in s, provided that they plan the same steps. The result is empty if Of fails.
+// in s, provided that they plan the same steps. The result is empty if Of fails. Those releases are
+// named by their commits, and have the plan versions 1, 2 and 3.
 func Earlier(s *settings.Settings) (revisions []string) {
 	for _, ofPlan := range []planDigest{
 		plans.DigestInVersion1, withNettedSinks(plans.DigestInVersion2),

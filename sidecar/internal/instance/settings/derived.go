@@ -32,7 +32,8 @@ func AcceptsLoss(s *Settings, name string) bool {
 }
 
 // WriteTimeout returns how long an output partition, or the checkpoint store of a cluster member,
-// may reject writes. It returns 0 with transactions, whose own timeout ends the attempt.
+// may reject writes. It returns 0 with transactions, whose own timeout ends the attempt. Without
+// transactions, it is four fifths of the configured transaction timeout.
 func WriteTimeout(s *Settings) time.Duration {
 	if s.ExactlyOnce() {
 		return 0

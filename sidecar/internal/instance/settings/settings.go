@@ -23,6 +23,7 @@ type Settings struct {
 	Job string
 	// Instance names this process in logs and the status.
 	Instance string
+	// Version is the version of Weir that this process runs.
 	Version  string
 	Kafka    kafka.Options
 	Timeouts Timeouts

@@ -24,14 +24,17 @@ import (
 // would empty the directory under the first. The kernel releases the lock when the process ends.
 type Lease struct {
 	// mu guards file and content between NoteCommit and Renew.
-	mu   sync.Mutex
+	mu sync.Mutex
+	// file is the locked lease file. It is nil for a lease without a directory; see TakeLease.
 	file *os.File
 	// id identifies the directory across restarts.
 	id string
 	// content is what the file says. Only take, NoteCommit and NoteStop write it.
 	content leaseContent
-	noted   atomic.Bool
-	// died are the Starts of the processes before this one.
+	// noted is a copy of content.Committed that can be read without the lock.
+	noted atomic.Bool
+	// died has the start times of the earlier processes that ended without a graceful shutdown,
+	// oldest first.
 	died []time.Time
 }
 
@@ -54,15 +57,17 @@ const loopDeaths = 2
 const leaseFile = "instance.lock"
 
 // TakeLease locks the state directory. It returns a *failure.AnotherInstanceError if another
-// process holds the lease.
+// process holds the lease. A job that keeps its state in memory needs no directory. For such a job,
+// TakeLease ignores any other error, and returns a lease that locks nothing.
 func TakeLease(s *settings.Settings) (*Lease, error) {
 	l, err := openLease(s)
 	if s.State.Backend == statestore.Memory && err != nil && !errors.As(err, new(*failure.AnotherInstanceError)) {
-		return &Lease{id: newLeaseID()}, nil // it needs no directory, so none need be there
+		return &Lease{id: newLeaseID()}, nil
 	}
 	return l, err
 }
 
+// openLease creates the job's directory and the lease file if they are missing, and takes the lock.
 func openLease(s *settings.Settings) (*Lease, error) {
 	dir := filepath.Join(s.State.Dir, s.Job)
 	if err := os.MkdirAll(dir, 0o755); err != nil {

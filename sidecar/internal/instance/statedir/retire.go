@@ -30,6 +30,7 @@ func Remove(s *settings.Settings) (err error) {
 	for _, stores := range Stores(s) {
 		for _, store := range stores {
 			err = errors.Join(err, statestore.RemoveFolder(store))
+			// This fails, as intended, while the operator's directory has other entries.
 			os.Remove(filepath.Dir(store))
 		}
 	}

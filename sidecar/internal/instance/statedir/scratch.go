@@ -11,8 +11,8 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/instance/settings"
 )
 
-// scratchPrefix begins the names of directories for state that is being converted. No operator has
-// such a name, and no other program.
+// scratchPrefix begins the names of scratch directories. Neither an operator's directory nor that
+// of another program has such a name.
 const scratchPrefix = ".weir-scratch-"
 
 // Scratch is a directory for temporary files. Its lock ends with the process, so an abandoned

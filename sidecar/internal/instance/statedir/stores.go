@@ -21,6 +21,8 @@ func Stores(s *settings.Settings) map[int][]string {
 	stores := map[int][]string{}
 	for _, dir := range dirs {
 		subtask, err := strconv.Atoi(filepath.Base(dir))
+		// A store is at OPERATOR/SUBTASK. The pattern also matches files and directories that are
+		// not Weir's, and the contents of scratch directories.
 		if err == nil && !IsScratch(filepath.Dir(dir)) && statestore.IsFolder(dir) {
 			stores[subtask] = append(stores[subtask], dir)
 		}

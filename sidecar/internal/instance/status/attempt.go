@@ -20,6 +20,7 @@ func (t *Tracker) SetAttempt(n record.Attempt, began time.Time) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	a := &t.mu.attempt
+	// The first attempt of a job follows no other, so it has no reason.
 	if n != a.number && n > 1 {
 		a.reason = a.nextReason
 	}
@@ -43,8 +44,9 @@ func (t *Tracker) SetNextReason(reason string) {
 	t.mu.attempt.nextReason = reason
 }
 
-// NoteDrain records why attempt n is drained for another one. It has no effect if n has failed,
-// is being drained already, or is not the latest attempt.
+// NoteDrain records why attempt n is drained, which means that it ends with a final checkpoint so
+// that another attempt can begin. It has no effect if n has failed, is being drained already, or is
+// not the latest attempt.
 func (t *Tracker) NoteDrain(n record.Attempt, reason string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()

@@ -11,12 +11,13 @@ import (
 type Commits struct {
 	mu   sync.Mutex // guards the other fields
 	last checkpoint.Ref
-	// later is nil while nobody waits.
+	// later is closed at the next commit. It is nil while nobody waits.
 	later chan struct{}
 }
 
-// NoteCommit records a committed checkpoint unless a later one is known. Notifications from
-// garbage collection arrive some time after the commit.
+// NoteCommit records a committed checkpoint and wakes the waiters, unless that checkpoint or a
+// later one is known already. Calls can be out of order, because those that follow the cleanup of
+// the checkpoint store arrive some time after the commit.
 func (c *Commits) NoteCommit(ref checkpoint.Ref) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -39,7 +40,7 @@ func (c *Commits) LastCommit() checkpoint.Ref {
 }
 
 // NextCommit returns a channel that is closed when the result of LastCommit changes. Call it before
-// LastCommit.
+// LastCommit, so that no commit between the two calls is missed.
 func (c *Commits) NextCommit() <-chan struct{} {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -19,7 +19,8 @@ type history struct {
 	// open has the checkpoints of one attempt that are not committed yet.
 	open    map[record.CheckpointID]admin.PastCheckpoint
 	attempt record.Attempt
-	past    []admin.PastCheckpoint
+	// past has the latest committed checkpoints, oldest first.
+	past []admin.PastCheckpoint
 }
 
 // NotePhase records the duration of a phase of checkpoint n. PhaseTotal completes the checkpoint.
@@ -27,6 +28,8 @@ func (t *Tracker) NotePhase(n record.CheckpointID, phase admin.Phase, took time.
 	t.history.note(t.Attempt(), n, phase, took.Round(time.Microsecond).Seconds())
 }
 
+// note records one phase of checkpoint n. PhaseTotal moves the checkpoint from open to past. A new
+// attempt drops the open checkpoints of the previous one, whose phases will never be completed.
 func (h *history) note(attempt record.Attempt, n record.CheckpointID, phase admin.Phase, seconds float64) {
 	h.mu.Lock()
 	defer h.mu.Unlock()

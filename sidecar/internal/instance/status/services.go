@@ -40,6 +40,9 @@ func AddOutage(s *jobstatus.Status, name string, since time.Time, err error) {
 	addCounts(s, name, service.Counts{Unavailable: cause, Since: since})
 }
 
+// addCounts converts the counters of the service behind an operator or a sink into their form in
+// the status, and adds them to s. If the service is unavailable, that includes this instance's
+// outage.
 func addCounts(s *jobstatus.Status, name string, c service.Counts) {
 	kinds := [...]jobstatus.CallFailure{
 		service.NotNow: jobstatus.CallNotNow, service.Misconfigured: jobstatus.CallMisconfigured,
@@ -81,7 +84,9 @@ func NewOutageLog(logger *slog.Logger) *OutageLog {
 	return &OutageLog{logger: logger, warned: map[string]time.Time{}, began: map[string]time.Time{}}
 }
 
-// Observe takes the services of this instance as they are at now.
+// Observe logs the outages among the services of this instance, each at most once per
+// outageLogInterval. It also logs the end of each outage that it has logged. now is the current
+// time.
 func (l *OutageLog) Observe(services []jobstatus.Service, now time.Time) {
 	for _, s := range services {
 		began, logged := l.began[s.Operator]

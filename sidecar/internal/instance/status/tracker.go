@@ -119,7 +119,8 @@ func (t *Tracker) Connected() bool {
 	return t.mu.connected
 }
 
-// SetCoordinated sets the attempt that this instance coordinates. Nil means none.
+// SetCoordinated sets the attempt that this instance coordinates. Nil means none. The last commit
+// of the attempt that it replaces is kept, so that the status can show it between attempts.
 func (t *Tracker) SetCoordinated(c Coordinated) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -146,7 +147,8 @@ func (t *Tracker) SetFollowing() {
 	t.mu.shown = nil
 }
 
-// SetDeployment sets the subtasks that this instance runs. Nil means none.
+// SetDeployment sets the subtasks that this instance runs. Nil means none. The retries of the
+// previous deployment are added to the totals of the instance.
 func (t *Tracker) SetDeployment(d Deployment) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -167,7 +169,7 @@ func (t *Tracker) SetAssignment(members []control.Member, subtasks int) {
 	t.SetOwners(assignment)
 }
 
-// SetOwners sets the result of Assignment.
+// SetOwners records where each subtask runs. assignment has the ID of an instance for each subtask.
 func (t *Tracker) SetOwners(assignment []string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()

@@ -55,8 +55,9 @@ func (t *Tracker) WarnUntilWithdrawn(text string) {
 	t.warnings.add(slog.LevelWarn, warning{text: text})
 }
 
-// WarnOfRows is Warn for an output topic that may have wrong rows, or lack some. If a rebuild can
-// correct them, the warning lasts until WithdrawOfRows or StopCoordinating.
+// WarnOfRows is Warn for an output topic that may have wrong rows, or lack some. needsRebuild is
+// true if a rebuild can correct them. The warning then lasts until WithdrawOfRows or
+// StopCoordinating.
 func (t *Tracker) WarnOfRows(topic, text string, needsRebuild bool) {
 	t.warnings.add(slog.LevelWarn, warning{text: text, topic: topic, deferred: !needsRebuild})
 }
@@ -143,10 +144,13 @@ func (w *warnings) fill(s *jobstatus.Status) {
 // unseenFieldsEvery is the time between two checks for fields that no record has had.
 const unseenFieldsEvery = 5 * time.Second
 
-// LogUnseenFields logs each field once that expressions read and that no record has had, each that
-// a sink leaves out, and each wrong comparison of timestamps, until stop is called.
+// LogUnseenFields logs three kinds of likely mistakes until stop is called, each finding once: a
+// field that expressions read and that no record has had, a field that a sink leaves out, and a
+// wrong comparison of timestamps.
 func LogUnseenFields(graph *topology.Graph, logger *slog.Logger) (stop func()) {
 	ctx, cancel := context.WithCancel(context.Background())
+	// The count of records and the text after a semicolon can change between two messages about the
+	// same field. Without them, a message identifies the finding.
 	changing := regexp.MustCompile(`no record of \d+|;.*`)
 	var running sync.WaitGroup
 	running.Go(func() {

@@ -33,6 +33,9 @@ func (l *Loss) Note(name string, err error) {
 }
 
 // Audit calls check regularly until ctx ends, and reports each loss to the log and through warn.
+// check looks for files of the last checkpoint that are missing from the store, and uploads them
+// again where it can. The pause between two calls is the discovery interval, or maxAuditPause if
+// that is less.
 func Audit(ctx context.Context, s *settings.Settings, warn func(string), check func(context.Context) (Loss, error)) {
 	var failing seldom.Log
 	for sleep.For(ctx, min(cmp.Or(s.Discovery, maxAuditPause), maxAuditPause)) == nil {

@@ -14,7 +14,9 @@ const maxCleanupLag = time.Minute
 // Backlog tracks how far the cleanup is behind the commits. The zero value is ready to use, and any
 // goroutine may use it.
 type Backlog struct {
-	mu                   sync.Mutex
+	mu sync.Mutex
+	// committed is the newest committed checkpoint. collected is the newest one whose cleanup is
+	// done.
 	committed, collected record.CheckpointID
 	// since is about when the checkpoint after collected was committed.
 	since time.Time
@@ -24,6 +26,7 @@ type Backlog struct {
 func (b *Backlog) Committed(n record.CheckpointID) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
+	// The cleanup had caught up, so a new backlog begins with n.
 	if b.collected >= b.committed {
 		b.collected = n - 1
 		b.since = time.Now()

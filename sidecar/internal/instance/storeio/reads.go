@@ -27,7 +27,8 @@ func RetryDownloads(files Files, logger *slog.Logger) Files {
 	return retryingFiles{files, logger, new(seldom.Log)}
 }
 
-// Download implements statestore.Fetcher.
+// Download implements statestore.Fetcher. It retries while the server of the store is unavailable,
+// until downloadTimeout has passed or ctx ends.
 func (p retryingFiles) Download(ctx context.Context, blob record.Blob, path string) error {
 	began := time.Now()
 	delay := backoff.Delay{Min: storePauseMin, Max: storePauseMax}

@@ -60,8 +60,12 @@ type failingWrite struct {
 	last  error
 }
 
-// repeatable reports whether a retry of a failed write may succeed. That holds for any error not
-// known to be permanent, such as a full disk, or an unmounted or read-only store.
+// repeatable reports whether a retry of a failed write may succeed. That holds for a full disk, an
+// unmounted or read-only store, and any other error that is not known to be permanent.
+//
+// The errors of StoreError.Final are permanent. So are local state that cannot be trusted any more,
+// a name that is taken by other content, corrupt data, and two kinds of bugs: snapshots out of
+// order, and an invalid manifest.
 func repeatable(err error) bool {
 	final := &failure.StoreError{Last: err}
 	var corrupt *checkpoint.CorruptError
@@ -110,7 +114,8 @@ const (
 	storePauseMax = 5 * time.Second
 )
 
-// Write calls try until it succeeds, fails permanently (*failure.StoreError), or ctx ends. what
+// Write calls try until it succeeds or ctx ends. It gives up with a *failure.StoreError if the
+// error is permanent, or if the write has a time limit (Writes.limit) and has reached it. what
 // names the data in messages.
 func (s *Writes) Write(ctx context.Context, what string, try func(context.Context) error) error {
 	w := &failingWrite{what: what, since: time.Now()}
@@ -153,6 +158,8 @@ func (s *Writes) failed(w *failingWrite, err error) {
 	s.mu.retries++
 }
 
+// succeeded removes w from the failing writes, if it was among them. It logs the end of the outage
+// once no write is failing any more.
 func (s *Writes) succeeded(w *failingWrite) {
 	if w.tries == 0 {
 		return

@@ -25,8 +25,10 @@ type Store interface {
 
 // Options describe an attempt.
 type Options struct {
-	Files  []*topology.FileSource
-	Store  Store
+	Files []*topology.FileSource
+	Store Store
+	// Run is the unique name of the attempt in the checkpoint store. The names of the copies begin
+	// with it.
 	Run    string
 	Logger *slog.Logger
 	// Clustered is true if other instances have copies of the files, which may be newer.

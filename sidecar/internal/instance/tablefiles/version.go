@@ -22,8 +22,10 @@ type version struct {
 
 var errChanging = errors.New("is still being written")
 
-// read returns the version in a file that stays unchanged for f.Settle. The age of the file counts
-// towards that period, unless the caller has just seen the file change.
+// read returns the version in a file and the file's bytes. The file must stay unchanged for the
+// duration f.Settle, so that a half-written file is not used. The age of the file counts towards
+// that period, unless changed is true because the caller has just seen the file change. read
+// returns errChanging if the file changes meanwhile.
 func read(ctx context.Context, f *topology.FileSource, changed bool) (*version, []byte, error) {
 	before, err := os.Stat(f.Path)
 	if err != nil {
@@ -57,6 +59,7 @@ func unchanged(a, b os.FileInfo) bool {
 	return a != nil && b != nil && os.SameFile(a, b) && a.Size() == b.Size() && a.ModTime().Equal(b.ModTime())
 }
 
+// same reports whether next has the content and the file name of v.
 func (v *version) same(next *version) bool {
 	return v.table.Digest == next.table.Digest && v.Name == next.Name
 }

@@ -71,6 +71,7 @@ func (s *Set) Watch(ctx context.Context, problems *Problems, changed func(source
 // ends first. Meanwhile it keeps the reason for a refusal in problems. A refused content is read
 // only once, but a file that cannot be opened or is still being written is tried at every poll.
 func (s *Set) awaitReplacement(ctx context.Context, v *version, problems *Problems) bool {
+	// judged describes the file as it was last read, or is nil if it must be read again.
 	var judged os.FileInfo
 	for sleep.For(ctx, pollInterval) == nil {
 		info, _ := os.Stat(v.file.Path) // read reports the error

@@ -42,7 +42,7 @@ type watcher struct {
 	// guard checks the checkpoint. savedGuard checks the savepoints, whose topics may have been
 	// deleted.
 	guard, savedGuard *retention.Guard
-	// logged has the last logged risk for each source of a checkpoint or savepoint.
+	// logged has the last logged risk, by the name of the need and the name of the source.
 	logged map[[2]string]logged
 	// committed is the checkpoint that a restart would restore, as last read from the store.
 	committed struct {
@@ -74,6 +74,8 @@ func Start(ctx context.Context, o Options) (stop func()) {
 		logged: map[[2]string]logged{},
 	}
 	wait := o.Settings.Discovery
+	// A process that dies before its second check lives for about two intervals at most, and the
+	// next one starts within restartedWithin.
 	if o.Lease.CrashLooping(time.Now(), 2*max(wait, o.Settings.Checkpoint.Interval)+restartedWithin) {
 		wait = min(wait, earlyCheck)
 		w.guard.Suspect()
@@ -132,7 +134,8 @@ func (w *watcher) check(ctx context.Context) error {
 	return nil
 }
 
-// isRoutine reports whether r concerns an old savepoint that Weir took by itself.
+// isRoutine reports whether r concerns an old savepoint that Weir took by itself. Such a savepoint
+// is expected to outlive its input, so it causes no warning.
 func (w *watcher) isRoutine(r retention.Risk) bool {
 	return checkpoint.IsRoutine(r.Need, slices.Collect(maps.Keys(w.saved)))
 }
@@ -248,6 +251,8 @@ func (w *watcher) logRisk(r retention.Risk, now time.Time) {
 		r.Level = retention.Near // savepoints have no separate urgent message
 	}
 	before := w.logged[at]
+	// Only the input of the checkpoint is worth a reminder, and only if it is about to be deleted
+	// or gone.
 	remind := r.Need == "" && r.Level >= retention.Urgent && now.Sub(before.at) >= remindAfter
 	if r.Level == before.level && !remind {
 		return
@@ -258,6 +263,7 @@ func (w *watcher) logRisk(r retention.Risk, now time.Time) {
 	if r.Need != "" {
 		log = log.With("savepoint", r.Need)
 	}
+	// The time left is shown only if it could be estimated and the input is at risk.
 	if r.Known && (r.Level == retention.Near || r.Level == retention.Urgent) {
 		log = log.With("left", r.Left)
 	}
@@ -271,6 +277,7 @@ func (w *watcher) logRisk(r retention.Risk, now time.Time) {
 	}
 }
 
+// logCheckpointRisk logs the level of a risk for the input after the last committed checkpoint.
 func logCheckpointRisk(log *slog.Logger, r retention.Risk) {
 	switch r.Level {
 	case retention.Near:

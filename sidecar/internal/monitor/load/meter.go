@@ -110,6 +110,7 @@ func (m *Meter) sample() int {
 	return p.samples
 }
 
+// beginPeriod starts a new period, and drops those that no longer belong to the window.
 func (m *Meter) beginPeriod() {
 	p := &period{start: time.Now(), counts: m.count()}
 	for range m.subtasks {
@@ -137,6 +138,7 @@ func (m *Meter) count() []counts {
 	return all
 }
 
+// add adds the counters that one subtask has for the steps of n.
 func (c *counts) add(n *node, steps []task.StepStats) {
 	if n.Kind == jobstatus.OperatorNode && n.steps != nil { // it has none if an equal operator serves for both
 		c.out += steps[n.out].RecordsOut.Load()
@@ -152,7 +154,8 @@ func (c *counts) add(n *node, steps []task.StepStats) {
 	}
 }
 
-// window returns the sum of the periods.
+// window returns the sum of the samples of all periods, with the start time and the counters of the
+// oldest period.
 func (m *Meter) window() period {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -173,6 +176,7 @@ func (m *Meter) window() period {
 func (m *Meter) Fill(s *jobstatus.Status) {
 	w := m.window()
 	seconds := max(time.Since(w.start).Seconds(), sampleInterval.Seconds())
+	// Rates and shares are rounded to two decimal places.
 	rate := func(records int64) float64 { return math.Round(float64(records)/seconds*100) / 100 }
 	share := func(samples int) float64 {
 		return math.Round(float64(samples)/float64(max(w.samples, leastSamples))*100) / 100

@@ -17,8 +17,8 @@ type node struct {
 	// combiners are the steps that aggregate before the exchange. They count the node's input,
 	// because the step at index in receives only their partial results.
 	combiners []int
-	// chains are those whose obstacles count for the node; see tally.go. The last one holds its
-	// results.
+	// chains are those whose obstacles count for the node; see tally.go. The last one holds the
+	// node's results.
 	chains []int
 	// calls is the chain of its asynchronous step, or 0.
 	calls int
@@ -30,8 +30,11 @@ func nodesOf(g *jobstatus.Graph, plan *topology.Plan) []node {
 	for i, n := range g.Nodes {
 		nodes[i] = node{
 			GraphNode: n,
-			in:        stepOf(plan, n.ID, topology.RoleOrder, topology.RoleVerb),
-			out:       stepOf(plan, n.ID, topology.RoleRows, topology.RoleMerge, topology.RoleVerb),
+			// Records enter at the step that sorts them, if there is one, and otherwise at the
+			// verb. They leave at the step that stores the rows of a table, at the merge of a
+			// foreign-key join, or else at the verb.
+			in:  stepOf(plan, n.ID, topology.RoleOrder, topology.RoleVerb),
+			out: stepOf(plan, n.ID, topology.RoleRows, topology.RoleMerge, topology.RoleVerb),
 		}
 		if n.Kind == jobstatus.OperatorNode && nodes[i].out < 0 { // a bypassed operator only changes the key
 			key := stepOf(plan, n.ID, topology.RoleKey)

@@ -14,9 +14,10 @@ import (
 
 // tally counts the samples of one subtask.
 type tally struct {
+	// reading counts the samples that found the subtask taking records from its sources.
 	reading int
-	// steps counts the samples that found each step running, and chains the obstacles of each
-	// chain.
+	// steps counts the samples that found each step running. chains counts, for each chain, the
+	// samples by task.Obstacle, whose highest value is PendingCalls.
 	steps  []int
 	chains [][task.PendingCalls + 1]int
 }
@@ -74,9 +75,12 @@ func (t *tally) load(n *node, share func(samples int) float64) jobstatus.Load {
 	}
 	for _, chain := range n.chains {
 		obstacles := t.chains[chain]
+		// The value of the last chain stays, because that chain holds the node's results. For a
+		// source, only the chain that reads counts.
 		if n.Kind != jobstatus.SourceNode || chain == 0 {
 			l.Backpressured = share(obstacles[task.FullSink] + obstacles[task.FullChannel])
 		}
+		// Only keyed operators and table sources have state to wait for.
 		if n.Keyed || n.Table {
 			l.StateWait = max(l.StateWait, share(obstacles[task.StalledState]))
 		}

@@ -15,6 +15,7 @@ type Results []control.Probe
 // on a connection that has expired, so only their steady failures count.
 func fails(p control.Probe) bool { return p.Error != "" && (p.Steady || !p.Kind.OnDemand()) }
 
+// doubtful reports whether the target fails or is on probation.
 func doubtful(p control.Probe) bool        { return fails(p) || p.Probation }
 func reaches(p control.Probe) bool         { return p.Error == "" && !p.Probation }
 func reachesSteadily(p control.Probe) bool { return p.Error == "" && p.Steady }
@@ -91,6 +92,7 @@ type Instance struct {
 // Cluster has the instances of one revision, by their IDs.
 type Cluster map[string]Instance
 
+// has reports whether any instance has a result for the target of p that passes test.
 func (c Cluster) has(p control.Probe, test func(control.Probe) bool) bool {
 	for _, in := range c {
 		if in.Probes.has(p, test) {
@@ -111,7 +113,8 @@ func (c Cluster) Lacks(id string) Results {
 	})
 }
 
-// hasBetter reports whether some instance lacks less than the given targets.
+// hasBetter reports whether some instance lacks less than the given targets: fewer brokers, or as
+// many brokers and fewer targets in all.
 func (c Cluster) hasBetter(lacks Results) bool {
 	for id := range c {
 		other := c.Lacks(id)
@@ -122,10 +125,13 @@ func (c Cluster) hasBetter(lacks Results) bool {
 	return false
 }
 
-// Excludes reports whether an instance should get no subtasks in a new attempt.
+// Excludes reports whether an instance should get no subtasks in a new attempt. That is the case if
+// another instance lacks less.
 func (c Cluster) Excludes(id string) bool { return c.hasBetter(c.Lacks(id)) }
 
-// CutOff returns the targets because of which the work of an instance must move now, or nil.
+// CutOff returns the targets because of which the work of an instance must move now, or nil. It
+// applies the three conditions of the package comment. stalled is true if the job is stalled. The
+// result is also nil if no other instance lacks less.
 func (c Cluster) CutOff(id string, stalled bool) Results {
 	lost := c.Lacks(id).filter(func(p control.Probe) bool {
 		return fails(p) && p.Steady && c.has(p, reachesSteadily) && (stalled || p.Kind == control.TargetDisk)
@@ -136,7 +142,8 @@ func (c Cluster) CutOff(id string, stalled bool) Results {
 	return lost
 }
 
-// Replaces reports whether an instance is a better coordinator than one that has lost the given brokers.
+// Replaces reports whether an instance is a better coordinator than one that has lost the given
+// brokers. It must reach at least one of them steadily, and lack fewer brokers than were lost.
 func (c Cluster) Replaces(id string, lost Results) bool {
 	reached := func(p control.Probe) bool { return c[id].Probes.has(p, reachesSteadily) }
 	return slices.ContainsFunc(lost, reached) && len(c.Lacks(id).Brokers()) < len(lost)

@@ -34,16 +34,18 @@ func Disk(dir string, failing func() *failure.StoreError) topology.Service {
 // disk remembers the last lack of space. The subtasks return only after the disk has gained space,
 // because the same write would fail again.
 type disk struct {
-	// needed is the free space that ends the outage before until.
+	// The disk counts as full until the time until, or until it has needed bytes free.
 	needed int64
 	until  time.Time
-	// seen is when the last failing write began. It stays failing after its attempt has ended.
+	// seen is the start time of the last failing write that was counted. A write is still reported
+	// as failing after its attempt has ended, and must not count again.
 	seen time.Time
 }
 
 // isFull reports whether the disk counts as full. It does so from the moment that a write of state
 // fails for lack of space, or the free space falls below the reserve. That lasts for retryFull, or
-// until the free space has grown by the reserve.
+// until the free space has grown by the reserve. The reserve, statestore.Reserve, is the free space
+// below which no snapshot is written.
 func (d *disk) isFull(free int64, failing *failure.StoreError) bool {
 	failed := failing != nil && failing.State != "" && failure.LacksSpace(failing) && !failing.Since.Equal(d.seen)
 	if failed {

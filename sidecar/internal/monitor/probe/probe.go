@@ -94,8 +94,9 @@ func (m *Monitor) Start(ctx context.Context, changed func()) (stop func()) {
 	}
 }
 
-// Demand replaces the brokers and destinations. The Monitor probes the wanted ones, and those that
-// have not recovered from a failure. Start must precede Demand, and ctx must end before the stop.
+// Demand replaces the brokers and destinations by those in all. The Monitor probes the ones that
+// wanted selects, and those that have not recovered from a failure. Start must precede Demand, and
+// ctx must end before the caller stops the Monitor.
 func (m *Monitor) Demand(ctx context.Context, all []Target, wanted func(Target) bool) {
 	m.update(func() {
 		known := map[string]*target{}
@@ -192,6 +193,9 @@ func (m *Monitor) note(ctx context.Context, t *target, err error) {
 	})
 }
 
+// probe sends one probe to t and returns its result. A target that is down, other than the disk, is
+// probed through retry. If any other probe hangs for half the timeout, the target stops counting as
+// steadily reachable.
 func (m *Monitor) probe(ctx context.Context, t *target) error {
 	m.mu.Lock()
 	send, kind, last := t.Probe, t.Kind, t.err
@@ -268,6 +272,8 @@ func (m *Monitor) collect() (results []control.Probe) {
 		results = append(results, t.result)
 	}
 	for _, t := range m.mu.onDemand {
+		// Leave out the targets that are not being probed, and the problems of those that this
+		// instance does not use.
 		sound := t.result.Error == "" && !t.result.Probation
 		if t.stop != nil && (sound || !t.Unused) {
 			results = append(results, t.result)

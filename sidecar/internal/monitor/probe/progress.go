@@ -31,7 +31,8 @@ type Progress struct {
 // NewProgress returns the Progress of a job that has just worked.
 func NewProgress() *Progress { return &Progress{worked: time.Now(), delivered: time.Now()} }
 
-// Observe takes the current status of the whole job.
+// Observe takes the current status of the whole job. The job works if no delivery or source is
+// stalled, no commit is late, and no call waits for a service.
 func (p *Progress) Observe(job *jobstatus.Status) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -53,17 +54,22 @@ func (p *Progress) Observe(job *jobstatus.Status) {
 	}
 }
 
-// sourceStalls includes an overdue fetch. If only a source needs a silent broker, commits go on, and
-// the probes would otherwise begin only after kafka.request_timeout.
+// sourceStalls reports whether a source partition has an error or an overdue fetch. If only a
+// source needs a silent broker, commits go on. Without the overdue fetch, the probes would then
+// begin only after kafka.request_timeout.
 func sourceStalls(s jobstatus.SourcePartition) bool { return s.Error != "" || s.FetchOverdue }
 
-// deliveryStalls ignores a refused record, which no other instance could deliver.
+// deliveryStalls reports whether a partition of a sink has an error, or has waited too long for a
+// write. It ignores a refused record, which no other instance could deliver.
 func deliveryStalls(d jobstatus.Delivery) bool {
 	return d.Refused == "" && (d.Error != "" || d.WaitSeconds > lateSeconds)
 }
 
+// destinationStalls is deliveryStalls for a destination other than a service, such as a database.
 func destinationStalls(d jobstatus.Delivery) bool { return d.Destination != "" && deliveryStalls(d) }
 
+// commitIsLate reports whether the next commit is overdue by more than lateSeconds. Before the
+// first commit, the time counts from the start of the attempt.
 func commitIsLate(job *jobstatus.Status) bool {
 	last := job.AttemptStarted
 	if c := job.Checkpoints.Committed; c != nil {
@@ -79,7 +85,9 @@ func (p *Progress) Stalled(d time.Duration) bool {
 	return time.Since(p.worked) >= max(d, minStall)
 }
 
-// NeedsProbes reports whether a broker or a destination should be probed now.
+// NeedsProbes reports whether a broker or a destination should be probed now. A broker is probed
+// during any stall, and a destination only while a destination stalls. Either is also probed while
+// some instance cannot reach it, so that there are results to compare.
 func (p *Progress) NeedsProbes(kind control.TargetKind, name string) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()

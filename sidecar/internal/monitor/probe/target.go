@@ -66,6 +66,9 @@ func (t *target) reset() {
 	t.starting = !t.Kind.OnDemand()
 }
 
+// noteSuccess records a successful probe. The result becomes steady once the target has answered
+// without a failure or a delay for timeout. A probation ends once it has answered for one timeout
+// for each recent lasting outage.
 func (t *target) noteSuccess(timeout time.Duration) {
 	if t.result.Error != "" {
 		t.since = time.Now()
@@ -91,8 +94,9 @@ func (t *target) noteDelay() {
 	}
 }
 
-// noteFailure reports whether the outage has just become lasting. One failure is never enough,
-// because the probe may have outlasted the outage.
+// noteFailure records a failed probe, and reports whether the outage has just become lasting. That
+// takes two failures in a row, and no success for timeout. One failure is never enough, because the
+// probe may have outlasted the outage.
 func (t *target) noteFailure(err error, timeout time.Duration) bool {
 	repeated := t.err != nil
 	if !repeated {
@@ -110,6 +114,7 @@ func (t *target) noteFailure(err error, timeout time.Duration) bool {
 	return became
 }
 
+// beginProbation counts a lasting outage, and puts the target on probation.
 func (t *target) beginProbation() {
 	if time.Since(t.lastOutage) > forgetOutages {
 		t.outages = 0

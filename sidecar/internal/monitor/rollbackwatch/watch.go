@@ -1,5 +1,8 @@
 // Package rollbackwatch keeps a warning about the job's pending rollback request current. It runs on
 // the coordinator, whose status reaches all instances.
+//
+// The command weir rollback stores that request in the checkpoint store. The Watcher also holds the
+// line of the status that shows the progress of a repair, which is a rollback or a rebuild.
 package rollbackwatch
 
 import (
@@ -62,6 +65,7 @@ func describe(
 	if errors.Is(err, checkpoint.ErrUnreadable) {
 		return "the rollback request cannot be read, and is ignored; weir rollback --cancel removes it", nil
 	}
+	// A request that does not exist or has expired is not pending.
 	if err != nil || r == nil || !time.Now().Before(r.Expires) {
 		return "", err
 	}
@@ -70,6 +74,7 @@ func describe(
 		return "", err
 	}
 	last, err := catalog.Read(ctx, ref.Location, "")
+	// A request is spent once the job has restored a savepoint since it was made.
 	if err != nil || r.Spent(last) {
 		return "", err
 	}

@@ -30,6 +30,7 @@ func (w *deliveryWaits) fill(now time.Time, deliveries []jobstatus.Delivery) {
 
 	for i := range deliveries {
 		d := &deliveries[i]
+		// The writer has taken all records, even if it has not made them durable yet.
 		if d.Lag <= d.Buffered {
 			continue
 		}

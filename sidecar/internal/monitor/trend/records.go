@@ -51,6 +51,8 @@ func (r *recentRecords) observe(now time.Time, totals []jobstatus.RecordCount) {
 	}
 }
 
+// raise records the increase of the counter up to total. It adds the increase to the last burst,
+// unless that one began at least burstLength ago.
 func (c *counter) raise(now time.Time, total int64) {
 	if total <= c.total {
 		return

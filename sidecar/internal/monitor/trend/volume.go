@@ -19,8 +19,10 @@ const (
 // Volume follows the free space of a directory.
 type Volume struct {
 	setting, dir string
-	measure      func(dir string) (free, size int64, known bool)
-	free         sizeHistory
+	// measure is osprocess.DiskSpace, except in tests.
+	measure func(dir string) (free, size int64, known bool)
+	// free has the free bytes at earlier samples.
+	free sizeHistory
 }
 
 // NewVolume returns the Volume of dir, which the configuration key setting names.
@@ -28,6 +30,8 @@ func NewVolume(setting, dir string) *Volume {
 	return &Volume{setting: setting, dir: dir, measure: osprocess.DiskSpace}
 }
 
+// sample measures the free space, estimates when the disk will be full, and decides by the
+// constants above whether it is low. known is false if the space cannot be measured.
 func (v *Volume) sample(now time.Time) (d jobstatus.Disk, known bool) {
 	free, size, known := v.measure(v.dir)
 	if !known {

@@ -35,11 +35,13 @@ type Watcher struct {
 type attempt struct {
 	number int64
 	// running is when the attempt was first seen running.
-	running           time.Time
-	stallDetector     jobstatus.StallDetector
-	driftDetector     jobstatus.DriftDetector
-	silences          jobstatus.SilenceDetector
-	progress          jobstatus.ProgressDetector
+	running time.Time
+	// The detectors compare successive statuses of the job; package jobstatus describes each.
+	stallDetector jobstatus.StallDetector
+	driftDetector jobstatus.DriftDetector
+	silences      jobstatus.SilenceDetector
+	progress      jobstatus.ProgressDetector
+	// noProgressSeconds, stalls and drifts are the latest results of the detectors.
 	noProgressSeconds float64
 	stalls            []jobstatus.Stall
 	drifts            []jobstatus.Drift
@@ -89,6 +91,8 @@ func (w *Watcher) sampleDisks(volumes []*Volume) {
 	w.disks = disks
 }
 
+// sampleJob passes the status of the whole job to the detectors, if the attempt that Fill saw last
+// is running. It returns the hints to log about operators that have no result yet.
 func (w *Watcher) sampleJob(job jobstatus.Status) (hints []string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
