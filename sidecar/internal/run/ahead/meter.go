@@ -13,12 +13,15 @@ const lineGap = 3 * time.Second
 
 // meter describes the progress of a round.
 type meter struct {
-	offsets     int64
+	// offsets is the number of input offsets that the round must read.
+	offsets int64
+	// began is the start of the round, and told the time of the last line.
 	began, told time.Time
 }
 
 func newMeter(offsets int64, now time.Time) *meter { return &meter{offsets, now, now} }
 
+// show passes a line about the progress r to the function to, at most once per lineGap.
 func (m *meter) show(r *checkpoint.Repair, now time.Time, to func(string)) {
 	if now.Sub(m.told) >= lineGap {
 		m.told = now
@@ -26,6 +29,8 @@ func (m *meter) show(r *checkpoint.Repair, now time.Time, to func(string)) {
 	}
 }
 
+// describe returns the line for the progress r. While input is being read, it estimates the
+// remaining time from the average rate so far.
 func (m *meter) describe(r *checkpoint.Repair, now time.Time) string {
 	read := m.offsets - r.Remaining
 	switch {

@@ -67,7 +67,8 @@ func (o *outputs) of(topic string) *Difference {
 	return o.topics[topic]
 }
 
-// Append implements worker.Bystander.
+// Append implements worker.Bystander. A dry run counts the records as added. Any other replay
+// fails, because only the job can write them.
 func (o *outputs) Append(topic string, records int) error {
 	if !o.dryRun {
 		return &NewTopicError{topic}
@@ -79,7 +80,8 @@ func (o *outputs) Append(topic string, records int) error {
 	return nil
 }
 
-// Correct implements worker.Bystander.
+// Correct implements worker.Bystander. It counts a correction as a deleted, changed or added row,
+// and keeps the first few of each kind as examples. r.Group is the partition of the correction.
 func (o *outputs) Correct(topic string, r *record.Record, hasRow bool) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -101,7 +103,9 @@ func (o *outputs) Correct(topic string, r *record.Record, hasRow bool) {
 	}
 }
 
-// Compare returns what the job would write after the checkpoint last, which must be that of CatchUp.
+// Compare returns the corrections that a rebuild after the checkpoint last would write, for each
+// output topic. It runs one more round, in the correcting phase. CatchUp must have succeeded with
+// the same checkpoint.
 func (r *Replay) Compare(ctx context.Context, last *checkpoint.Manifest) (list []Difference, err error) {
 	at, replayed, err := r.resolve(ctx, last)
 	if err != nil {

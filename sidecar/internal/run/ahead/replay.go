@@ -5,6 +5,10 @@
 // that checkpoint would end it, so the job's own rebuild never has to go back. Rounds have no
 // transactions and no outputs, and their checkpoints are in a scratch directory. Only Publish
 // writes to the job's store.
+//
+// Package repair describes a rebuild, and owns its terms. The history is the input that Kafka still
+// has. The cut is the input offsets at which the replay ends. A corrector compares the replayed
+// rows with those in an output topic, and a correction is a record that makes the topic right.
 package ahead
 
 import (
@@ -44,7 +48,8 @@ type Replay struct {
 	scratch *statedir.Scratch
 	env     worker.Env
 	outputs *outputs
-	rounds  record.Attempt
+	// rounds counts the rounds so far, and serves as the attempt number of the latest one.
+	rounds record.Attempt
 	// latest is the location of the last local checkpoint, or empty.
 	latest string
 	// unmerged is true once a round has failed on a row that was merged from several changes of its
@@ -64,6 +69,9 @@ func Open(ctx context.Context, o Options, last *checkpoint.Manifest) (*Replay, e
 	return r, nil
 }
 
+// open sets up the environment of the local worker: a scratch directory with its own state
+// directory and checkpoint store, and a connection to Kafka. After an error, Close releases what
+// was opened.
 func (r *Replay) open(ctx context.Context, last *checkpoint.Manifest) (err error) {
 	if r.scratch, err = statedir.NewScratch(&r.opts.Settings); err != nil {
 		return err
@@ -95,8 +103,10 @@ func (r *Replay) open(ctx context.Context, last *checkpoint.Manifest) (err error
 // fewSubtasks fit into one process, whatever its settings allow.
 const fewSubtasks = 6
 
-// localSettings returns those of a single instance. It has the job's number of subtasks if they fit, because
-// the job then restores its files as they are.
+// localSettings turns the job's settings into those of a single instance that works in scratch. It
+// uses the number of subtasks that the checkpoint last has, if they fit into one process, because
+// the job can then restore the files as they are. Otherwise it uses one instance's share of the
+// subtasks.
 func localSettings(s settings.Settings, scratch *statedir.Scratch, last *checkpoint.Manifest) *settings.Settings {
 	if s.Cluster != nil {
 		s.Subtasks = max(s.Subtasks/max(s.Cluster.Expect, 1), 1)
@@ -116,7 +126,8 @@ func localSettings(s settings.Settings, scratch *statedir.Scratch, last *checkpo
 	return &s
 }
 
-// warnings omits the lines that tell of a normal run.
+// warnings is a log handler that drops everything below a warning, and so the lines of a normal
+// run.
 type warnings struct{ slog.Handler }
 
 // Enabled implements slog.Handler.
@@ -137,8 +148,8 @@ func (r *Replay) Close() {
 	}
 }
 
-// CatchUp replays up to the job's checkpoint last. After an error that may pass, it continues from its own
-// last checkpoint if that is new.
+// CatchUp replays the input up to the job's checkpoint last. After an error that may be temporary,
+// it continues from its own latest checkpoint, provided that the failed round has made one.
 func (r *Replay) CatchUp(ctx context.Context, last *checkpoint.Manifest) error {
 	for {
 		at, _, err := r.resolve(ctx, last)
@@ -152,10 +163,13 @@ func (r *Replay) CatchUp(ctx context.Context, last *checkpoint.Manifest) error {
 		if err == nil {
 			return r.check(ctx)
 		}
+		// Only a round that does not merge changes can tell which input record is to blame.
 		if failure.OfMergedRow(err) && ctx.Err() == nil {
 			r.unmerged = true
 			continue
 		}
+		// Give up after a cancellation, a round without a checkpoint, or an error that would recur.
+		// A dry run gives up too: it would count the results since the checkpoint a second time.
 		if ctx.Err() != nil || r.latest == before || r.opts.DryRun || failure.IsFinal(err) {
 			return err
 		}
@@ -194,6 +208,8 @@ func (r *Replay) resolve(
 	if err != nil {
 		return nil, nil, err
 	}
+	// Compare each output only up to where it ended at the checkpoint last, if it has as many
+	// partitions as then.
 	for i, c := range at.Repair.Outputs { // the job's later records are results of input beyond the cut
 		if ends := last.Written.Topic(c.Topic).Ends; len(ends) == len(c.To) {
 			at.Repair.Outputs[i].To = ends

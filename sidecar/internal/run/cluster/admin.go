@@ -16,7 +16,8 @@ import (
 
 // This file serves the commands weir cluster status and weir cluster remove.
 
-// Describe returns the Raft view of the cluster, and true.
+// Describe returns the Raft view of the cluster. The bool tells that the job has a cluster, and so
+// is always true here.
 func (c *Node) Describe() (admin.Cluster, bool) {
 	s := c.status()
 	doc := admin.Cluster{
@@ -34,6 +35,7 @@ func (c *Node) Describe() (admin.Cluster, bool) {
 		server := admin.ClusterServer{
 			Instance: of.Instance, Incarnation: of.Incarnation, Address: of.Address, Voter: of.Voter,
 		}
+		// Only the leader knows how long a server has been unresponsive.
 		if lost := of.Lost.Seconds(); leads {
 			server.LostSeconds = &lost
 		}
@@ -128,7 +130,7 @@ func without(servers []raftcoord.Server, instance string) ([]raftcoord.Server, e
 	return left, nil
 }
 
-// silence is for how long a voter has not answered.
+// silence returns how long a voter has not answered. It returns 0 for a server without a vote.
 func silence(s raftcoord.Server) time.Duration {
 	if !s.Voter {
 		return 0
@@ -136,6 +138,7 @@ func silence(s raftcoord.Server) time.Duration {
 	return s.Lost
 }
 
+// removal describes the quorum of the servers that are left after instance is removed.
 func removal(instance string, left []raftcoord.Server) admin.Removal {
 	r := admin.Removal{Instance: instance}
 	for _, s := range left {
@@ -150,6 +153,7 @@ func removal(instance string, left []raftcoord.Server) admin.Removal {
 	return r
 }
 
+// instances returns the sorted names of the servers' instances, each once.
 func instances(servers []raftcoord.Server) (names []string) {
 	for _, s := range servers {
 		names = append(names, s.Instance)

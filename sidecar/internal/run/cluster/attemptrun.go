@@ -17,9 +17,11 @@ type attemptRun struct {
 	attempt record.Attempt
 	ctx     context.Context
 	cancel  context.CancelCauseFunc
-	done    chan struct{}
-	mu      struct {
+	// done is closed when the run has released everything.
+	done chan struct{}
+	mu   struct {
 		sync.Mutex
+		// deployment holds the restored subtasks while they run, and is nil before and after.
 		deployment *worker.Deployment
 	}
 }
@@ -48,6 +50,7 @@ func (t *attemptRun) run(c *Node, d control.Deploy, conn *control.Conn, ended fu
 	ended(err)
 }
 
+// work tells the coordinator that the subtasks are restored, and runs them until the attempt ends.
 func (t *attemptRun) work(tracker *status.Tracker, s *worker.Deployment, d control.Deploy, conn *control.Conn) error {
 	t.set(s)
 	defer t.set(nil)

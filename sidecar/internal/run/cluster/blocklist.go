@@ -25,6 +25,7 @@ const minExclusion, maxExclusion = time.Minute, 10 * time.Minute
 // blocklist holds the instances that are excluded for a while. Any goroutine may use it.
 type blocklist struct {
 	mu sync.Mutex
+	// of holds the recorded failures by the ID of the instance.
 	of map[string]*exclusion
 	// processes holds the ID of the last connected process of each instance.
 	processes map[string]string
@@ -66,7 +67,8 @@ func (u *blocklist) add(instance, namedBy string, because error) time.Duration {
 	return s.lasts
 }
 
-// worked notes that an attempt of the members given has committed something.
+// worked records that an attempt of the given members has committed a checkpoint. It clears their
+// failures, and notes for all other instances that the job has made progress without them.
 func (u *blocklist) worked(members []control.Member) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
@@ -128,6 +130,7 @@ func (c *Node) AttemptEnded(members []control.Member, committed bool, err error)
 				"for", lasts, "error", err)
 			time.AfterFunc(lasts, c.registry.announce)
 		}
+	// The error arose on this coordinator, and points to no other instance.
 	case err != nil && !errors.As(err, &lost) && !errors.As(err, &remote):
 		c.failed++
 		if c.failed < stepDownAfter {
@@ -140,9 +143,10 @@ func (c *Node) AttemptEnded(members []control.Member, committed bool, err error)
 	return nil
 }
 
-// suspect returns the instance that caused an attempt to fail, or "" if none stands out. If two
-// instances cannot reach each other, it is the one that the other reports, but never the
-// coordinator.
+// suspect returns the instance that caused an attempt to fail, or "" if none stands out. If one
+// worker cannot reach another, the suspect is the unreachable one, and namedBy is the one that has
+// reported it. The coordinator is never the suspect: a worker that cannot reach it is blamed
+// itself.
 func suspect(coordinator string, err error) (instance, namedBy string) {
 	var link *failure.LinkError
 	var slow *failure.SlowMemberError
@@ -155,6 +159,8 @@ func suspect(coordinator string, err error) (instance, namedBy string) {
 		return slow.Instance, ""
 	case errors.As(err, &lost): // it may be back at once, and lost again as soon as it gets work
 		return lost.Instance, ""
+	// No worker is to blame for an error of the coordinator, for an error that needs an
+	// administrator, or for transactions that another process has fenced.
 	case !errors.As(err, &remote) || remote.Fault.Decides || remote.Fault.Fenced:
 		return "", ""
 	case remote.Fault.Unlinked != "" && remote.Fault.Unlinked != coordinator:

@@ -21,7 +21,7 @@ import (
 // topics, state and rollback requests change.
 const minCheckPause, maxCheckPause = 200 * time.Millisecond, 5 * time.Second
 
-// verdict is the last result of an instance's check.
+// verdict is the last result of an instance's check whether its revision could continue the job.
 type verdict jobstatus.RevisionCheck
 
 func (v verdict) fitness() revision.Fitness {
@@ -50,6 +50,9 @@ type revisionCheck struct {
 	wasCurrent bool
 }
 
+// verdict returns the result to report. A failed check counts as superseded if the job has run this
+// revision before: the instance has then only been left behind by a roll. An instance that has
+// neither run the job nor finished a check reports that the check is pending.
 func (r *revisionCheck) verdict() verdict {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -73,6 +76,7 @@ func (r *revisionCheck) note(err error) {
 		r.last = verdict{Result: jobstatus.CheckPassed}
 	case cannotRun(err) || failure.IsFinal(err):
 		r.last, r.final = verdict{Result: jobstatus.CheckFailed, Error: redact.Error(err)}, false
+	// A temporary error is shown only while the instance waits for its first result.
 	case err != nil && r.last.fitness() == revision.Unchecked && !r.wasCurrent:
 		r.last = verdict{Result: jobstatus.CheckPending, Error: redact.Error(err)}
 	}
@@ -94,8 +98,10 @@ func (r *revisionCheck) forget() {
 	r.last, r.final, r.wasCurrent = verdict{}, false, true
 }
 
-// watchRevision keeps the verdict current until ctx ends. pipeline is from the coordinator's hello,
-// and report sends the status to the coordinator.
+// watchRevision keeps the verdict current until ctx ends. pipeline is the digest of the
+// coordinator's pipeline. If this instance has another one, watchRevision repeats the check, and
+// calls report to send the status to the coordinator whenever the verdict changes. A checkpoint
+// store other than the job's fails the check too.
 func (c *Node) watchRevision(ctx context.Context, pipeline string, report func()) {
 	if pipeline == c.registry.pipeline {
 		c.awaitOwnRevision(ctx)
@@ -151,6 +157,8 @@ func (m *remote) verdict() verdict {
 }
 
 // checking reports whether the instance has another pipeline, and its first check is under way.
+// That excludes an instance whose release makes no such check, and one whose check has met an
+// error.
 func (m *remote) checking() bool {
 	v := m.verdict()
 	return m.other && m.level >= peer.LevelRevisions && v.fitness() == revision.Unchecked && v.Error == ""

@@ -5,8 +5,9 @@ import (
 	"github.com/weirstream/weir/sidecar/control"
 )
 
-// announceCommits tells all instances of each commit at once, until done is closed. Their views and state
-// reads need that. The workers' own notification comes with garbage collection, and spares get none.
+// announceCommits tells all instances of each commit at once, until done is closed. They need that
+// to serve views and state reads from the latest checkpoint. The notification that workers get
+// through worker.Worker comes only with the cleanup of old checkpoints, and spares get none.
 func (c *Node) announceCommits(done <-chan struct{}) {
 	for next := c.opts.Status.NextCommit(); ; {
 		select {

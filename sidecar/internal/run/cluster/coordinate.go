@@ -19,8 +19,9 @@ import (
 // replication of its steps through Raft, and the decision to end an attempt so that the subtasks
 // can be divided anew.
 
-// Owner returns the ID of the cluster in the names of runs. All attempts with one owner are
-// numbered in sequence.
+// Owner returns the ID that stands for this cluster in the name of a run, which identifies an
+// attempt in the checkpoint store (checkpoint.NewRun). All attempts with one owner are numbered in
+// sequence.
 func (c *Node) Owner() string {
 	sum := sha256.Sum256([]byte(c.raft.State().Cluster))
 	return hex.EncodeToString(sum[:])[:checkpoint.InstanceIDLength]
@@ -46,6 +47,8 @@ func (c *Node) SelectWorkers(ctx context.Context) (worker.Team, error) {
 	if err != nil {
 		return team, err
 	}
+	// view has the results of all probes. limit is the number of other instances that can get a
+	// subtask. It is one more if the probes exclude the coordinator, which then runs none.
 	view, here, limit := c.compare(others), c.candidates(others, nil), c.opts.Settings.Subtasks-1
 	for i, m := range others {
 		here[i].other = here[i].other || view.Excludes(m.id)
@@ -54,6 +57,8 @@ func (c *Node) SelectWorkers(ctx context.Context) (worker.Team, error) {
 		limit++
 	}
 
+	// If moves are planned, the state that each instance holds decides, and may leave the
+	// coordinator without subtasks. Otherwise the workers of the last attempt come first.
 	excluded := view.Excludes(c.port.Instance())
 	picked := c.pickHolders(&team, others, here, !excluded)
 	if len(picked) > 0 {
@@ -68,6 +73,7 @@ func (c *Node) SelectWorkers(ctx context.Context) (worker.Team, error) {
 		}
 		team.Add(m, control.Member{ID: m.id, Address: m.address})
 	}
+	// A coordinator that is alone must run the subtasks, even if it is excluded.
 	team.CoordinatorExcluded = excluded && len(team.Members) > 1
 	return team, nil
 }
@@ -115,6 +121,7 @@ func (c *Node) NeedsRebalance(team worker.Team) (string, <-chan struct{}) {
 				reason, unable)
 		}
 		here[i].other = here[i].other || c.lacksTarget(m, all)
+		// This spare stays and could take subtasks.
 		if !here[i].taken && !here[i].leaves && !here[i].other {
 			joined = append(joined, m.since)
 		}
@@ -123,7 +130,11 @@ func (c *Node) NeedsRebalance(team worker.Team) (string, <-chan struct{}) {
 	if team.CoordinatorExcluded {
 		workers--
 	}
+	// admits is true if the attempt may be restarted for a new instance, because cluster.join
+	// allows that and there are fewer workers than subtasks.
 	admits, wait := c.settings.JoinAtOnce && workers < c.opts.Settings.Subtasks, c.joinWait(workers, joined)
+	// The choice of a revision can change, and the wait can end, without an event. So look again
+	// soon.
 	if mixed || admits && wait > 0 {
 		c.registry.announceAfter(rebalanceInterval)
 	}
@@ -176,8 +187,8 @@ func (c *Node) candidates(all []*remote, workers []worker.Worker) []memberStatus
 	return here
 }
 
-// memberStatuses says who of the instances given is among the workers of an attempt, who wants to
-// leave, and who has another pipeline.
+// memberStatuses returns the status of each instance in all, in the same order. workers are those
+// of the current attempt, or nil.
 func memberStatuses(all []*remote, workers []worker.Worker) []memberStatus {
 	here := make([]memberStatus, len(all))
 	for i, m := range all {

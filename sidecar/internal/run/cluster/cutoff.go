@@ -29,6 +29,7 @@ func (c *Node) CutOff(team worker.Team) error {
 
 	all, _ := c.registry.present()
 	view := c.compare(all)
+	// The first member is the coordinator, which handOverIfCutOff covers.
 	for _, m := range team.Members[1:] {
 		if lost := view.CutOff(m.ID, true).Brokers(); len(lost) > 0 {
 			return fmt.Errorf("%w: %s cannot reach %s", ErrCutOff, m.ID, lost[0].Name)

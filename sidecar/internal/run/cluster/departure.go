@@ -24,8 +24,9 @@ var errStopping = errors.New("shutdown was requested before the attempt began")
 // processed are committed.
 func (c *Node) stopsSettled() bool { return c.opts.Shutdown.Requested() && c.opts.Host.Settled() }
 
-// gather waits for the instances that take part in the next attempt. It gives up with errStopping
-// once a shutdown is requested and all records that this instance has processed are committed.
+// gather waits until enough accepts the connected instances or wait has elapsed, and returns them.
+// It gives up with errStopping once a shutdown is requested and all records that this instance has
+// processed are committed.
 func (c *Node) gather(ctx context.Context, wait time.Duration, enough func([]*remote) bool) ([]*remote, error) {
 	all, err := c.registry.gather(ctx, wait, func(here []*remote) bool { return c.stopsSettled() || enough(here) })
 	if err == nil && c.stopsSettled() {
@@ -81,7 +82,9 @@ func (c *Node) releaseSpares() (stop func()) {
 		for {
 			all, changed := c.registry.present()
 			for _, m := range all {
-				// The first condition comes first, so that the others are evaluated with m leaving.
+				// Release a leaving instance that has no part in an attempt, unless an attempt
+				// needs its vote. m.leaves comes first, so that majorityStays already counts m as
+				// leaving.
 				if m.leaves() && m.present() == nil && (!c.needsMajority.Load() || c.majorityStays(all)) {
 					m.releaseIfLeaving()
 				}
@@ -115,8 +118,12 @@ func (c *Node) resign(ctx context.Context, result error) {
 }
 
 // stopUnconnected ends an instance that stops while it neither leads nor has a connection to the
-// leader. It returns false if the leader may have changed, and must be called again then. lost is
-// the leader whose connection has ended.
+// leader. leader is the one that Raft reports, or "". lost is the leader whose connection has
+// ended. It returns false if the leader may have changed, and must be called again then.
+//
+// A settled instance ends at once, unless it has resigned as the coordinator and must stay for the
+// election of its successor. Otherwise the instance first waits to learn whether another one leads.
+// The shutdown fails only if none does and the instance has uncommitted records.
 func (c *Node) stopUnconnected(ctx context.Context, leader, lost string) bool {
 	resigned, settled := c.resigned.Load() != nil, c.opts.Host.Settled()
 	switch {

@@ -18,7 +18,9 @@ type exclusionLog struct {
 	warned bool
 }
 
-// note is called regularly with jobstatus.Member.LeftOut and jobstatus.Member.Unable.
+// note is called regularly with the reason why the instance is excluded, or "" if it is not. unable
+// is true if attempts with the instance fail or its revision cannot run, which is a warning at
+// once. Any other exclusion is logged as information first, and as a warning after longRoll.
 func (l *exclusionLog) note(log *slog.Logger, message, reason string, unable bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -21,12 +21,16 @@ import (
 
 // follower works for the coordinator while that is another instance.
 type follower struct {
-	node       *Node
+	node *Node
+	// missing limits the rate of the warning that the coordinator is unreachable.
 	missing    seldom.Log
 	leaderless leaderless
-	// toldOfDrains is true if the coordinator sets End.Drained. It is constant during a connection.
+	// toldOfDrains is true if the coordinator's release is recent enough to tell its workers that
+	// an attempt was drained (End.Drained). It is constant during a connection.
 	toldOfDrains bool
-	// unannounced is true if the last run did not find the marker of its attempt in the store.
+	// unannounced is true if the last run did not find the marker of its attempt. The coordinator
+	// puts that marker into the checkpoint store, so that workers can verify that they use the same
+	// store.
 	unannounced atomic.Bool
 	// exclusion logs that the coordinators exclude this instance.
 	exclusion exclusionLog
@@ -162,7 +166,7 @@ func (f *follower) afterDisconnect(ctx context.Context, leader string, err error
 		return context.Cause(ctx)
 	}
 	if f.current().ended() {
-		return nil // it has ended the attempt itself, or has not begun to coordinate
+		return nil // the coordinator has ended the attempt itself, or has not begun one
 	}
 	if errors.Is(err, errAnother) && (f.node.opts.Host.Settled() || f.node.raft.StoppedGracefully(leader)) {
 		return nil // the coordinator has handed over on purpose
@@ -172,6 +176,8 @@ func (f *follower) afterDisconnect(ctx context.Context, leader string, err error
 	return nil
 }
 
+// connected sets the connection to the coordinator. Nil means that it has ended, which also drops
+// the job status that came through it.
 func (f *follower) connected(c *control.Conn) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -214,7 +220,8 @@ func (f *follower) watch(ctx context.Context, cancel context.CancelCauseFunc, le
 }
 
 // leave asks the coordinator to continue without this instance. A spare asks too, because a
-// checkpoint may need its vote. An older coordinator does not consider that.
+// checkpoint may need its vote. The coordinator of an older release does not consider votes, so its
+// spare stops at once.
 func (f *follower) leave(cancel context.CancelCauseFunc) {
 	if f.current().over() && !f.toldOfDrains {
 		cancel(gracefulStop(endingIdle))

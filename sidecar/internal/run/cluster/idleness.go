@@ -16,6 +16,7 @@ func (c *Node) KeepIdleness(idleness control.Idleness) {
 
 	all, _ := c.registry.present()
 	for _, m := range all {
+		// A release that cannot preload does not know this message either.
 		if !m.cannotPreload() {
 			m.send(control.Message{Idleness: &idleness})
 		}

@@ -68,6 +68,8 @@ func raftOptions(node Options, port *peer.Node) raftcoord.Options {
 func OwnAddress(ctx context.Context, job *settings.Settings, brokers *kafka.Cluster) (string, error) {
 	s := job.Cluster
 	listen, port, err := net.SplitHostPort(s.Listen)
+	// An address needs to be found only if neither cluster.advertise nor the host of cluster.listen
+	// gives one. A host such as 0.0.0.0 gives none.
 	if !s.Ephemeral || s.Advertise != "" || err != nil || listen != "" && !net.ParseIP(listen).IsUnspecified() {
 		return "", nil //nolint:nilerr // Join reports an invalid address
 	}

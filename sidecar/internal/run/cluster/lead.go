@@ -15,9 +15,11 @@ import (
 // This file frames one term of an instance as the coordinator: from its election until it steps
 // down, hands the job to another instance, or ends the job with an error.
 
-// lead coordinates the job while this instance is the Raft leader. After a shutdown has drained the
-// job or failed, lead returns so that another instance can take over, which the follower awaits.
-// Another call of lead then means that none did.
+// lead coordinates the job while this instance is the Raft leader.
+//
+// When a shutdown has drained the job or has failed, this instance resigns: lead returns, and the
+// follower waits until another instance takes over. If Raft calls lead again instead, no other
+// instance has done so, and this one ends with the result of its shutdown.
 func (c *Node) lead(ctx context.Context, coordinate func(context.Context) error) error {
 	if result := c.resigned.Load(); result != nil {
 		c.end(*result)
@@ -38,6 +40,8 @@ func (c *Node) lead(ctx context.Context, coordinate func(context.Context) error)
 	} else if !errors.Is(err, errStopping) {
 		return err
 	}
+	// This revision cannot continue the job, and the cause is not local to this instance. Another
+	// revision may still be able to.
 	if cannotRun(err) && !failure.IsLocal(err) && ctx.Err() == nil {
 		err = c.handBack(ctx, err)
 	}
@@ -100,7 +104,8 @@ func (c *Node) endTerm(ctx context.Context, err error) error {
 	return err
 }
 
-// expected are the other instances that should be there when this one begins its next attempt.
+// expected returns the other instances that this coordinator waits for before its next attempt.
+// Those that were preloading state during the last attempt count as participants of that attempt.
 func (c *Node) expected() []string {
 	var servers []string
 	for _, s := range c.raft.Status().Servers {

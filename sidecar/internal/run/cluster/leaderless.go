@@ -12,8 +12,10 @@ import (
 
 // leaderless tracks how long the job has had no coordinator. The follower's goroutine owns it.
 type leaderless struct {
+	// since is when the job was first seen without a coordinator, or zero while it has one.
 	since time.Time
-	told  seldom.Log
+	// told limits the rate of the warning.
+	told seldom.Log
 }
 
 // elections is the number of election periods without a coordinator before a warning. Instances

@@ -87,6 +87,8 @@ func (l *links) offer(c *peer.Conn) {
 		case attempt > theirs, attempt == theirs && calls == nil:
 			c.Refuse(peer.ReasonAttempt, fmt.Errorf("attempt %d: %w; its latest attempt is %d", theirs, errNotAwaited, attempt))
 			return
+		// The other side is ahead. A nil channel blocks the send below until this instance catches
+		// up.
 		case attempt < theirs:
 			calls = nil
 		}
@@ -118,12 +120,13 @@ func (l *links) set(change func()) {
 	l.mu.changed = make(chan struct{})
 }
 
-// close turns all calls away.
+// close makes offer drop all incoming connections, also those that are waiting.
 func (l *links) close() {
 	l.set(func() { l.mu.closed = true })
 }
 
-// Open returns a connection to each other member of an attempt, by id. When it fails it has closed them.
+// Open returns a connection to each other member of an attempt, by ID. It dials the members with a
+// higher ID, and waits for those with a lower one. After an error, it has closed all connections.
 func (l *links) Open(ctx context.Context, d control.Deploy) (conns map[string]worker.Conn, err error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, linkWithin, errLinkLate)
 	defer cancel()

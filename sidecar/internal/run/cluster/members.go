@@ -11,8 +11,9 @@ import (
 // This file holds the coordinator's decisions about participants, as pure functions.
 
 // memberStatus describes an instance that is connected to the coordinator. taken is true if it is a
-// worker of the current attempt, leaves if it wants to leave the job, and other if it cannot take
-// part because its pipeline differs from the coordinator's.
+// worker of the current attempt, and leaves if it wants to leave the job. other is true if it
+// cannot take part: its pipeline differs from the coordinator's, it is on the blocklist, or it
+// cannot reach something that the job needs.
 type memberStatus struct {
 	id                   string
 	taken, leaves, other bool
@@ -78,7 +79,8 @@ func pickWorkers(here []memberStatus, state raftcoord.State, limit int) []string
 // maxJoinDelays bounds the wait of the first of a series of joins, in multiples of the delay.
 const maxJoinDelays = 4
 
-// joinDeadline returns when one rebalance admits the instances that joined at the given times.
+// joinDeadline returns when one rebalance admits the instances that joined at the given times. That
+// is delay after the last join, but at most maxJoinDelays times delay after the first.
 func joinDeadline(joined []time.Time, delay time.Duration) time.Time {
 	quiet := slices.MaxFunc(joined, time.Time.Compare).Add(delay)
 	if latest := slices.MinFunc(joined, time.Time.Compare).Add(maxJoinDelays * delay); latest.Before(quiet) {

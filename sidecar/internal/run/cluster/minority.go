@@ -20,8 +20,9 @@ import (
 // log, so it reads that revision from a marker in the checkpoint store.
 
 // awaitMajority returns nil once this instance's revision may run, and a *raftcoord.HandOverError
-// if another one should.
+// if another one should. It returns errStopping if a shutdown is requested while it waits.
 func (c *Node) awaitMajority(ctx context.Context) error {
+	// told is the number of lacking instances in the last report, or 0 before the first.
 	deadline, told := time.Now().Add(c.settings.TakeoverAfter), 0
 	for {
 		if c.opts.Shutdown.Requested() && told > 0 {
@@ -30,6 +31,8 @@ func (c *Node) awaitMajority(ctx context.Context) error {
 		all, _ := c.registry.present()
 		view := c.survey(all)
 		if _, outvoted := c.outvoted(view); outvoted {
+			// A pending rebuild needs this pipeline to pause first, so this instance runs the job
+			// once more.
 			if c.opts.OwesPause(ctx) { // the coordinator transfers the leadership afterwards
 				return nil
 			}
@@ -70,7 +73,9 @@ func (c *Node) idle(ctx context.Context, d time.Duration) error {
 	return err
 }
 
-// adoptMarker gives a new cluster the revision of the job's last checkpoint as its record.
+// adoptMarker records, in the Raft log of a new cluster, the revision that the marker in the
+// checkpoint store names. It retries while the store cannot be read. It does nothing if the log has
+// an attempt or a revision already, or if the store has no marker.
 func (c *Node) adoptMarker(ctx context.Context) error {
 	if state := c.raft.State(); state.Attempt > 0 || revision.Stored(state).Current != "" {
 		return nil

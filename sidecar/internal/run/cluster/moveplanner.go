@@ -55,6 +55,8 @@ func (p *movePlanner) Plan(c moveView, now time.Time) movePlan {
 
 	var plan movePlan
 	losesWorker := slices.ContainsFunc(c.Owners, func(id string) bool { return !slices.Contains(members, id) })
+	// A move is planned if joining instances get subtasks at once, or if a worker will not be in
+	// the next attempt.
 	if p.JoinAtOnce || losesWorker {
 		plan.Gains = c.gains(members)
 	}
@@ -76,6 +78,8 @@ func (p *movePlanner) Plan(c moveView, now time.Time) movePlan {
 func (p *movePlanner) nextMembers(c moveView) []string {
 	stopping := c.ids(func(in moveCandidate) bool { return in.Stopping && c.works(in.ID) })
 	heirs := c.ids(func(in moveCandidate) bool { return in.stays() && slices.Contains(p.heirs, in.ID) })
+	// The heirs stay the same as long as the same workers are stopping and one of the heirs
+	// remains.
 	if len(stopping) == 0 || len(heirs) == 0 || !slices.Equal(stopping, p.stopping) {
 		heirs = c.ids(moveCandidate.stays)
 	}
@@ -84,7 +88,8 @@ func (p *movePlanner) nextMembers(c moveView) []string {
 	return heirs
 }
 
-// due reports whether a move is pending and need not wait any longer.
+// due reports whether a move is pending and need not wait any longer, because all receiving
+// instances are ready or the timeout has passed. It starts the timeout when it first sees the move.
 func (p *movePlanner) due(c moveView, gains map[string][]int, now time.Time) bool {
 	if len(gains) == 0 {
 		p.since = time.Time{}
@@ -97,8 +102,9 @@ func (p *movePlanner) due(c moveView, gains map[string][]int, now time.Time) boo
 	return now.Sub(p.since) >= p.Timeout || c.lacking(gains, func(in moveCandidate) []int { return in.Ready }) == 0
 }
 
-// preloads returns the subtasks whose files each instance should keep. No new standby begins during
-// a move. Complete copies stay until the move is over and their successors are complete.
+// preloads returns the subtasks whose files each instance should keep: its gains during a move, and
+// otherwise its standbys. An instance also keeps the recent copies that it already has, until the
+// move is over and all wanted copies are complete. No instance preloads a subtask that it runs.
 func (p *movePlanner) preloads(c moveView, gains map[string][]int) map[string][]int {
 	wanted := gains
 	if p.Standbys && len(gains) == 0 {
@@ -127,7 +133,8 @@ func (p *movePlanner) preloads(c moveView, gains map[string][]int) map[string][]
 }
 
 // release returns the instance that may stop now. Instances that wait for the same move leave one
-// after the other, so that Raft does not lose their votes at once.
+// after the other, so that Raft does not lose their votes at once. A worker may stop only once the
+// move is due, but an instance without subtasks need not wait for that.
 func (p *movePlanner) release(c moveView, due bool) []string {
 	if slices.Contains(c.ids(moveCandidate.stops), p.released) {
 		return []string{p.released}
@@ -150,6 +157,8 @@ func (p *movePlanner) release(c moveView, due bool) []string {
 // Workers compares four sets of instances, from the one that completes the move to the one that
 // changes least. It takes the first set that needs the fewest downloads.
 func (p *movePlanner) Workers(c moveView) []string {
+	// An instance is entitled to subtasks if it has some already, if its move was due, or if joins
+	// do not cause moves. It is prepared if it is entitled or holds a recent copy of some subtask.
 	entitled := func(in moveCandidate) bool {
 		return !p.JoinAtOnce || c.works(in.ID) || slices.Contains(p.admitted, in.ID)
 	}
@@ -169,6 +178,7 @@ func (p *movePlanner) Workers(c moveView) []string {
 		}
 	}
 
+	// The new attempt ends the move that was due, so the next move gets its own timeout.
 	if p.admitted != nil {
 		p.since = time.Time{}
 	}

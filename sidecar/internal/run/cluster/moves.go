@@ -48,7 +48,9 @@ func (c *Node) SetCheckpoint(manifest string, bytes int64) {
 	c.registry.announce()
 }
 
-// plansMoves reports whether preloads are possible and useful. The caller holds c.moves.
+// plansMoves reports whether preloads are possible and useful. They must be configured, the release
+// of every connected instance must support them, and the state must be larger than smallState. The
+// caller holds c.moves.
 func (c *Node) plansMoves(all []*remote) bool {
 	enabled := c.settings.PreloadTimeout > 0 || c.settings.Standbys > 0
 	older := slices.ContainsFunc(all, (*remote).cannotPreload)
@@ -125,9 +127,10 @@ func (c *Node) sendOrders(all []*remote, orderOf func(instance string) control.P
 	}
 }
 
-// pickHolders sets team.Holdings, the state files that each instance has. If moves are planned, it
-// returns the instances that should get subtasks, which may include this one. here[i] is the status
-// of others[i].
+// pickHolders sets team.Holdings, the state files that each instance has. It returns the instances
+// that should get subtasks, which may include this one. It returns nil if moves are not planned, or
+// if no earlier assignment with the present number of subtasks is known. here[i] is the status of
+// others[i]. selfEligible is true if this instance may run subtasks.
 func (c *Node) pickHolders(team *worker.Team, others []*remote, here []memberStatus, selfEligible bool) []string {
 	view := moveView{Owners: c.opts.Status.Assignment()}
 	for i, m := range others {
@@ -159,4 +162,5 @@ func (m *remote) preloaded() control.Preloaded {
 	return report
 }
 
+// cannotPreload reports whether the instance runs a release from before preloads.
 func (m *remote) cannotPreload() bool { return m.level < peer.LevelPreload }

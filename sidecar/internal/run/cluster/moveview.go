@@ -48,10 +48,12 @@ func (c moveView) ids(match func(moveCandidate) bool) (ids []string) {
 	return ids
 }
 
+// stays reports whether the instance can run subtasks and does not want to stop.
 func (in moveCandidate) stays() bool { return in.Eligible && !in.Stopping }
 
 func (in moveCandidate) stops() bool { return in.Stopping }
 
+// current returns the subtasks of which the instance has a recent checkpoint on its disk.
 func (in moveCandidate) current() []int { return in.Current }
 
 // works reports whether an instance runs subtasks.
@@ -67,7 +69,7 @@ func (c moveView) assign(members []string) map[string][]int {
 	})
 }
 
-// assignsLike reports whether both clusters have the same owners, candidates and holdings.
+// assignsLike reports whether both views have the same owners, candidates and holdings.
 func (c moveView) assignsLike(other moveView) bool {
 	return slices.Equal(c.Owners, other.Owners) &&
 		slices.Equal(c.ids(moveCandidate.stays), other.ids(moveCandidate.stays)) &&

@@ -49,7 +49,8 @@ type Options struct {
 	Advertise string
 	// Check returns an error if the pipeline of this instance could not continue the job.
 	Check func(context.Context) error
-	// OwesPause reports whether that pipeline must pause for a rebuild before another one takes over.
+	// OwesPause reports whether a pending rebuild needs the pipeline of this instance to pause
+	// before another revision takes over. Package repair describes the pause.
 	OwesPause func(context.Context) bool
 	// LeaveBy returns the time by which an ephemeral instance that stops should have left the
 	// cluster.
@@ -68,7 +69,8 @@ type Node struct {
 	follower *follower
 	probes   *probe.Monitor
 	progress *probe.Progress
-	refused  refusals
+	// refused counts the connections that the peer port has refused.
+	refused refusals
 	// coordinated is the last attempt that this process has coordinated, -1 before. The coordinating goroutine owns it.
 	coordinated record.Attempt
 	// waited is the part of cluster.wait that this leader has spent before its first attempt. The
@@ -76,11 +78,14 @@ type Node struct {
 	waited time.Duration
 	// revision is that of this instance's pipeline.
 	revision string
-	check    revisionCheck
-	offers   offers
+	// check holds whether that revision could continue the job (check.go).
+	check revisionCheck
+	// offers counts the transfers of the leadership to an unproven revision (transfer.go).
+	offers offers
 	// marked is true once the checkpoint store has the marker of revision in this term.
 	marked atomic.Bool
-	store  storeCheck
+	// store holds whether this instance has the job's checkpoint store (store.go).
+	store storeCheck
 	// failed counts the consecutive attempts that failed under this coordinator with no other
 	// instance to blame. The coordinating goroutine owns it.
 	failed int
@@ -161,7 +166,7 @@ func (c *Node) has(instance string) bool {
 	return slices.ContainsFunc(c.raft.Status().Servers, func(s raftcoord.Server) bool { return s.Instance == instance })
 }
 
-// led says whether any instance coordinates the job, or does within the time of two elections.
+// led reports whether any instance coordinates the job, or does within the time of two elections.
 func (c *Node) led(ctx context.Context) bool { return c.await(ctx.Done()) }
 
 // awaitSuccessor reports whether any instance, this one included, leads within the time of two

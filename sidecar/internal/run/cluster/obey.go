@@ -16,7 +16,8 @@ import (
 // This file carries out the coordinator's messages in a follower: it starts and ends attempts,
 // passes barriers and commits to the subtasks, and reports failures back.
 
-// handle carries out what the coordinator says.
+// handle carries out one message of the coordinator. It ignores the messages of other attempts. An
+// error ends the connection.
 func (f *follower) handle(
 	ctx context.Context, cancel context.CancelCauseFunc, conn *control.Conn, m control.Message,
 ) error {
@@ -111,6 +112,7 @@ func (f *follower) look(view []byte) error {
 	f.exclusion.note(f.node.log(), "this instance is excluded; the job continues without it", own.LeftOut, own.Unable)
 	if own.Role == jobstatus.RoleSpare && f.current().over() {
 		f.node.opts.Status.SetState(jobstatus.Running, "") // there is nothing to restore here
+		// A later attempt than this instance's last one has committed a checkpoint of its own.
 		if c := s.Checkpoints.Committed; c != nil && !c.Restored && s.Attempt > int64(f.current().number()) {
 			f.node.opts.Host.Settle()
 		}
@@ -145,9 +147,10 @@ func (f *follower) begin(
 
 var errLate = errors.New("attempt marker not found in checkpoint.store; the attempt may have been superseded")
 
-// mayBeLate reports whether err is the first in a row to find no attempt marker. That does not
-// prove that the store is the wrong one: a process that was paused acts on an old Deploy message,
-// whose marker later attempts have removed. Messages on a new connection are current.
+// mayBeLate reports whether err is the first in a row to find no attempt marker in the checkpoint
+// store. That does not prove that the store is the wrong one: a process that was paused acts on an
+// old Deploy message, whose marker later attempts have removed. The caller therefore only ends the
+// connection. Messages on a new connection are current, so a second such error counts as a failure.
 func (f *follower) mayBeLate(ctx context.Context, err error) bool {
 	if _, unannounced := errors.AsType[*failure.OtherStoreError](err); !unannounced {
 		f.unannounced.Store(false)
@@ -156,8 +159,9 @@ func (f *follower) mayBeLate(ctx context.Context, err error) bool {
 	return ctx.Err() == nil && !f.unannounced.Swap(true)
 }
 
-// failed reports the error of a run to the coordinator, or ends this instance if the error is final
-// and local.
+// failed reports the error of a run to the coordinator. If no further attempt can succeed here, it
+// ends this instance instead. The exception is an error that needs an administrator and is not
+// local to this instance: it concerns the whole job, so the coordinator must learn of it.
 func (f *follower) failed(cancel context.CancelCauseFunc, attempt record.Attempt, err error) {
 	f.node.opts.Status.NoteFailure(attempt, err, true)
 	if failure.IsFinal(err) && (!failure.NeedsIntervention(err) || failure.IsLocal(err)) {

@@ -20,7 +20,8 @@ import (
 // of the heartbeats, to share their wake-ups.
 const preloadPoll = 125 * time.Millisecond
 
-// preloaded returns the report of this instance.
+// preloaded returns this instance's report of the state files that it has. onDisk lists the
+// subtasks whose state directories are left from earlier attempts.
 func (c *Node) preloaded(onDisk []int) control.Preloaded {
 	report := c.opts.Host.Preloads().Report(onDisk)
 	report.Stopping = c.stopping.Load()
@@ -94,6 +95,7 @@ func (c *Node) AwaitPreloads(ctx context.Context) {
 	worked := time.Now()
 	for {
 		order := c.opts.Host.Preloads().Order()
+		// The coordinator plans no moves, or has allowed this instance to stop.
 		if order.Owners == nil || order.Release {
 			return
 		}

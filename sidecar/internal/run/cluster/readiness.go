@@ -28,7 +28,8 @@ type readiness struct {
 	// join and the leave.
 	enough   int
 	revision string
-	check    verdict
+	// check tells whether the revision of this instance could continue the job.
+	check verdict
 	// store is nil if the checkpoint store is known to be that of the job.
 	store error
 }
@@ -52,6 +53,8 @@ func (s readiness) lacks(job *jobstatus.Status) string {
 		return "no coordinator lists it as a member"
 	}
 	switch own := job.Members[i]; {
+	// LeftOut is the coordinator's reason for giving a spare no subtasks. It prevents readiness if
+	// the instance is unable to work, or if the check of its revision has failed or is pending.
 	case own.Unable:
 		return own.LeftOut
 	case own.LeftOut != "" && s.check.Result == jobstatus.CheckFailed:
@@ -60,6 +63,7 @@ func (s readiness) lacks(job *jobstatus.Status) string {
 		return strings.TrimSuffix("it checks whether its revision can take over the job: "+s.check.Error, ": ")
 	case own.TakesOver && s.check.Result == jobstatus.CheckPassed:
 		return "its revision is about to take over the job, and has not committed a checkpoint yet"
+	// The job has too few workers, so this spare is about to get subtasks.
 	case own.Role == jobstatus.RoleSpare && own.LeftOut == "" && s.joinAtOnce &&
 		workers(job) < min(s.enough, subtasks(job)):
 		return "it is connected and waits for a rebalance"
@@ -68,6 +72,7 @@ func (s readiness) lacks(job *jobstatus.Status) string {
 	case int64(s.raft.State.Attempt) < job.Attempt:
 		return fmt.Sprintf("its Raft log is behind: it has attempt %d, and the job is in %d",
 			s.raft.State.Attempt, job.Attempt)
+	// A checkpoint that the attempt has only restored does not show that the job works.
 	case job.Checkpoints.Committed == nil || job.Checkpoints.Committed.Restored ||
 		job.Checkpoints.Committed.CurrentAt().Before(own.Since):
 		return "no checkpoint has been committed since it joined"

@@ -18,6 +18,7 @@ import (
 
 // registry holds the instances that are connected to this one while it coordinates.
 type registry struct {
+	// silence is how long an instance may send nothing before its connection counts as lost.
 	silence time.Duration
 	// member says whether an instance is in the cluster.
 	member func(instance string) bool
@@ -30,7 +31,7 @@ type registry struct {
 		// term is the time for which this instance coordinates, nil while it does not.
 		term    context.Context
 		remotes map[string]*remote
-		// changed is closed and replaced when an instance connects, asks to leave or disconnects.
+		// changed is closed and replaced by announce.
 		changed chan struct{}
 		// seen are the members that have connected during the term.
 		seen map[string]bool
@@ -63,8 +64,9 @@ func (r *registry) close() {
 // errNoMember rejects an instance that is not in the Raft configuration.
 var errNoMember = errors.New("the instance is not a member of the cluster")
 
-// serve is the coordinator's end of the connection to an instance. While this one does not
-// coordinate it ends at once; the other tries again, here or elsewhere.
+// serve is the coordinator's end of the control connection to an instance, and returns when that
+// connection ends. If this instance does not coordinate, it returns at once. The other instance
+// then tries again, here or elsewhere.
 func (r *registry) serve(c *peer.Conn) {
 	ctx := r.term()
 	if ctx == nil || ctx.Err() != nil {
@@ -100,6 +102,7 @@ func (r *registry) term() context.Context {
 	return r.mu.term
 }
 
+// add registers a connected instance, and ends its earlier connection if there is one.
 func (r *registry) add(m *remote) {
 	r.mu.Lock()
 	before := r.mu.remotes[m.id]
@@ -112,6 +115,7 @@ func (r *registry) add(m *remote) {
 	r.announce()
 }
 
+// remove forgets m, unless a newer connection of the same instance has replaced it.
 func (r *registry) remove(m *remote) {
 	r.mu.Lock()
 	if r.mu.remotes[m.id] == m {
@@ -121,6 +125,8 @@ func (r *registry) remove(m *remote) {
 	r.announce()
 }
 
+// announce wakes all who wait on the channel of present. It is called whenever a decision of the
+// coordinator may change, as when an instance connects, reports, asks to leave or disconnects.
 func (r *registry) announce() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -153,6 +159,7 @@ func (r *registry) missing(own string, servers []raftcoord.Server, connected []*
 		delete(answers, m.id)
 	}
 	for id, alive := range answers {
+		// An instance has just come if it has connected since the caller made its list.
 		if justCame := r.mu.remotes[id] != nil; justCame || alive && !r.mu.seen[id] {
 			connecting++
 		} else {
@@ -197,7 +204,7 @@ func (r *registry) gather(ctx context.Context, wait time.Duration, enough func([
 	}
 }
 
-// endJob tells all why the job ends.
+// endJob tells all connected instances why the job ends.
 func (r *registry) endJob(f control.Fault) {
 	all, _ := r.present()
 	for _, m := range all {

@@ -25,15 +25,18 @@ type remote struct {
 	since time.Time
 	conn  *control.Conn
 	views viewSender
-	// other is true if the instance runs a different pipeline, which exclusion logs.
+	// other is true if the instance runs a different pipeline than this one. exclusion logs that it
+	// gets no subtasks for that reason.
 	other     bool
 	exclusion exclusionLog
-	// level, revision and version are from its hello.
+	// level, revision and version are the instance's protocol level, the revision of its pipeline,
+	// and its version of Weir.
 	level             int
 	revision, version string
-	// changed is called when the instance wants to leave, or reports on its services or its revision.
+	// changed is called when the instance wants to leave, or reports on its services, its preloads
+	// or its revision.
 	changed func()
-	// order is the last one that was sent, or nil. Node.moves guards it.
+	// order is the last preload order that was sent, or nil. Node.moves guards it.
 	order *control.Preload
 	// cancel ends the connection, done is closed when it has ended, with cause set.
 	cancel context.CancelCauseFunc
@@ -59,9 +62,11 @@ type remote struct {
 type remoteDeployment struct {
 	attempt record.Attempt
 	// ctx ends with the attempt, and over cancels it.
-	ctx    context.Context
-	over   context.CancelFunc
+	ctx  context.Context
+	over context.CancelFunc
+	// report passes a subtask's report to the coordinator.
 	report func(context.Context, control.Report) error
+	// ready is closed when the instance has restored its subtasks. failed holds its first error.
 	ready  chan struct{}
 	failed chan error
 	// setReady closes ready, once.
@@ -97,6 +102,8 @@ func (m *remote) end(cause error) {
 	m.cancel(cause)
 }
 
+// receive handles one message of the instance. It passes those of the current attempt to the
+// deployment, and stores what the instance reports about itself. An error ends the connection.
 func (m *remote) receive(msg control.Message) error {
 	s := m.present()
 	if !msg.Concerns(s.number()) {
@@ -193,6 +200,7 @@ func (m *remote) Resume() {
 	}
 }
 
+// present returns the instance's part of the current attempt, or nil if it has none.
 func (m *remote) present() *remoteDeployment {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -230,10 +238,12 @@ func (m *remote) Flush(n record.CheckpointID) {
 	}
 }
 
-// Drained implements worker.Worker.
+// Drained implements worker.Worker. Close passes the fact on, unless the instance runs a release
+// that does not know it.
 func (m *remote) Drained() { m.present().drained = m.level >= peer.LevelHandover }
 
-// Close implements worker.Worker. It queues End under the lock, so that End precedes a release.
+// Close implements worker.Worker. It queues the End of the attempt under the lock, so that the
+// instance gets it before the permission to leave (releaseIfLeaving).
 func (m *remote) Close() {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -251,6 +261,7 @@ func (m *remote) Close() {
 	}
 }
 
+// confirm records that the instance knows that its last attempt is drained.
 func (m *remote) confirm() {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -367,13 +378,14 @@ func (m *remote) fill(s *jobstatus.Status) {
 	s.AddShare(&m.mu.view)
 }
 
-// fillSpare adds the views of a spare and the outages of its services to the status of the job.
+// fillSpare adds to the status of the job the pipeline's views that a spare serves, and the outages
+// of the spare's services.
 func (m *remote) fillSpare(s *jobstatus.Status) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	s.Views = append(s.Views, m.mu.view.Views...)
 	if len(m.mu.view.Subtasks) > 0 {
-		return // the view is of an earlier attempt
+		return // the spare's last status is of an earlier attempt
 	}
 	for _, service := range m.mu.view.Services {
 		s.AddService(service)

@@ -20,7 +20,8 @@ import (
 // outages are the services that one instance cannot reach.
 type outages []control.Outage
 
-// block reports whether a final barrier may wait for one of the services.
+// block reports whether a final barrier may wait for one of the services. Barriers wait for the
+// calls of operators, but not for the service of a sink.
 func (o outages) block() bool {
 	return slices.ContainsFunc(o, func(of control.Outage) bool { return of.Call })
 }
@@ -101,7 +102,8 @@ func (c *Node) DrainBlocked(team worker.Team) bool {
 	return slices.ContainsFunc(team.Members, func(m control.Member) bool { return len(m.Subtasks) > 0 && s[m.ID].block() })
 }
 
-// fillOutages adds what the members cannot reach, and marks those that have no subtasks because of it.
+// fillOutages adds to each member the targets that it cannot reach. A member that has no subtasks,
+// and no other reason for that, gets the outage as its reason.
 func (c *Node) fillOutages(members []jobstatus.Member, here []*remote) {
 	view := c.compare(here)
 	for i := range members {

@@ -13,7 +13,9 @@ import (
 // This file assembles the status of the whole job from that of this instance and what the others
 // have sent.
 
-// JobStatus returns the status of the whole job. own returns that of this instance.
+// JobStatus returns the status of the whole job. own returns that of this instance. A follower
+// combines its own status with the last one from the coordinator, and the coordinator adds those of
+// all other instances. Peers.Lacks in the result tells why this instance is not ready, or is "".
 func (c *Node) JobStatus(own func() jobstatus.Status) jobstatus.Status {
 	attempt := c.opts.Status.Attempt()
 	s := own()
@@ -47,6 +49,7 @@ func (c *Node) fillOthers(s *jobstatus.Status, members []jobstatus.Member) {
 	for i := range s.Members {
 		s.Members[i].Revision = s.Revision
 	}
+	// The first member is this instance, the coordinator.
 	s.Members[0].Version = s.Version
 	s.Members[0].Preload, s.Members[0].Stopping = s.Peers.Preload, c.stopping.Load()
 	all, _ := c.registry.present()

@@ -64,6 +64,7 @@ func (f *follower) watchStore(ctx context.Context) {
 		if job == nil || memberOf(c.port.Instance(), job).Role != jobstatus.RoleSpare {
 			continue
 		}
+		// Only a checkpoint that the running attempt has committed itself can prove the store.
 		if last := job.Checkpoints.Committed; last == nil || last.Restored {
 			continue
 		}
@@ -83,8 +84,9 @@ func (f *follower) watchStore(ctx context.Context) {
 	}
 }
 
-// findCheckpoint fails unless the store has a checkpoint of the run that committed last. Retention
-// may have removed that very checkpoint.
+// findCheckpoint fails unless the store has a checkpoint of the same run as the checkpoint last. A
+// run is the unique name of an attempt, and ends the name of each of its checkpoint directories.
+// Any checkpoint of the run will do, because retention may have removed that very one.
 func (c *Node) findCheckpoint(ctx context.Context, last *jobstatus.Committed) error {
 	refs, err := c.opts.Catalog.List(ctx)
 	if err != nil || slices.ContainsFunc(refs, func(r checkpoint.Ref) bool {

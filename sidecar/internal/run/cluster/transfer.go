@@ -76,12 +76,16 @@ func (c *Node) awaitMembers(ctx context.Context, state raftcoord.State) ([]*remo
 		switch {
 		case view.Connecting > 0:
 			return false
+		// All connected instances have this leader's revision.
 		case !slices.ContainsFunc(all, func(m *remote) bool { return m.other }):
 			return allConnected(c.expected(), memberStatuses(all, nil))
+		// The revisions differ, and the Raft log does not tell which one has run the job.
 		case view.Current == "":
 			return view.Absent == 0 || guessRevision(state, all) != ""
 		}
-		return view.Absent == 0 || outvoted && next.Revision == view.Current // that instance can wait
+		// If the leadership goes to an instance with the current revision, this leader need not
+		// wait for the absent members.
+		return view.Absent == 0 || outvoted && next.Revision == view.Current
 	})
 }
 
@@ -116,10 +120,13 @@ func (c *Node) takesOver(m *remote, all []*remote) bool {
 }
 
 // surveyAssuming describes the cluster for revision.Choose. It assumes that the instances which
-// passes selects could run the job and reach their services.
+// passes selects could run the job and reach their services. Instances that are stopping, this one
+// included, are left out. Another instance can lead if it is a voter, is not on the blocklist, and
+// its revision has not used up its offers (see maxOffers).
 func (c *Node) surveyAssuming(all []*remote, passes func(*remote) bool) revision.Cluster {
 	raft, own := c.raft.Status(), c.port.Instance()
 	view := revision.Cluster{Record: revision.Stored(raft.State), Leader: own}
+	// With cluster.takeover_after set to 0, a new revision needs no majority of cluster.expect.
 	if c.settings.TakeoverAfter > 0 {
 		view.Expect = c.settings.Expect
 	}
@@ -133,7 +140,9 @@ func (c *Node) surveyAssuming(all []*remote, passes func(*remote) bool) revision
 		if m.preloaded().Stopping {
 			continue
 		}
-		// A new pod cannot work before its service is up, so it does not count until then.
+		// An instance with a new revision cannot work before its check has a result and its
+		// services are up. Until then it counts as connecting. That does not apply to the current
+		// revision, or to the one that has made the last checkpoint.
 		starting := m.checking() || m.other && c.lacksTarget(m, all)
 		fitness := m.verdict().fitness()
 		if passes(m) {
@@ -197,6 +206,7 @@ func (c *Node) transfer(ctx context.Context, view revision.Cluster) error {
 // A revision with too few instances is not recorded, so that its leader waits in awaitMajority.
 func (c *Node) nominate(ctx context.Context, view revision.Cluster, next revision.Instance) error {
 	state := c.raft.State()
+	// Nothing needs to be recorded for a worker of the last attempt that has the current revision.
 	if next.Revision == view.Current && tookPart(next.ID, state) || view.Lacks(next.Revision) > 0 {
 		return nil
 	}
@@ -290,6 +300,7 @@ func (o *offers) add(revision string, now time.Time) {
 	o.count, o.last = o.count+1, now
 }
 
+// exhausted reports whether the revision must wait before it gets the leadership again.
 func (o *offers) exhausted(revision string, now time.Time) bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()
