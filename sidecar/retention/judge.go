@@ -9,7 +9,8 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
-// judge computes the risks, and saves the observations for the next Look.
+// judge computes the risks, and saves the observations for the next Look. For each source of a
+// need, it returns the risk of the worst partition.
 func (g *Guard) judge(l *look, needs []Need) []Risk {
 	var risks []Risk
 	paces, all := map[place]pace{}, map[place]Risk{}
@@ -45,6 +46,7 @@ func (g *Guard) judge(l *look, needs []Need) []Risk {
 	return risks
 }
 
+// worse reports whether r has the higher level, or the same level and less time left.
 func (r *Risk) worse(than *Risk) bool {
 	left := func(r *Risk) time.Duration {
 		if !r.Known {
@@ -68,6 +70,8 @@ func (g *Guard) risk(l *look, at place, p record.Position, slow bool) Risk {
 		return r
 	}
 	level := Safe
+	// limit takes the estimate of one kind of retention. The shortest time and the highest level
+	// count.
 	limit := func(left time.Duration, as Level) {
 		if !r.Known || left < r.Left {
 			r.Known, r.Left = true, left
@@ -85,6 +89,7 @@ func (g *Guard) risk(l *look, at place, p record.Position, slow bool) Risk {
 		}
 		level = max(level, near) // also for an idle topic: new records could cause deletion at any time
 		if grown, ok := g.growth(l, at.TopicPartition); ok {
+			// A log at its size limit loses old records as fast as it gets new ones.
 			seconds := min(float64(p.Offset-e.First)/grown, maxSeconds)
 			limit(time.Duration(seconds*float64(time.Second)), near)
 		}
@@ -118,12 +123,15 @@ func (g *Guard) pace(l *look, at place, offset int64) pace {
 		return now
 	}
 	took := l.now.Sub(before.at)
+	// Positions advance only at commits, so it is too early to call this a stall.
 	if offset == before.offset && took < g.patience {
 		return before
 	}
 	now.slow = offset < before.end && now.end-offset >= before.end-before.offset
 	for i, older := range l.older[at.TopicPartition] {
 		left := share(l.retention[at.Topic].Age, 100-ages[i])
+		// The records below older have reached this age, so the need has at most the time left to
+		// read them. Compare their number with what it would read in that time at its current rate.
 		if offset < before.end && float64(older-offset) > float64(offset-before.offset)/took.Seconds()*left.Seconds() {
 			now.slow = true
 		}
@@ -137,6 +145,8 @@ func (l *look) left(p kafka.TopicPartition, offset int64, keep time.Duration) (l
 	if offset >= l.extents[p].End {
 		return keep, Safe // it is still to be written
 	}
+	// reached is the index of the greatest age that the record has, and next is the percentage that
+	// it has not reached yet.
 	reached := -1
 	for i, older := range l.older[p] {
 		if offset < older {

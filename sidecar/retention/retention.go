@@ -67,7 +67,7 @@ type Guard struct {
 	patience time.Duration
 	// retention is what the brokers have last told of each topic.
 	retention map[string]kafka.Retention
-	// suspect says that needs are slow at the first look.
+	// suspect makes the first Look treat every need with unread records as slow; see Suspect.
 	suspect bool
 	// looked is the time of the last Look. ends, paces and risks are its log end offsets, progress
 	// measurements and results.
@@ -77,12 +77,14 @@ type Guard struct {
 	risks  map[place]Risk
 }
 
+// place identifies one partition of one source in one need.
 type place struct {
 	need, source string
 	kafka.TopicPartition
 }
 
-// pace is the position of a need when it last advanced or exceeded the guard's patience.
+// pace is a measurement of a need's progress in one partition. It is renewed when the position
+// advances, or has stood still for the guard's patience.
 type pace struct {
 	at time.Time
 	// offset is the position, and end the log end offset at that time.
@@ -105,8 +107,10 @@ func (g *Guard) Suspect() { g.suspect = true }
 // of Near, and the third that of Urgent. The others refine the estimate of the time left.
 var ages = [...]int64{50, 75, 90, 95, 99}
 
+// nearAge and urgentAge are the indexes of those thresholds in ages.
 const nearAge, urgentAge = 1, 2
 
+// share returns a percentage of a duration.
 func share(of time.Duration, percent int64) time.Duration { return of / 100 * time.Duration(percent) }
 
 // Look returns one risk for each source of each need, in order. Detecting a stall takes two calls,
@@ -154,10 +158,11 @@ func unique[T comparable](list []T) []T {
 	})
 }
 
-// look is what one look has found.
+// look is what one call of Look has learned from the brokers.
 type look struct {
-	now       time.Time
-	parts     []kafka.TopicPartition
+	now   time.Time
+	parts []kafka.TopicPartition
+	// extents has the start and end offsets of each log. It lacks those whose requests have failed.
 	extents   map[kafka.TopicPartition]kafka.Extent
 	retention map[string]kafka.Retention
 	// older holds, for each entry of ages, the offset before which all records are at least that
@@ -172,6 +177,7 @@ func (l *look) sees(p kafka.TopicPartition) bool {
 }
 
 // date fills l.older for one topic. It stops at the first age that no needed record has reached.
+// For each age, it asks the brokers for the first offset that is younger.
 func (l *look) date(ctx context.Context, c Cluster, topic string, needs []Need) error {
 	keep := l.retention[topic].Age
 	if keep == 0 {

@@ -41,6 +41,7 @@ func (j *Job) Cancel(ctx context.Context) (*Cancellation, error) {
 		return nil, fmt.Errorf("the request is removed, but it is not known whether it took effect: %w", err)
 	}
 	c.Withdrawn = request.Pending(last, time.Now())
+	// Spent only says that the job has restored some savepoint since the request was made.
 	c.Restored = request.Spent(last) && last.Savepoint != nil && last.Savepoint.Digest == request.Digest
 	return c, nil
 }

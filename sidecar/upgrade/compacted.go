@@ -21,6 +21,8 @@ const sampledOffsets = 10_000
 func (j *Job) compactedStreams(ctx context.Context, replayed []Input) (risks []Risk, _ error) {
 	byTopic := map[string][]Input{}
 	for _, in := range replayed {
+		// Input that is gone is reported by firstGone. A table needs only the last record of each
+		// key, which compaction keeps.
 		if !in.Gone && in.From < in.To && !inputs.Node(j.Settings.Graph, in.Source).Shape.Table {
 			byTopic[in.Topic] = append(byTopic[in.Topic], in)
 		}
@@ -47,6 +49,8 @@ func (j *Job) compactedStreams(ctx context.Context, replayed []Input) (risks []R
 	return risks, nil
 }
 
+// hasLostRecords reports whether compaction has left gaps in the replayed parts of a topic. Unless
+// the topic is known to be compacted, it reads only the first sampledOffsets of each part.
 func hasLostRecords(ctx context.Context, client *scan.Client, topic string, replayed []Input) (bool, error) {
 	t, err := client.Describe(ctx, topic)
 	if err != nil {

@@ -26,8 +26,8 @@ type Decision struct {
 	NotKept string `json:"not_kept_because,omitempty"`
 }
 
-// adoptScope copies the decisions of a plan into the report and into the request. The job and the
-// replay beside it then use the same ones.
+// adoptScope copies the decisions of a plan, which together are its scope, into the report and into
+// the request. The job and the replay beside it then use the same ones.
 func (r *Rebuild) adoptScope(plan *repair.Rebuild) {
 	r.request.Scope, r.Decisions = plan.Scope, nil
 	r.StoredTables = plan.Scope.StoredTables()
@@ -47,7 +47,9 @@ func (r *Rebuild) adoptScope(plan *repair.Rebuild) {
 	}
 }
 
-// checkRelease refuses a request that the running job would take for a damaged one, or would stop at.
+// checkRelease refuses a request that the running job's release of Weir is too old for. That
+// release would take the request for a damaged one, or would stop at it. A job that does not answer
+// passes.
 func (r *Rebuild) checkRelease(ctx context.Context, plan *repair.Rebuild) error {
 	needed := r.request.RecordVersion()
 	task, effect := "leave some rows unchanged", "would rewrite all of them"
@@ -55,6 +57,7 @@ func (r *Rebuild) checkRelease(ctx context.Context, plan *repair.Rebuild) error 
 		needed = repair.SharedLookupVersion
 		task, effect = "keep a lookup that two queries share", "cannot do that"
 	}
+	// The request needs nothing beyond the first version of its format.
 	if needed < checkpoint.RepairRecordVersion {
 		return nil
 	}
@@ -68,6 +71,7 @@ func (r *Rebuild) checkRelease(ctx context.Context, plan *repair.Rebuild) error 
 // decideAgain plans the rebuild once more right before a replay, because Kafka goes on deleting
 // while the user reads the plan. A horizon may move. Any other change of a decision is refused.
 func (r *Rebuild) decideAgain(ctx context.Context, progress Progress) error {
+	// Without a scope, the rebuild computes all outputs from all input, so no horizon can move.
 	if r.request.Scope == nil {
 		return nil
 	}

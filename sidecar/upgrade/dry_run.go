@@ -31,6 +31,8 @@ func (r *Rebuild) Count(ctx context.Context, progress Progress) error {
 	ctx = registry.ReadOnly(ctx)
 	s, err := r.runnable(ctx)
 	if err != nil {
+		// That this host cannot run the pipeline is no failure of the dry run, unless ctx has
+		// ended.
 		r.Uncounted = err.Error()
 		return context.Cause(ctx)
 	}
@@ -50,11 +52,13 @@ func (r *Rebuild) Count(ctx context.Context, progress Progress) error {
 		return replayFailed(err)
 	}
 	r.Differences, err = replay.Compare(ctx, last)
+	// The rebuild leaves the records of these append topics as they are.
 	uncompared := func(d Difference) bool { return slices.Contains(r.Appends, d.Topic) }
 	r.Differences = slices.DeleteFunc(r.Differences, uncompared)
 	return err
 }
 
+// whyUncounted returns why this process cannot replay the history for a dry run, or "".
 func (r *Rebuild) whyUncounted(last *checkpoint.Manifest) string {
 	switch {
 	case r.options.InJob:

@@ -52,9 +52,9 @@ type headStart struct {
 	stored   checkpoint.HeadStart
 	replay   *ahead.Replay
 	progress Progress
-	// offsets counts those of all rounds.
+	// offsets counts the input offsets that all rounds have replayed.
 	offsets int64
-	// reached is the job's checkpoint of the last published round, or nil.
+	// reached is the job's checkpoint up to which the last stored round has replayed, or nil.
 	reached *checkpoint.Manifest
 	// releaseCut lets the job delete the checkpoint up to which the first round replays. It is nil
 	// unless that checkpoint is pinned.
@@ -67,7 +67,10 @@ type headStart struct {
 	background sync.WaitGroup
 }
 
-// reuseHeadStart continues the request of an interrupted command, if that has replayed the same history.
+// reuseHeadStart continues the request of an interrupted command, if that has replayed the same
+// history. earlier is that request, or nil. It must be pending, and have the same revision,
+// savepoint and decisions. Its head start must still fit the job, and be at most maxReusedLag
+// offsets behind.
 func (r *Rebuild) reuseHeadStart(ctx context.Context, earlier *checkpoint.Rebuild, last *checkpoint.Manifest) error {
 	if r.InJob != "" || !earlier.Pending(time.Now()) || earlier.Revision != r.Revision {
 		return nil
@@ -91,6 +94,7 @@ func (r *Rebuild) fits(m *checkpoint.Manifest) bool {
 // ReplayAhead computes the new state beside the job, unless InJob is set. It sets InJob if it finds that only
 // the job can replay. The caller must call Close afterwards.
 func (r *Rebuild) ReplayAhead(ctx context.Context, progress Progress) error {
+	// HeadStart is already set if the replay of an earlier command is reused.
 	if err := r.CheckConsent(); err != nil || r.InJob != "" || r.request.HeadStart {
 		return err
 	}
@@ -159,7 +163,9 @@ func (h *headStart) keepPinned() {
 
 var errJobReplays = errors.New("the job has begun a replay of its own, or no longer runs with exactly_once")
 
-// catchUp runs rounds until little input is left, or until they no longer get shorter.
+// catchUp runs rounds until little input is left, or until they no longer get shorter. It also ends
+// if the job has changed to another revision. It returns errJobReplays if the job has begun a
+// replay itself.
 func (h *headStart) catchUp() error {
 	defer h.unpinCut()
 	for before := int64(math.MaxInt64); ; {
@@ -180,6 +186,7 @@ func (h *headStart) catchUp() error {
 			if behind <= min(fewOffsets, h.offsets/smallShare) || last.Written.Revision != h.reached.Written.Revision {
 				return nil
 			}
+			// The last round has not shortened the distance by a quarter.
 			if behind > before/4*3 {
 				h.progress(fmt.Sprintf("the replay gets no closer, so the job replays the last %d offsets", behind))
 				return nil
@@ -209,7 +216,8 @@ func (h *headStart) unpinCut() {
 	}
 }
 
-// retry keeps a short outage from discarding a long replay.
+// retry repeats try until it succeeds, fails permanently, or outagePatience has passed. That keeps
+// a short outage from discarding a long replay.
 func (h *headStart) retry(try func(context.Context) error) error {
 	pause, began := backoff.Delay{Min: time.Second, Max: outagePatience / 8}, time.Now()
 	for {
@@ -221,6 +229,7 @@ func (h *headStart) retry(try func(context.Context) error) error {
 	}
 }
 
+// round replays up to the job's checkpoint last, and stores the resulting state.
 func (h *headStart) round(last *checkpoint.Manifest) error {
 	if err := h.replay.CatchUp(h.lifetime, last); err != nil {
 		return err

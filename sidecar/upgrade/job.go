@@ -41,6 +41,7 @@ func (e *RefusedError) OperatorDecides() bool { return true }
 // commitTries bounds the reads of the last checkpoint, which a running job may delete at any time.
 const commitTries = 10
 
+// lastCommitted returns the manifest of the job's last committed checkpoint.
 func (j *Job) lastCommitted(ctx context.Context) (*checkpoint.Manifest, error) {
 	for try := 1; ; try++ {
 		m, err := ops.LastCommitted(ctx, j.Settings, j.Catalog)
@@ -50,9 +51,10 @@ func (j *Job) lastCommitted(ctx context.Context) (*checkpoint.Manifest, error) {
 	}
 }
 
-// lastForReplay returns the last committed checkpoint for the first round of a replay, which reads
-// the job's stored tables from it. Its files stay until release is called, unless this user may
-// only read the store.
+// lastForReplay returns the last committed checkpoint for the first round of a replay
+// (head_start.go), which reads the job's stored tables from it. If the job has tables, it pins the
+// checkpoint, so that the job keeps the files until release is called. If the pin fails, as for a
+// user who may only read the store, it returns the checkpoint without one.
 func (j *Job) lastForReplay(ctx context.Context) (_ *checkpoint.Manifest, release func(), _ error) {
 	hasTables := slices.ContainsFunc(j.Settings.Graph.Sources, func(s topology.SourceNode) bool { return s.Shape.Table })
 	for try := 1; ; try++ {
@@ -137,7 +139,8 @@ func (j *Job) outputPartitions(ctx context.Context, last *checkpoint.Manifest) (
 	})
 }
 
-// stableOffsets returns the sum of the last stable offsets of each output topic in m.
+// stableOffsets returns the sum of the last stable offsets of each output topic in m. It leaves out
+// the ledger.
 func (j *Job) stableOffsets(ctx context.Context, m *checkpoint.Manifest) (map[string]int64, error) {
 	sums := map[string]int64{}
 	return sums, j.withKafka(ctx, func(ctx context.Context, brokers *kafka.Cluster) error {

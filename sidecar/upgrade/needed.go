@@ -22,6 +22,8 @@ func (e *WayBackError) Option() string { return "--force" }
 func CheckDelete(
 	ctx context.Context, catalog *checkpoint.Catalog, name string, last func() (*checkpoint.Manifest, error),
 ) error {
+	// A rollback uses only the savepoints of upgrades, and the automatic ones of edits and
+	// rebuilds.
 	if !strings.HasPrefix(name, savepointPrefix) && !checkpoint.IsAutomatic(name) {
 		return nil
 	}
@@ -29,6 +31,7 @@ func CheckDelete(
 	if err != nil && !errors.Is(err, checkpoint.ErrUnreadable) { // no coordinator obeys a damaged request
 		return err
 	}
+	// An unexpired request needs its savepoint, unless it is spent: the job has restored one since.
 	if r != nil && r.Savepoint == name && time.Now().Before(r.Expires) {
 		if m, err := last(); err != nil || !r.Spent(m) {
 			return &RefusedError{fmt.Sprintf("a rollback to it is requested until %s: complete the rollback, "+

@@ -44,6 +44,8 @@ func (r *Rebuild) obstacle(last *checkpoint.Manifest) string {
 	if topology.LacksSecrets(g) {
 		return "an expression needs a secret, and its value on the job's hosts may differ from that here"
 	}
+	// The job writes the rows of such a topic once before it reads them. Without a position in the
+	// topic, it may not have done so yet.
 	for topic := range g.Fills() {
 		if !slices.ContainsFunc(last.Positions, func(p record.Position) bool { return p.Topic == topic }) {
 			return "only the job can fill topic " + topic

@@ -20,6 +20,8 @@ func (r *Rebuild) Postpone(ctx context.Context) (continues bool, _ error) {
 	j := r.job
 	s, _ := j.status(ctx)
 	changed := func(m admin.Member) bool { return m.Revision == r.Revision }
+	// There is no failed deployment if the replay has begun, if the rebuild needs no new pipeline,
+	// or if an instance has that pipeline.
 	if r.Resumed || r.Unchanged || s != nil && slices.ContainsFunc(members(s), changed) {
 		return false, nil
 	}
@@ -39,6 +41,8 @@ func (r *Rebuild) Postpone(ctx context.Context) (continues bool, _ error) {
 	return j.awaitEndOfPause(ctx)
 }
 
+// postponePause stores the request again, with its pause put off until the cluster switches to the
+// new pipeline. It leaves alone a request that has no pause, or has put it off already.
 func (j *Job) postponePause(ctx context.Context, request *checkpoint.Rebuild) error {
 	if !request.Pause || request.AtHandover {
 		return nil
@@ -47,7 +51,8 @@ func (j *Job) postponePause(ctx context.Context, request *checkpoint.Rebuild) er
 	return j.replaceRequest(ctx, request)
 }
 
-// replaceRequest stores a request in place of any other.
+// replaceRequest stores a request in place of any other. withdraw bars the revision of the former
+// request, which may be the same. So the new revision is allowed afterward.
 func (j *Job) replaceRequest(ctx context.Context, request *checkpoint.Rebuild) error {
 	if _, err := j.withdraw(ctx); err != nil {
 		return err

@@ -24,14 +24,15 @@ import (
 type RebuildOptions struct {
 	// From names a savepoint, or is empty for an empty state.
 	From string
-	// Accepted are results of Consents.
+	// Accepted has the values of --accept. Consents lists the possible ones.
 	Accepted []string
 	// Since is the time before which no row is to change, or zero.
 	Since time.Time
 	// Exceptions lists the parts of the pipeline whose final rows can change if they get the same
 	// input again.
 	Exceptions []topology.Exception
-	// ExceptionsWithout, unless it is nil, replaces Exceptions. A kept query then needs no consent.
+	// ExceptionsWithout, unless it is nil, replaces the field Exceptions. It leaves out the kept
+	// queries, which are not replayed, and so need no consent.
 	ExceptionsWithout Exceptions
 	// Also are output topics that are corrected although their queries are unchanged.
 	Also []string
@@ -77,8 +78,9 @@ type Rebuild struct {
 	// Corrected is set when the rebuild is complete.
 	Corrected []Corrected `json:"corrected,omitempty"`
 
-	job       *Job
-	options   RebuildOptions
+	job     *Job
+	options RebuildOptions
+	// selection tells which queries the rebuild keeps.
 	selection *repair.Selection
 	// saved is nil for an empty state.
 	saved *checkpoint.Saved
@@ -97,8 +99,9 @@ type Rebuild struct {
 	mustPause bool
 }
 
-// PlanRebuild checks that the job can be rebuilt with the pipeline in the settings, and finds the risks.
-// The job need not run.
+// PlanRebuild checks that the job can be rebuilt with the pipeline in the settings, and finds the
+// risks. The job need not run. If the job is already carrying out this rebuild, the result is only
+// marked as Resumed. The result of a refused plan can have Remedies.
 func (j *Job) PlanRebuild(ctx context.Context, o RebuildOptions) (r *Rebuild, err error) {
 	r = &Rebuild{Job: j.Settings.Job, job: j, options: o}
 	if r.Revision, err = revision.Of(&j.Settings); err != nil {
@@ -160,7 +163,10 @@ func (r *Rebuild) countInstances(ctx context.Context) {
 // JobRuns reports whether the job has answered with a coordinator.
 func (r *Rebuild) JobRuns() bool { return r.instances > 0 }
 
-// resumes reports whether the job is carrying out this rebuild.
+// resumes reports whether the job is carrying out this rebuild. active is the repair in the last
+// checkpoint, request is the stored request, and from is the value of --from. Once the corrections
+// have begun, any rebuild with this revision counts. Before that, it must also come from the stored
+// request, and start from the same savepoint.
 func (r *Rebuild) resumes(active *checkpoint.Repair, request *checkpoint.Rebuild, from string) bool {
 	orders := repair.Orders{Revision: r.Revision, Earlier: revision.Earlier(&r.job.Settings)}
 	if active == nil || active.Rebuilding == nil || !orders.IsOwn(active.Rebuilding.Revision) {
@@ -199,6 +205,8 @@ func (r *Rebuild) check(ctx context.Context, last *checkpoint.Manifest) (*repair
 	r.basis = plan.Rebuilding.Basis
 	r.Unchanged = last.Written.Revision == r.Revision
 	r.request.Unchanged = plan.Rebuilding.Unchanged
+	// Exact means that appended records or kept queries continue where the former pipeline stops,
+	// so that pipeline must first write all that is due. The user can waive that.
 	r.request.Pause = plan.Exact && !slices.Contains(o.Accepted, repair.Unfinished)
 	canPause := r.JobRuns() && !last.Repair.In(checkpoint.Replaying, checkpoint.Correcting)
 	r.mustPause = r.request.Pause && canPause && !r.Unchanged
@@ -236,6 +244,8 @@ func (r *Rebuild) startFrom(ctx context.Context, name string) error {
 	return verify(ctx, saved, "restore its files from a copy, or choose another savepoint")
 }
 
+// listTopics sorts the outputs that are not kept into Upserts, Appends and Added. plan.Silent has
+// the topics to which the replay writes nothing.
 func (r *Rebuild) listTopics(plan *repair.Rebuild) {
 	for _, c := range plan.Outputs {
 		r.Upserts = append(r.Upserts, c.Topic)
@@ -279,6 +289,7 @@ func (r *Rebuild) AwaitPause(ctx context.Context, progress Progress) error {
 		case ctx.Err() != nil:
 		case err != nil:
 			progress("cannot read the last checkpoint: " + err.Error())
+		// The pause for this request is complete, or the job is already in a later phase.
 		case r.request.Caused(last.Repair) && (last.Repair.Done || !last.Repair.In(checkpoint.Pausing)):
 			return nil
 		case orders.Request == nil || orders.Request.ID != r.request.ID:
@@ -325,6 +336,7 @@ func (r *Rebuild) AwaitRoll(ctx context.Context, progress Progress) error {
 
 // AwaitCorrections returns when the rebuild is complete.
 func (r *Rebuild) AwaitCorrections(ctx context.Context, progress Progress) error {
+	// The request is already stored, so consent that the user gives now is stored beside it.
 	if r.Resumed {
 		if err := repair.AcceptLater(ctx, r.job.Catalog, r.request.ID, r.options.Accepted); err != nil {
 			return err
@@ -361,7 +373,9 @@ func (j *Job) CancelRebuild(ctx context.Context) (*RebuildCancellation, error) {
 	if err != nil {
 		return nil, fmt.Errorf("the request is removed, but it is not known how far the rebuild was: %w", err)
 	}
-	if last.Written != nil && last.Repair.Former().Name == "" { // the job keeps that revision
+	// Without a former checkpoint to return to, the job stays with its revision. withdraw may have
+	// barred just that one.
+	if last.Written != nil && last.Repair.Former().Name == "" {
 		if err := j.allow(ctx, last.Written.Revision); err != nil {
 			return nil, err
 		}
@@ -404,6 +418,7 @@ func (j *Job) allow(ctx context.Context, barred string) error {
 // also removes the expired request of that revision.
 func (j *Job) readmit(ctx context.Context, barred string) error {
 	orders, err := repair.ReadOrders(ctx, j.Catalog, "")
+	// A request that is still pending stays.
 	if r := orders.Request; r != nil && r.Revision == barred && !r.Pending(time.Now()) {
 		err = j.Catalog.RemoveRebuild(ctx)
 	}
@@ -417,6 +432,7 @@ func (j *Job) readmit(ctx context.Context, barred string) error {
 // before the request was removed. Only the next checkpoint tells, so it waits a while for one.
 func (j *Job) lastAfterCancel(ctx context.Context) (*checkpoint.Manifest, error) {
 	first, err := j.lastCommitted(ctx)
+	// Only the last checkpoint of a rebuild's replay leaves that doubt.
 	if err != nil || first.Repair.Former().Name == "" || !first.Repair.Done {
 		return first, err
 	}

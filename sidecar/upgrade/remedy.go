@@ -60,11 +60,14 @@ type Remedy struct {
 // rebuild, or an ordinary edit. refusal is the error of planning it, or nil.
 func (r *Rebuild) findSafeWays(ctx context.Context, last *checkpoint.Manifest, refusal error) {
 	_, needsConsent := errors.AsType[*consentError](refusal)
+	// The search needs the selection of queries. A refusal has alternatives only if consent would
+	// overcome it, or if the rebuild starts from a savepoint, which a remedy can replace.
 	if r.selection == nil || refusal != nil && !needsConsent && r.saved == nil {
 		return
 	}
 
 	missing := r.unaccepted()
+	// A loss that can affect any output makes all of them need a remedy, as a refusal does.
 	refused := refusal != nil || losesAnywhere(missing)
 	r.Remedy = r.fromSavepoint(ctx, last, refused)
 	for _, remedy := range []*Remedy{r.Remedy, r.fromEmptyState(ctx, last, refused)} {
@@ -86,8 +89,8 @@ func losesAnywhere(consents []string) bool {
 	return slices.Contains(consents, repair.LostHistory) || slices.Contains(consents, repair.LaterRepair)
 }
 
-// uncorrected returns the outputs that the rebuild keeps, or computes with a loss of history. If it is
-// refused, those are all.
+// uncorrected returns the topics of sinks that the rebuild keeps, or computes with a loss of
+// history. If refused is true, it returns the topics of all sinks.
 func (r *Rebuild) uncorrected(refused bool) []string {
 	return slices.DeleteFunc(r.job.Settings.Graph.Outputs(nil), func(topic string) bool {
 		return !refused && r.corrects(topic) || r.job.Settings.Graph.SinkOf(topic) == nil
@@ -109,6 +112,8 @@ func (r *Rebuild) fromEmptyState(ctx context.Context, last *checkpoint.Manifest,
 	lacksAlso := func(topic string) bool {
 		return slices.Contains(r.selection.Unchanged, topic) && !slices.Contains(r.options.Also, topic)
 	}
+	// If r starts from an empty state too, and --also would add nothing, the remedy would be r
+	// itself.
 	if len(topics) == 0 || r.options.From == "" && !slices.ContainsFunc(topics, lacksAlso) {
 		return nil
 	}
@@ -131,6 +136,7 @@ func (r *Rebuild) try(ctx context.Context, last *checkpoint.Manifest, remedy Rem
 	if !r.passes(trial.plan(ctx, last)) {
 		return nil
 	}
+	// Without a savepoint, only upsert topics count as corrected.
 	corrected := slices.DeleteFunc(slices.Clone(remedy.Topics), func(topic string) bool {
 		return !trial.corrects(topic) || from == nil && !slices.Contains(trial.Upserts, topic)
 	})
@@ -142,7 +148,8 @@ func (r *Rebuild) try(ctx context.Context, last *checkpoint.Manifest, remedy Rem
 		return r.try(ctx, last, remedy, from)
 	}
 
-	// A savepoint that saves the history of some outputs is still better than one that saves none.
+	// A remedy from an empty state must lose no data. One from a savepoint may lose the history of
+	// single outputs, because saving that of the others is still better than saving none.
 	remedy.Consents = trial.unaccepted()
 	if losesAnywhere(remedy.Consents) || from == nil && slices.ContainsFunc(remedy.Consents, losesData) {
 		return nil
@@ -176,6 +183,8 @@ func (r *Rebuild) canEdit(ctx context.Context, last *checkpoint.Manifest) bool {
 func (r *Rollback) Remedy(ctx context.Context) (_ *Remedy, unchecked string) {
 	isGone := func(err error) bool { return errors.As(err, new(*goneError)) }
 	loses := slices.ContainsFunc(r.Refusals, isGone) || slices.ContainsFunc(r.unaccepted(r.Risks), losesData)
+	// A rebuild is no alternative once the rollback is requested, or if that must return to another
+	// binary.
 	if !loses || r.Stage != Planned || r.To.Version != "" {
 		return nil, ""
 	}

@@ -53,6 +53,8 @@ func (r *Rebuild) fromSavepoint(ctx context.Context, last *checkpoint.Manifest, 
 	var oldest *candidate
 	for _, topic := range topics {
 		c := f.choose(ctx, topic)
+		// The savepoint that r starts from is no remedy, unless r keeps the topic: the remedy then
+		// adds --also for it.
 		if c == nil || c.name == r.options.From && !slices.Contains(r.selection.Keep, topic) {
 			continue
 		}
@@ -77,9 +79,13 @@ func (r *Rebuild) fromSavepoint(ctx context.Context, last *checkpoint.Manifest, 
 // first, and then the later ones, oldest first.
 func (f *remedyFinder) choose(ctx context.Context, topic string) *candidate {
 	history, isUnchanged := f.last.Written.Query(topic), slices.Contains(f.selection.Unchanged, topic)
+	// beforeOther has the savepoints with the rebuild's query after which the job had another
+	// query, and whose following results no repair has replaced.
 	var beforeOther, beforeEdit, later []*candidate
 	for i := range f.candidates {
 		c := &f.candidates[i]
+		// staysSame is true if the next savepoint has the rebuild's query. After the newest
+		// savepoint, the running job takes that place.
 		staysSame := isUnchanged
 		if i+1 < len(f.candidates) {
 			staysSame = f.candidates[i+1].sameQuery[topic]
@@ -108,6 +114,7 @@ func (f *remedyFinder) choose(ctx context.Context, topic string) *candidate {
 func (f *remedyFinder) works(ctx context.Context, c *candidate, topic string) bool {
 	history := f.last.Written.Query(topic)
 	_, undoesRepair := history.RepairOf(c.checkpoint)
+	// hasMoved is true if the query read a topic at c that it has since stopped reading.
 	hasMoved := slices.ContainsFunc(history.FormerInputs, func(in checkpoint.FormerInput) bool {
 		return in.Until >= c.checkpoint && in.IsIn(c.Offsets())
 	})
@@ -147,6 +154,8 @@ func (r *Rebuild) readCandidates(ctx context.Context) (list []candidate) {
 	return list
 }
 
+// readCandidate reads the savepoint with a name. An automatic savepoint may so far be only a
+// checkpoint that the job retains. It is then described from the manifest of that checkpoint.
 func (j *Job) readCandidate(ctx context.Context, name string) (candidate, error) {
 	s, unread := j.Catalog.Savepoint(ctx, name)
 	if unread == nil {
@@ -175,6 +184,7 @@ func standInFor(name string, m *checkpoint.Manifest) *checkpoint.Saved {
 		Name: name, Job: m.Job, Taken: m.Created, Checkpoint: m.Checkpoint, Groups: m.Groups, Plan: []byte(m.Plan),
 		Outputs: m.Outputs, Positions: m.Positions, Cursors: m.Cursors, Written: m.Written,
 	}
+	// Entries is no true count. It only marks the operator as having state.
 	for _, h := range m.States {
 		if (stored.Checkpoint{Manifest: m}).Holds(h.Operator) {
 			s.States = append(s.States, checkpoint.SavedState{Operator: h.Operator, Entries: 1})

@@ -54,7 +54,8 @@ type Output struct {
 }
 
 // inputsBetween returns the input that the pipeline g reads again if the job goes back from its
-// current positions to the saved ones.
+// current positions to the saved ones. A partition that the savepoint does not know is read from
+// offset 0. Positions that g does not continue are left out.
 func inputsBetween(g *topology.Graph, saved, now []record.Position) []Input {
 	list := []Input{}
 	for _, p := range saved {
@@ -122,6 +123,9 @@ func (j *Job) checkRetention(ctx context.Context, list []Input) error {
 		for i := range list {
 			in := &list[i]
 			log, exists := logs[kafka.TopicPartition{Topic: in.Topic, Partition: in.Partition}]
+			// The saved offset is gone if its partition is, if retention has passed it, or if the
+			// log ends before it, as after the topic was created again. An added partition has no
+			// saved offset.
 			in.Gone = !in.added && (!exists || log.First > in.From || log.End < in.From)
 		}
 		return err
@@ -148,6 +152,7 @@ func (j *Job) outputsSince(ctx context.Context, u *checkpoint.Upgrade, last *che
 		o.Delivered = slices.ContainsFunc(j.Settings.Graph.Delivering(),
 			func(s *topology.SinkNode) bool { return s.Topic == topic })
 		before, known := u.Written[topic]
+		// The growth is unknown unless both sums exist, and the topic has not become shorter.
 		if end, written := now[topic]; known && written && end >= before {
 			grown := end - before
 			o.Offsets = &grown
@@ -157,7 +162,8 @@ func (j *Job) outputsSince(ctx context.Context, u *checkpoint.Upgrade, last *che
 	return list, nil
 }
 
-// appendedTo returns the table to which g appends the records of a topic, or "".
+// appendedTo returns the table or the path of files to which g appends the records of a topic, or
+// "".
 func appendedTo(g *topology.Graph, topic string) string {
 	for _, s := range g.Sinks {
 		if place := topology.DestinationOf(&s).AppendsTo; s.Topic == topic && place != "" {

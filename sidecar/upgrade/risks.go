@@ -13,6 +13,9 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
+// This file finds the risks of a rebuild, and checks that the user has accepted them. A consent is
+// a value of --accept: a kind of risk, or KIND:TOPIC for the risk of one output.
+
 // Risk is a way in which a rebuild may do harm.
 type Risk = repair.Risk
 
@@ -55,6 +58,7 @@ func (r *Rebuild) CheckConsent() error {
 
 	reason := "nothing is changed, because the rebuild has risks that need consent"
 	switch cannotPause := slices.Contains(missing, repair.Unfinished); {
+	// A job that does not run cannot pause, and that alone may have caused the risks.
 	case !r.JobRuns() && (cannotPause || r.replaysForLackOfPause()):
 		reason += "; the job does not answer, or has no coordinator, which may be the only cause: " +
 			"check --address, and run the same command again when the job runs with its current pipeline"
@@ -69,7 +73,8 @@ func (r *Rebuild) replaysForLackOfPause() bool {
 	return slices.ContainsFunc(r.Decisions, func(d Decision) bool { return d.NotKept == repair.CannotPause })
 }
 
-// unaccepted returns the values of --accept that the rebuild still needs.
+// unaccepted returns the values of --accept that the rebuild still needs. Those for the whole job
+// come first, each once. Those for single topics follow.
 func (r *Rebuild) unaccepted() []string {
 	var kinds, outputs []string
 	for _, risk := range r.Risks {
@@ -106,6 +111,8 @@ func (r *Rebuild) addRisk(kind, format string, args ...any) {
 // inputRisks returns the risks that come from the input and from the pause. The job checks these
 // again when it begins the rebuild.
 func (r *Rebuild) inputRisks(plan *repair.Rebuild) []Risk {
+	// Due results are not at risk if there are none, if the job will pause to write them, or if the
+	// pipeline stays the same.
 	if !plan.Unfinished || r.mustPause || plan.Rebuilding.Unchanged {
 		return plan.Risks
 	}
@@ -135,6 +142,8 @@ func (r *Rebuild) findRisks(plan *repair.Rebuild) {
 		r.addRisk(repair.Calls, "operator %s calls its service again for all replayed input, also in a dry run", name)
 	}
 	for _, sink := range g.ReadingBack() {
+		// These sinks deliver what their topic gets. The replay writes nothing to a kept topic or
+		// to an existing append topic.
 		isCode := sink.Deliver != nil || sink.Destination != nil
 		if isCode && !slices.Contains(r.Appends, sink.Topic) && !slices.Contains(plan.Kept, sink.Topic) {
 			r.addRisk(repair.Deliveries, "sink %s delivers the rebuilt results to its destination", sink.Name)
@@ -185,6 +194,7 @@ func (r *Rebuild) findOtherWriters(
 
 var errOtherWriter = errors.New("the record is from another producer")
 
+// producersOf returns the Kafka producer IDs that the job has used up to checkpoint m.
 func producersOf(m *checkpoint.Manifest) []int64 {
 	if m.Written == nil {
 		return nil
@@ -199,6 +209,7 @@ func (j *Job) checkWriters(ctx context.Context, client *scan.Client, c *checkpoi
 	if err != nil {
 		return err
 	}
+	// The repair replaces only the records from c.From on.
 	for p, from := range c.From[:min(len(c.From), len(t.Spans))] {
 		t.Spans[p].From = max(t.Spans[p].From, from)
 	}

@@ -79,7 +79,8 @@ type Rollback struct {
 	last      *checkpoint.Manifest
 	options   RollbackOptions
 	selection *repair.Selection
-	// keep is that of a new request. pending is the stored request in the stage Requested.
+	// keep has the queries that a new request would keep, or is nil. pending is the stored request
+	// in the stage Requested.
 	keep    *checkpoint.KeptQueries
 	pending *checkpoint.Rollback
 }
@@ -101,6 +102,7 @@ func (j *Job) PlanRollbackWith(ctx context.Context, o RollbackOptions) (r *Rollb
 		return nil, err
 	}
 	r.To, r.Savepoint, r.InFlight = r.upgrade.From, savepointOf(r.saved), countInFlight(r.saved.InFlight)
+	// If the change was one of the pipeline, any binary with the old pipeline will do.
 	switch r.To.Revision {
 	case "":
 		r.Stage = Manual
@@ -128,8 +130,8 @@ func (j *Job) PlanRollbackWith(ctx context.Context, o RollbackOptions) (r *Rollb
 
 var errConverted = errors.New("the earlier release of Weir cannot read the checkpoints of this one")
 
-// refresh reads how far the rollback is. It reads the request before the checkpoint, because another
-// command removes a request once it is spent.
+// refresh reads how far the rollback is, and sets r.Stage. It reads the request before the
+// checkpoint, because another command removes a request once the job has restored its savepoint.
 func (r *Rollback) refresh(ctx context.Context) error {
 	request, err := r.job.Catalog.Rollback(ctx)
 	if err != nil && !errors.Is(err, checkpoint.ErrUnreadable) {
@@ -143,10 +145,13 @@ func (r *Rollback) refresh(ctx context.Context) error {
 		return r.findUncommitted(ctx)
 	}
 	r.Stage, r.Expires = Planned, time.Time{}
+	// A request for another savepoint belongs to another rollback.
 	if request != nil && request.Pending(r.last, time.Now()) && request.Digest == r.saved.Digest {
 		r.Stage, r.Expires, r.pending = Requested, request.Expires, request
 		return nil
 	}
+	// origin is the savepoint that the job was last restored from. The rollback has happened only
+	// if that is this savepoint, and no query has been edited or repaired since.
 	origin := r.last.Savepoint
 	if origin == nil || origin.Digest != r.saved.Digest || r.last.Written.ChangedAfter(origin.Replayed) {
 		return nil
@@ -214,6 +219,7 @@ func (r *Rollback) preview(ctx context.Context) (err error) {
 		r.Refusals = append(r.Refusals, errors.New("the earlier release cannot read the checkpoints of a repair; "+
 			"wait until the repair has ended"))
 	}
+	// Continuing counts as possible only if it needs no flag that drops state or accepts a loss.
 	strict := j.Settings
 	strict.Restore.DropState, strict.Restore.AcceptNulls, strict.AcceptLoss = nil, nil, nil
 	forward, err := ops.CompareCheckpoint(&strict, r.last)
@@ -233,7 +239,7 @@ func (r *Rollback) preview(ctx context.Context) (err error) {
 	return nil
 }
 
-// warningsOf returns the warnings among changes, and one more if they include a backfill.
+// warningsOf returns the warnings among changes. The first recomputation becomes a warning too.
 func warningsOf(changes []topology.Change) []topology.Change {
 	if i := slices.IndexFunc(changes, func(c topology.Change) bool { return c.Fate == topology.Computed }); i >= 0 {
 		changes[i].Warning = true

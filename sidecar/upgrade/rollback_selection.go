@@ -23,9 +23,10 @@ type RollbackOptions struct {
 	Savepoint string
 	// Also are output topics that are rolled back although their queries are unchanged.
 	Also []string
-	// Accepted are results of RollbackRiskKinds.
+	// Accepted has the values of --accept. RollbackRiskKinds lists the possible ones.
 	Accepted []string
-	// Exceptions may be nil.
+	// Exceptions finds the parts of the pipeline whose results can differ in a replay. If it is
+	// nil, no risks of timing are reported.
 	Exceptions Exceptions
 }
 
@@ -51,6 +52,8 @@ func (r *Rollback) repairJob() *repair.Job {
 func (r *Rollback) selectQueries(ctx context.Context) error {
 	job := r.repairJob()
 	r.selection = job.SelectForRollback(r.saved.Savepoint, r.options.Also)
+	// No query is kept in a manual rollback, or if the stored request keeps none. The last
+	// condition is a fault that tests plant.
 	if r.Stage == Manual || r.Stage == Requested && r.pending.Keep == nil || planted.Is(planted.RollBackAllQueries) {
 		r.selection.Keep = nil
 		return nil
@@ -61,6 +64,7 @@ func (r *Rollback) selectQueries(ctx context.Context) error {
 
 	r.Kept, r.Risks = r.selection.Keep, r.risksWithout(job, r.selection.Keep)
 	if len(r.selection.Keep) > 0 {
+		// The request notes whether a replay of the kept queries too would need further consent.
 		needsConsent := len(r.unaccepted(r.risksWithout(job, nil))) > 0
 		r.keep = &checkpoint.KeptQueries{Topics: r.selection.Keep, Required: needsConsent}
 	}
@@ -82,6 +86,8 @@ func (r *Rollback) keptBy(ctx context.Context, id string) []string {
 // dropUnkeepable leaves only the queries in the selection that can continue from the last checkpoint.
 func (r *Rollback) dropUnkeepable(ctx context.Context, job *repair.Job) error {
 	from, to := r.upgrade.From.Version, r.upgrade.To.Version
+	// The older binary may be unable to read the state that a kept query has in the last
+	// checkpoint.
 	if to != "" && from != to || stored.IsOutdated(stored.Savepoint{Saved: r.saved}) {
 		r.selection.GiveUp("the rollback returns to another release of Weir", r.selection.Keep...)
 	}
@@ -139,6 +145,7 @@ func (r *Rollback) previewCompaction(ctx context.Context) {
 	r.Risks = append(r.Risks, risks...)
 }
 
+// unaccepted returns the kinds among risks that the user has not accepted, each once.
 func (r *Rollback) unaccepted(risks []Risk) (kinds []string) {
 	for _, risk := range risks {
 		if !slices.Contains(r.options.Accepted, risk.Kind) && !slices.Contains(kinds, risk.Kind) {
@@ -148,7 +155,8 @@ func (r *Rollback) unaccepted(risks []Risk) (kinds []string) {
 	return kinds
 }
 
-// IsNew reports whether Request has work to do. A pending request may keep other queries.
+// IsNew reports whether Request has work to do. That is so if the rollback is only planned, or if
+// the pending request keeps some queries, but not as this plan does.
 func (r *Rollback) IsNew() bool {
 	if r.Stage != Requested {
 		return r.Stage == Planned

@@ -92,6 +92,7 @@ func (r *Rebuild) checkInput(ctx context.Context, last *checkpoint.Manifest, pla
 		return &RefusedError{err.Error() + "; choose a later savepoint"}
 	}
 
+	// The decisions already assume that any record of such a source may be missing.
 	inputs = slices.DeleteFunc(inputs, func(in Input) bool {
 		return plan.Scope != nil && plan.Scope.Missing[subscription.SourceOf(in.Source)] == record.EndOfTime
 	})
@@ -121,7 +122,8 @@ func (r *Rebuild) KeepsAll() bool {
 	return scope != nil && len(scope.Decisions) > 0 && !slices.ContainsFunc(scope.Decisions, isReplayed)
 }
 
-// checkEffect refuses a rebuild that would only pause the job and displace a savepoint.
+// checkEffect refuses a rebuild that keeps all outputs and has the running pipeline. It would only
+// pause the job and displace a savepoint.
 func (r *Rebuild) checkEffect() error {
 	const refusal = "nothing is changed, because part of the input is gone, and this rebuild cannot correct any output"
 	switch {

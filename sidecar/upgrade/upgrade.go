@@ -74,6 +74,8 @@ func (j *Job) PlanUpgrade(ctx context.Context, version string) (u *Upgrade, err 
 		return nil, err
 	}
 	u.To.Version = version
+	// silent is the error if the job does not answer. Only a resumed upgrade can do without an
+	// answer.
 	all, silent := j.running(ctx)
 	if err := u.resume(ctx, all); err != nil || u.Resumed {
 		return u, err
@@ -107,7 +109,9 @@ func (j *Job) noRollback(ctx context.Context, last *checkpoint.Manifest) error {
 		r.Savepoint, r.For, r.Expires.Format(time.RFC3339))}
 }
 
-// startFrom completes From and To for a job with the given instances, the coordinator first.
+// startFrom completes From and To for a job with the given instances, the coordinator first. If the
+// pipeline stays the same, the upgrade is one of the binary, and From describes an instance that
+// lacks the new version.
 func (u *Upgrade) startFrom(all []admin.Member) {
 	u.Instances, u.From = len(all), checkpoint.Release{Revision: all[0].Revision, Version: all[0].Version}
 	if u.From.Revision != u.To.Revision {
@@ -119,6 +123,7 @@ func (u *Upgrade) startFrom(all []admin.Member) {
 	switch i := slices.IndexFunc(all, func(m admin.Member) bool { return m.Version != u.To.Version }); {
 	case i < 0:
 		u.Unchanged = true
+	// The first release of Weir reports no version. An empty From makes a rollback Manual.
 	case all[i].Version == "":
 		u.From = checkpoint.Release{}
 	default:
@@ -133,6 +138,8 @@ const abandonedAfter = time.Hour
 // back. all is empty if the job does not answer.
 func (u *Upgrade) resume(ctx context.Context, all []admin.Member) error {
 	r, err := u.job.findUpgrade(ctx, func(*checkpoint.Upgrade) bool { return true })
+	// The caller plans a new upgrade if there is no such record, or if its savepoint cannot be
+	// used.
 	if err != nil || r == nil || r.To.Revision != u.To.Revision || !underWay(r, u.last, all) {
 		return err
 	}
@@ -172,7 +179,10 @@ func verify(ctx context.Context, saved *checkpoint.Saved, remedy string) error {
 	return nil
 }
 
-// underWay reports whether a recorded upgrade was neither rolled back, replaced nor abandoned.
+// underWay reports whether a recorded upgrade was neither rolled back, replaced nor abandoned. It
+// was rolled back if the job has restored its savepoint. It was replaced if the coordinator runs a
+// third revision. It was abandoned if no instance has its release after abandonedAfter. If all is
+// empty, the job does not answer, and only a rollback can be detected.
 func underWay(r *checkpoint.Upgrade, last *checkpoint.Manifest, all []admin.Member) bool {
 	if last.Savepoint != nil && last.Savepoint.Digest == r.Digest {
 		return false
@@ -185,8 +195,9 @@ func underWay(r *checkpoint.Upgrade, last *checkpoint.Manifest, all []admin.Memb
 	return (running == r.From.Revision || running == r.To.Revision) && (begun || time.Since(r.Created) < abandonedAfter)
 }
 
-// Record takes the savepoint and stores the upgrade, unless that is resumed or unchanged. It also allows a
-// revision whose rebuild was canceled or has expired.
+// Record takes the savepoint and stores the upgrade, unless that is resumed or unchanged. A
+// canceled or expired rebuild may keep the new revision from starting, so Record also lifts that
+// bar.
 func (u *Upgrade) Record(ctx context.Context, progress ops.Progress) error {
 	if err := u.record(ctx, progress); err != nil {
 		return err
@@ -194,6 +205,8 @@ func (u *Upgrade) Record(ctx context.Context, progress ops.Progress) error {
 	return u.job.readmit(ctx, u.To.Revision)
 }
 
+// record does the first part of Record. The stored upgrade has the offsets of the output topics
+// from before the savepoint, from which a rollback estimates how much has been written since.
 func (u *Upgrade) record(ctx context.Context, progress ops.Progress) error {
 	if u.Resumed || u.Unchanged {
 		return nil
@@ -234,7 +247,8 @@ func restoresInFlight(release checkpoint.Release, s *admin.Status) bool {
 		s.Version == release.Version
 }
 
-// createSavepoint creates a savepoint that the release u.From can restore.
+// createSavepoint creates a savepoint that the release u.From can restore. Unless that release is
+// known to restore in-flight records, it tries several times for a checkpoint without any.
 func (u *Upgrade) createSavepoint(ctx context.Context, name string, progress ops.Progress) (*checkpoint.Saved, error) {
 	j := u.job
 	s, err := j.status(ctx)
@@ -258,6 +272,7 @@ func (u *Upgrade) createSavepoint(ctx context.Context, name string, progress ops
 // stillFrom fails if another revision has taken over, because the savepoint may then have its state.
 func (u *Upgrade) stillFrom(ctx context.Context) error {
 	all, err := u.job.running(ctx)
+	// If the former revision is unknown, there is nothing to compare.
 	if err == nil && u.From.Revision != "" && all[0].Revision != u.From.Revision {
 		return fmt.Errorf("the job changed to revision %s meanwhile; run weir upgrade before the roll", all[0].Revision)
 	}
@@ -265,7 +280,7 @@ func (u *Upgrade) stillFrom(ctx context.Context) error {
 }
 
 // Await returns when every instance has the new release, and the job has committed a checkpoint
-// with it.
+// with it. It then waits for the declared views to load.
 func (u *Upgrade) Await(ctx context.Context, progress Progress) (err error) {
 	nothingElse := func(context.Context) (string, error) { return "", nil }
 	u.Committed, err = u.job.await(ctx, goal{u.To, u.job.instancesAfter(u.Instances)}, nothingElse, progress)

@@ -49,6 +49,8 @@ func loadingView(s *jobstatus.Status) string {
 	declared := slices.ContainsFunc(s.Views, func(v jobstatus.View) bool { return v.Declared })
 	for _, m := range s.Members {
 		reported := slices.ContainsFunc(s.Views, func(v jobstatus.View) bool { return v.Instance == m.Instance })
+		// An instance that has just joined may have views to load that the status does not list
+		// yet.
 		if declared && !reported && s.Time.Sub(m.Since) < reportWait {
 			return "instance " + m.Instance + " has not reported its views yet"
 		}

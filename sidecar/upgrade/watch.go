@@ -14,12 +14,16 @@ import (
 	"github.com/weirstream/weir/internal/base/sleep"
 )
 
+// This file reads the job's status from its instances, and waits until a roll is complete.
+
 // pollInterval is the time between two status requests to an address.
 const pollInterval = 200 * time.Millisecond
 
 // members returns the instances of a job, the coordinator first. It returns none if the instance
 // that reported s does not know which pipeline the job runs.
 func members(s *admin.Status) []admin.Member {
+	// A cluster lists its members. A single instance is its own only member, once it knows its
+	// revision.
 	if s.Peers != nil || s.State == admin.Starting && s.Revision == "" {
 		return s.Members
 	}
@@ -48,7 +52,8 @@ func (j *Job) status(ctx context.Context) (*admin.Status, error) {
 	return best, nil
 }
 
-// knowsMore reports whether a is a more current picture of the job than b.
+// knowsMore reports whether a is a more current picture of the job than b. The later attempt wins.
+// Within one attempt, a wins if b knows no members, or if a is from the coordinator.
 func knowsMore(a, b *admin.Status) bool {
 	if a.Attempt != b.Attempt {
 		return a.Attempt > b.Attempt
@@ -59,7 +64,8 @@ func knowsMore(a, b *admin.Status) bool {
 // coordinatorWait bounds the wait for a job that answers and has no coordinator.
 const coordinatorWait = 30 * time.Second
 
-// running returns the instances of the job, the coordinator first.
+// running returns the instances of the job, the coordinator first. It waits up to coordinatorWait
+// if the job answers without knowing them, as during an election.
 func (j *Job) running(ctx context.Context) ([]admin.Member, error) {
 	for began := time.Now(); ; {
 		s, err := j.status(ctx)

@@ -15,9 +15,10 @@ import (
 // upgrade records its savepoint, and the job takes an automatic one before the other changes. This
 // file finds the change that weir rollback is to undo.
 
-// changeToUndo returns the newest change from the pipeline in the settings. This binary cannot
-// compute the revisions of earlier plan versions, so a change from one matches any pipeline if it
-// is the newest or is named.
+// changeToUndo returns the newest change away from the pipeline in the settings. savepoint, unless
+// it is empty, selects the change. The plan version is the version of the format of stored plans.
+// This binary cannot compute the revisions of earlier plan versions, so a change from one matches
+// any pipeline if it is the newest or is named.
 func (j *Job) changeToUndo(ctx context.Context, savepoint string) (*checkpoint.Upgrade, error) {
 	own, err := revision.Of(&j.Settings)
 	if err != nil {
@@ -54,12 +55,15 @@ func (j *Job) findChange(ctx context.Context, named, from func(string) bool) (*c
 		return nil, err
 	}
 	kept, err := j.findAutomatic(ctx, named, from)
+	// kept is the automatic savepoint of an edit or a rebuild. The later of the two changes counts.
 	if err != nil || kept == nil || u != nil && j.isLater(ctx, u, kept) {
 		return u, err
 	}
 	return &checkpoint.Upgrade{From: checkpoint.Release{Revision: kept.Revision}, Savepoint: kept.Name()}, nil
 }
 
+// findAutomatic returns the newest automatic savepoint whose name passes named and whose revision
+// passes from, or nil.
 func (j *Job) findAutomatic(ctx context.Context, named, from func(string) bool) (*checkpoint.Automatic, error) {
 	names, err := j.Catalog.AutomaticNames(ctx)
 	for _, name := range names {
@@ -100,6 +104,7 @@ func (j *Job) openSavepoint(ctx context.Context, name string) (*checkpoint.Saved
 
 // isFromEarlierVersion reports whether u replaced a binary with an earlier plan version.
 func (j *Job) isFromEarlierVersion(ctx context.Context, u *checkpoint.Upgrade) bool {
+	// That binary was too old to report its revision.
 	if u.From.Revision == "" {
 		return true
 	}

@@ -47,6 +47,7 @@ func (s *cachedState) keys(_ context.Context, operator string, tables []verb.Tab
 	return state, func() {}, err
 }
 
+// operator returns the state of an operator, and opens it at the first call.
 func (s *cachedState) operator(name string, tables []verb.TableSpec) (*lookup.State, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

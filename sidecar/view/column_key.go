@@ -61,6 +61,8 @@ func (k *columnKey) parse(text string) (keys [][]byte) {
 	return keys
 }
 
+// key evaluates a form on the loaded values. A string is its own key, and any other value has its
+// canonical text.
 func (k *columnKey) key(form *expression.Program) ([]byte, error) {
 	v, err := form.Eval(k.frame)
 	if err != nil {
@@ -72,7 +74,8 @@ func (k *columnKey) key(form *expression.Program) ([]byte, error) {
 	return v.AppendCanonical(nil)
 }
 
-// values returns a JSON value for each column. text is a list, an object, or the value of the only column.
+// values returns a JSON value for each column. text is a list, an object, or the value of the only
+// column. It returns nil if text does not fit the columns.
 func (k *columnKey) values(text string) (list []json.RawMessage) {
 	if json.Unmarshal([]byte(text), &list) == nil && len(list) == len(k.columns) {
 		return list
@@ -88,6 +91,8 @@ func (k *columnKey) values(text string) (list []json.RawMessage) {
 	return nil
 }
 
+// inOrder returns the members in the order of the columns, or nil unless they have just those
+// names.
 func (k *columnKey) inOrder(members map[string]json.RawMessage) (list []json.RawMessage) {
 	if len(members) != len(k.columns) {
 		return nil
@@ -103,8 +108,12 @@ func (k *columnKey) inOrder(members map[string]json.RawMessage) (list []json.Raw
 	return list
 }
 
+// partField names the field in which parse passes the value of column i to the programs.
 func partField(i int) string { return fmt.Sprint("part", i) }
 
+// compile sets k.forms and k.frame. It does not know which form the step uses, so it compiles all:
+// the values as a list, two kinds of object with names, and for a single column the value itself
+// and its text. A lookup tries each resulting key.
 func (k *columnKey) compile() {
 	var parts, members []string
 	for i, c := range k.columns {

@@ -30,6 +30,7 @@ type OperatorError struct {
 
 // Error suggests the nearest name, or else lists the operators with state.
 func (e *OperatorError) Error() string {
+	// The view has state, but in no step that a lookup reads.
 	if slices.Contains(e.views, e.Operator) {
 		return e.Operator + " keeps only records that wait for the watermark; weir state dump shows them"
 	}
@@ -77,7 +78,7 @@ type AbsentError struct {
 	From          Origin
 	// buffer is the stage in which the operator's records wait, if it has one.
 	buffer string
-	// columns lists those of the key in a SQL job.
+	// columns lists the columns of the key in a SQL job, and is empty otherwise.
 	columns string
 	// ofView is true if Operator is a view.
 	ofView bool

@@ -12,6 +12,10 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// This file looks up single keys. A finder combines an operator's state with its table of results,
+// a keyReader turns the user's text into stored keys, and a keyLookup reads the entries of one of
+// them.
+
 // maxKeyBytes limits the rendered entries of one key in a table that has several for each key.
 const maxKeyBytes = 16 << 20
 
@@ -22,12 +26,15 @@ type finder struct {
 	results *keyReader
 }
 
+// finder opens the state of an operator, and its stage Rows if it has one. The caller closes the
+// result.
 func (v *View) finder(ctx context.Context, operator string) (*finder, error) {
 	own, err := v.keyReader(ctx, operator)
 	if err != nil {
 		return nil, err
 	}
 	f := &finder{own: own}
+	// If the names differ, the operator has no state but its stage Rows, which own already reads.
 	if own.row.Operator != operator || !v.hasState(operator+stepname.Rows) {
 		return f, nil
 	}
@@ -46,12 +53,14 @@ func (f *finder) close() {
 	}
 }
 
-// find returns the row of a key that is given as text, or nil.
+// find returns the row of a key that is given as text, or nil. The row has the operator's state,
+// and the key's result if there is one. A key with only a result has the value null.
 func (f *finder) find(ctx context.Context, key string) (*Row, error) {
 	if err := context.Cause(ctx); err != nil {
 		return nil, err
 	}
 	own, ownErr := f.own.getText(ctx, key)
+	// A text that is no key of the operator may still be a key of its results.
 	if f.results == nil || ownErr != nil && !isKeyError(ownErr) {
 		return own, ownErr
 	}
@@ -61,6 +70,7 @@ func (f *finder) find(ctx context.Context, key string) (*Row, error) {
 	switch {
 	case isKeyError(err):
 		return own, ownErr
+	// There is no result, and the text does not fit the columns of the results' key either.
 	case err == nil && result == nil && f.results.columns.parse(key) == nil:
 		return own, ownErr
 	case err != nil || result == nil:
@@ -101,7 +111,9 @@ func (r *reader) readError(err error) error {
 	return fmt.Errorf("state of operator %s in %s: %w", r.row.Operator, r.view.Origin, err)
 }
 
-// getText returns the row of a key that is given as text, or nil.
+// getText returns the row of a key that is given as text, or nil. It tries the text as a stored
+// key, and then as the values of the key's columns in a SQL job. It returns a *KeyError if the text
+// is neither.
 func (r *keyReader) getText(ctx context.Context, key string) (*Row, error) {
 	keys, misfit := r.form.Parse(key)
 	if row, err := r.getAny(ctx, keys); row != nil || err != nil {
@@ -137,8 +149,9 @@ func (r *keyReader) getAny(ctx context.Context, keys [][]byte) (*Row, error) {
 // keyLookup collects the entries of one record key.
 type keyLookup struct {
 	*keyReader
-	key    []byte
-	group  record.KeyGroup
+	key   []byte
+	group record.KeyGroup
+	// values has the entries of the key group in the tables with verb.GroupKey, for rendering.
 	values verb.GroupValues
 }
 
@@ -185,6 +198,7 @@ func (l *keyLookup) find(ctx context.Context, t *verb.TableSpec) ([]byte, error)
 		}
 		return l.render(t, verb.Entry{Table: t.Name, Group: l.group, Key: l.key, Value: value}, l.values)
 	}
+	// A key group without the marker has nothing to show, which spares the scan.
 	if t.Marker != nil {
 		if _, found, err := l.read(ctx, t.Name, t.Marker); !found || err != nil {
 			return nil, err
@@ -220,6 +234,8 @@ func (l *keyLookup) scan(ctx context.Context, t *verb.TableSpec) (text []byte, e
 	return text, nil
 }
 
+// appendPart renders p, which is the share of one record key in an entry, and adds it to a list
+// with commas. It fails with ErrTooLarge once the list exceeds maxKeyBytes.
 func (l *keyLookup) appendPart(list []byte, p verb.Part) ([]byte, error) {
 	text, err := l.renderPart(p)
 	if err != nil || text == nil {

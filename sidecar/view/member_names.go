@@ -8,10 +8,13 @@ import (
 	"github.com/weirstream/weir/internal/formats/lazyjson"
 )
 
+// The SQL compiler generates names for some fields, such as those of aggregates. This file replaces
+// them in the JSON of a row by names that a user recognizes; see View.showingFormulas.
+
 // memberNames returns the name under which a stored field is shown.
 type memberNames func(field string) string
 
-// appendValue appends a JSON value whose members have those names, at any depth.
+// appendValue appends a JSON value with its members renamed, at any depth.
 func (shown memberNames) appendValue(dst, value []byte) []byte {
 	switch {
 	case bytes.IndexByte(value, '$') < 0: // each generated name has one
@@ -24,7 +27,8 @@ func (shown memberNames) appendValue(dst, value []byte) []byte {
 	return append(dst, value...)
 }
 
-// appendObject leaves a member its stored name if another member has the new one.
+// appendObject appends an object with its members renamed. A member keeps its stored name if
+// another member has the new one.
 func (shown memberNames) appendObject(dst, object []byte) []byte {
 	var names []string
 	var values [][]byte

@@ -17,16 +17,21 @@ import (
 
 // reader turns the state of one operator into rows. One goroutine uses it.
 type reader struct {
-	view    *View
+	view *View
+	// keyedBy is the expression of the operator's key, for errors. form converts keys from and to
+	// text.
 	keyedBy string
 	form    topology.KeyForm
 	// shown are the tables that rows come from, and perGroup those with verb.GroupKey.
 	shown, perGroup []verb.TableSpec
 	// tables are all tables of the operator.
 	tables []verb.TableSpec
-	row    Row
+	// row is the row that is being built. Its memory is reused for the next one.
+	row Row
 }
 
+// newReader returns a reader of the step o, which has the given tables. It shows all of them except
+// the hidden ones and those with one entry for each key group.
 func newReader(v *View, o *topology.OperatorBlueprint, tables []verb.TableSpec) *reader {
 	owner := *o // a stage that is keyed like its operator has the same keys
 	owner.Name = stepname.Owner(o.Name)
@@ -43,7 +48,8 @@ func newReader(v *View, o *topology.OperatorBlueprint, tables []verb.TableSpec) 
 	return r
 }
 
-// dump calls visit for each entry of one part of the state.
+// dump calls visit for each entry of one part of the state. It first collects the entries that
+// belong to whole key groups, because rendering may need them.
 func (r *reader) dump(ctx context.Context, s scan, visit func(*Row) error) error {
 	values := map[record.KeyGroup]verb.GroupValues{}
 	for _, t := range r.perGroup {
@@ -67,6 +73,7 @@ func (r *reader) dump(ctx context.Context, s scan, visit func(*Row) error) error
 	return nil
 }
 
+// within returns s as a verb.Scan that reads with ctx.
 func (s scan) within(ctx context.Context) verb.Scan {
 	return func(table string, visit func(verb.Entry) error) error {
 		for e, err := range s(ctx, table) {
@@ -89,6 +96,7 @@ func scanShown(t *verb.TableSpec, stored verb.Scan, visit func(verb.Entry) error
 	return stored(t.Name, visit)
 }
 
+// dumpEntry visits a row for each record key that has something to show in the entry e.
 func (r *reader) dumpEntry(t *verb.TableSpec, e verb.Entry, values verb.GroupValues, visit func(*Row) error) error {
 	show := func(text []byte, err error) error {
 		if err != nil || text == nil {
@@ -137,20 +145,25 @@ func (r *reader) begin(key []byte) {
 	r.row = Row{Origin: r.row.Origin, Operator: r.row.Operator, Key: key, Value: r.row.Value[:0], shown: shown}
 }
 
-// add adds the rendered entries of a table to the row's value.
+// add adds the rendered entries of a table to the row's value. The comment of Row describes the
+// result.
 func (r *reader) add(t *verb.TableSpec, entries []byte) {
 	value := r.row.Value
 	switch {
 	case len(entries) == 0:
 		return
+	// The only shown table is the value itself, without a member for it. A second table that is
+	// usually empty (Occasional) does not change that.
 	case (len(r.shown) == 1 || r.shown[1].Occasional) && len(value) == 0 && t.Keys == verb.RecordKeys:
 		r.row.Value = append(value, entries...)
 		return
 	case len(value) == 0:
 		value = append(value, '{')
 	default:
+		// Reopen the object: a comma replaces its closing brace.
 		value[len(value)-1] = ','
 	}
+	// The members of the main table also appear directly in the value.
 	if t.Main && len(entries) > len("{}") {
 		value = append(append(value, entries[1:len(entries)-1]...), ',')
 	}
@@ -179,6 +192,7 @@ func (r *reader) renderPart(p verb.Part) ([]byte, error) {
 	return rendered.JSON, nil
 }
 
+// renderEntry renders an entry as its table says, or else shows its bytes in base64.
 func renderEntry(t *verb.TableSpec, e verb.Entry, values verb.GroupValues) (verb.Rendered, error) {
 	if t.Render != nil {
 		return t.Render(e, values)

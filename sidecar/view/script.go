@@ -8,6 +8,9 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
+// In a SQL job, users know the views and tables of their script, and not the steps that it is
+// compiled to. This file translates between the two kinds of name.
+
 func (v *View) names() *scriptnames.Names { return topology.ScriptNames(v.graph) }
 
 // stepsOf returns the steps with state of an operator or a source, or else those of a view.
@@ -42,7 +45,8 @@ func (v *View) keyedOriginal(operator string) string {
 	return operator
 }
 
-// showingFormulas returns visit for rows of an operator whose generated fields get their SQL as names.
+// showingFormulas wraps visit for the rows of an operator. In each row, it replaces the generated
+// name of a field by the SQL that computes the field.
 func (v *View) showingFormulas(operator string, visit func(int, *Row) error) func(int, *Row) error {
 	formulas := memberNames(topology.Formulas(v.blueprint, operator))
 	return func(i int, row *Row) error {

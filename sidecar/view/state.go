@@ -17,6 +17,9 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// This file has the two basic implementations of the interface state: for a checkpoint, and for a
+// savepoint.
+
 // manifestState is the state of a checkpoint.
 type manifestState struct {
 	manifest *checkpoint.Manifest
@@ -46,6 +49,8 @@ func (s *manifestState) keys(ctx context.Context, operator string, tables []verb
 	return state, func() { state.Close(); cache.Close() }, nil
 }
 
+// open opens an operator's state for lookups. For each table that lookups scan, it tells the cache
+// how to derive from a stored key the prefix that keyed.Scan gets.
 func (s *manifestState) open(cache *lookup.Cache, operator string, tables []verb.TableSpec) (*lookup.State, error) {
 	o := lookup.Operator{Name: operator, Groups: s.manifest.Groups, Prefixes: map[string]func([]byte) []byte{}}
 	for _, t := range tables {
@@ -82,6 +87,7 @@ func (s *manifestState) scans(ctx context.Context, operator, dir string, each fu
 	return nil
 }
 
+// assemble restores the state of one subtask to dir, calls each with it, and removes dir again.
 func (s *manifestState) assemble(
 	ctx context.Context, h record.StateHandle, dir string, each func(scan) error,
 ) (err error) {
@@ -98,6 +104,7 @@ func (s *manifestState) assemble(
 // savedState is the state of a savepoint.
 type savedState struct{ *checkpoint.Saved }
 
+// open opens the files of an operator. One that the savepoint does not list has an empty state.
 func (s savedState) open(ctx context.Context, operator string) (*statestore.Sorted, error) {
 	i := slices.IndexFunc(s.States, func(st checkpoint.SavedState) bool { return st.Operator == operator })
 	if i < 0 {
@@ -125,6 +132,7 @@ func (s savedKeys) Scan(
 		if err == nil && e.Group == group && bytes.HasPrefix(e.Key, prefix) {
 			err = visit(e.Key, e.Value)
 		}
+		// The entries are sorted by key group, so none of the wanted ones can follow.
 		if err != nil || e.Group > group {
 			return err
 		}

@@ -12,13 +12,19 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// A star join runs a chain of foreign-key joins as a unit, and stores only the results of the last;
+// see package topology/internal/runtime/star. The step with those entries is its home, and each
+// entry describes one row of the leftmost table, a fact. To unfold means to compute from those
+// entries what a stage of the chain would have stored.
+
 // unfoldedState shows a star join as if each of its joins had stored its own results.
 type unfoldedState struct {
 	state
 	view *View
 }
 
-// shownState returns the state with the entries that the steps would have without shortcuts.
+// shownState returns the state with the entries that the steps would have without shortcuts. The
+// shortcuts are star joins (this file) and packed lists (unpacked.go).
 func (v *View) shownState() state { return unfoldedState{unpackedState{v.state, v}, v} }
 
 func (s unfoldedState) keys(ctx context.Context, step string, tables []verb.TableSpec) (keyed, func(), error) {

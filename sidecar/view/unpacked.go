@@ -12,12 +12,18 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// unpackedState shows a top that keeps the table of its reader as if both had stored their rows.
+// The operator top can store all rows of a key in one entry, a packed list. The table of its
+// results may then not be stored at all, because the lists have the same rows. This file computes
+// such entries from the lists. The keeper is the operator that stores the lists.
+
+// unpackedState shows a top with packed lists, and the table of its results, as if both had stored
+// their rows.
 type unpackedState struct {
 	state
 	view *View
 }
 
+// keys implements state. If the step needs unpacking, it reads the keeper's entries instead.
 func (s unpackedState) keys(ctx context.Context, step string, tables []verb.TableSpec) (keyed, func(), error) {
 	unpacker, keeper, err := topology.UnpackerOf(s.view.blueprint, step, s.view.groups)
 	if err != nil {
@@ -36,6 +42,8 @@ func (s unpackedState) keys(ctx context.Context, step string, tables []verb.Tabl
 	return unpackedKeys{stored: stored, unpacker: unpacker, groups: s.view.groups, isKeeper: step == keeper}, done, err
 }
 
+// scans implements state. If the step needs unpacking, its table of rows comes from the keeper's
+// lists. The keeper's other tables are read as stored, and those of another step are empty.
 func (s unpackedState) scans(ctx context.Context, step, dir string, each func(scan) error) error {
 	unpacker, keeper, err := topology.UnpackerOf(s.view.blueprint, step, s.view.groups)
 	if err != nil {
@@ -59,6 +67,7 @@ func (s unpackedState) scans(ctx context.Context, step, dir string, each func(sc
 	})
 }
 
+// errScanEnded stops a scan with callbacks when the consumer of its iterator has stopped.
 var errScanEnded = errors.New("the reader has ended the scan")
 
 // unpackAll returns the entries of all lists, in the order of the lists.
@@ -79,12 +88,13 @@ func unpackAll(u topology.Unpacker, stored verb.Scan) iter.Seq2[statestore.Entry
 	}
 }
 
-// unpackedKeys finds the entries of one of the two steps.
+// unpackedKeys finds the entries of the keeper, or of the step whose table the keeper's lists
+// replace.
 type unpackedKeys struct {
 	stored   keyed
 	unpacker topology.Unpacker
 	groups   int
-	// isKeeper is false for the table, which has nothing but its rows.
+	// isKeeper is false for the latter step, which has nothing but its rows.
 	isKeeper bool
 }
 
@@ -120,7 +130,8 @@ func (k unpackedKeys) Scan(
 	return nil
 }
 
-// unpack visits the entries of the list that has those of a record key.
+// unpack finds the list that holds the rows of a record key, and visits all entries that the list
+// stands for. They may include those of other keys.
 func (k unpackedKeys) unpack(ctx context.Context, key []byte, visit func(verb.Entry) error) error {
 	lists, _ := k.unpacker.Tables()
 	key = k.unpacker.ListOf(key)

@@ -21,7 +21,8 @@ type View struct {
 	Origin
 	blueprint *topology.Blueprint
 	// graph is the current pipeline, which supplies the types of the keys.
-	graph  *topology.Graph
+	graph *topology.Graph
+	// groups is the number of key groups.
 	groups int
 	state  state
 }
@@ -74,6 +75,7 @@ func OfSavepoint(s *checkpoint.Saved, g *topology.Graph) (*View, error) {
 	return v, v.describe(s.Plan)
 }
 
+// describe parses the stored plan, and selects the form of the pipeline that continues from it.
 func (v *View) describe(plan []byte) (err error) {
 	v.graph = topology.GraphFor(v.graph, plan)
 	if v.blueprint, err = topology.ParseBlueprint(plan); err != nil {
@@ -82,7 +84,8 @@ func (v *View) describe(plan []byte) (err error) {
 	return nil
 }
 
-// Operators returns the names of the operators with state, in pipeline order.
+// Operators returns the names of the operators with state, in pipeline order. A step that runs
+// twice, once for sorted input, has a second name for that copy.
 func (v *View) Operators() []string {
 	var names []string
 	for _, o := range v.blueprint.Operators {
@@ -109,7 +112,8 @@ func (v *View) Check(operators ...string) error {
 
 func (v *View) hasState(name string) bool { return slices.Contains(v.Operators(), name) }
 
-// storedAs returns the step that has the entries of a step, which may share those of another.
+// storedAs returns the step under whose name the entries of a step are stored. Equal steps share
+// one state, so that may be another step.
 func (v *View) storedAs(step string) string {
 	if o := v.blueprint.Operator(step); o != nil && o.SameAs != "" {
 		return o.SameAs
@@ -130,7 +134,8 @@ func (v *View) WithStages(names []string) (all []string) {
 	return all
 }
 
-// reader returns the reader of an operator. A table without other state stands for its rows.
+// reader returns the reader of an operator or a view. If a name has no state of its own but a stage
+// Rows, as a source table does, it stands for that stage.
 func (v *View) reader(name string) (*reader, error) {
 	name = v.resolve(name)
 	if !v.hasState(name) && v.hasState(name+stepname.Rows) {
@@ -142,6 +147,8 @@ func (v *View) reader(name string) (*reader, error) {
 			Operator: name, Stateless: o != nil, Known: v.Operators(), From: v.Origin, views: v.views(),
 		}
 	}
+	// The state is incomplete during its own recomputation, and during that of a table from which
+	// it is made (Mirrors).
 	if work := v.blueprint.Backfill; work.Computes(o.Name) || slices.ContainsFunc(o.Mirrors, work.Computes) {
 		return nil, fmt.Errorf("%s in %s: %w", v.names().Subject(name), v.Origin, ErrBackfilling)
 	}
@@ -200,6 +207,7 @@ func (v *View) Absent(operator, key string) *AbsentError {
 	operator = v.resolve(operator)
 	absent.ofView = operator != absent.Operator
 	for _, step := range []string{operator + stepname.Rows, operator} {
+		// The message names the columns of the first of these steps that has state and a SQL key.
 		if key := v.columnKeyOf(step); v.hasState(step) && key.columns != nil && absent.columns == "" {
 			absent.columns = key.String()
 		}

@@ -21,12 +21,16 @@ var (
 	errAnchorRemoved  = errors.New("compaction or retention has removed the last record that the view had read")
 )
 
+// anchorOf returns the anchor of a fetched record, which decodes to c.
 func anchorOf(fetched *scan.Record, c viewdef.Change) snapshots.Anchor {
 	sum := snapshots.Digest(fetched.Timestamp.UnixMilli(), string(fetched.Key), string(c.Row))
 	return snapshots.Anchor{Offset: fetched.Offset, Digest: sum}
 }
 
-// checkAnchors reads the replica's last record in each partition again. It forgets the removed ones.
+// checkAnchors reads the replica's last record in each partition again. It returns
+// errAnchorReplaced if such a record differs, or is missing although neither compaction nor
+// retention explains that. If Kafka has only removed some, it forgets those anchors, and returns
+// errAnchorRemoved.
 func (r *replica) checkAnchors(ctx context.Context) error {
 	spans := make([]scan.Span, len(r.anchors))
 	for p, a := range r.anchors {
@@ -42,6 +46,7 @@ func (r *replica) checkAnchors(ctx context.Context) error {
 		defer cancel()
 		change, err := r.decode(decoding, fetched)
 		if errors.Is(err, viewdef.ErrMalformed) {
+			// decodeAll has made the anchor of a malformed record without a row too.
 			change.Row, err = nil, nil
 		}
 		found[fetched.Partition] = anchorOf(fetched, change)

@@ -29,7 +29,8 @@ func (m Mark) exceeds(other Mark) bool {
 // Change replaces a row. One of the rows may be nil.
 type Change struct {
 	Old, New []byte
-	// mark has the position of the cut for which the record was read.
+	// mark has the position of the cut for which the record was read, and the horizon when the
+	// change was applied.
 	mark Mark
 }
 
@@ -38,12 +39,14 @@ func (c *Change) bytes() int { return cap(c.Old) + cap(c.New) + changeOverhead }
 // changelog has the latest changes of a replica. They are not netted, so a client can also resume
 // from a checkpoint that this instance has skipped: it then gets some changes again.
 type changelog struct {
+	// limit returns the most bytes that the changes may take.
 	limit func() int
 	mu    struct {
 		sync.Mutex
 		changes fifo.Queue[Change]
 		bytes   int
-		// dropped counts the changes before the queue. All those after floor are in it.
+		// dropped counts the changes that have left the queue. floor is the mark of the last of
+		// them, or the mark at which the log began. The queue has all changes after floor.
 		dropped int64
 		floor   Mark
 	}
@@ -55,6 +58,7 @@ func newChangelog(floor Mark, limit func() int) *changelog {
 	return l
 }
 
+// add appends a change, and drops the oldest ones while the log exceeds its limit.
 func (l *changelog) add(c Change) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -76,15 +80,18 @@ func (l *changelog) between(from, to Mark) *Changes {
 	after := func(m Mark) int64 {
 		return l.mu.dropped + int64(sort.Search(len(all), func(i int) bool { return all[i].mark.exceeds(m) }))
 	}
+	// The log cannot serve a client that is ahead of the mark to, or one that lacks changes which
+	// the log does not have. A client that is at that mark already lacks none.
 	expired := from.exceeds(to) || from != to && l.mu.floor.exceeds(from)
 	return &Changes{log: l, next: after(from), end: after(to), Expired: expired}
 }
 
 // Changes reads a part of a view's changes. It holds no memory of those that it has yet to return.
 type Changes struct {
-	// Expired is true once a change is missing.
-	Expired   bool
-	log       *changelog
+	// Expired is true once a change is missing from memory. It is unrelated to the retention.
+	Expired bool
+	log     *changelog
+	// next and end delimit the remaining changes, which are numbered from the log's first one.
 	next, end int64
 }
 

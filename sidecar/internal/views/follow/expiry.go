@@ -29,13 +29,15 @@ const (
 type expiry struct {
 	viewdef.Retention
 	snapshots.Times
-	// now is the latest time of the checkpoints that the replica has begun to read.
+	// now is the creation time of the latest checkpoint that the replica has begun to read.
 	now int64
-	// swept is the horizon of the last sweep. It is 0 without a retention.
+	// swept is the horizon of the last sweep, which is a scan that deletes the expired rows. It is
+	// 0 without a retention.
 	swept int64
 	// dropped counts the rows and records that have expired since the last report.
 	dropped int64
-	values  [][]byte
+	// values is scratch memory for the time columns of a row.
+	values [][]byte
 }
 
 func newExpiry(r viewdef.Retention) expiry {
@@ -61,6 +63,7 @@ func (e *expiry) timeOf(row []byte) int64 {
 	return min(latest, never)
 }
 
+// parseMillis reads a timestamp or a number of Unix milliseconds. It returns never for other text.
 func parseMillis(text string) int64 {
 	if t, _, ok := timetext.Parse(text); ok {
 		return t.UnixMilli()
@@ -71,10 +74,12 @@ func parseMillis(text string) int64 {
 	return never
 }
 
-// admit returns the row of a record with the given timestamp, or nil if the row has expired.
+// admit returns the row of a record with the given timestamp, or nil if the row has expired. It
+// also notes the row's time in expiry.Times.
 //
-// A published replica leaves the rows after its last horizon to sweep. A client may have such a row
-// from a checkpoint that this instance has skipped, and then needs the deletion.
+// A replica that is loading uses the current horizon. A published one uses the older horizon of its
+// last sweep, so it stores the rows between the two, and the next sweep deletes them. A client may
+// have such a row from a checkpoint that this instance has skipped, and then needs the deletion.
 func (r *replica) admit(row []byte, timestamp time.Time) []byte {
 	e := &r.expiry
 	if e.Period == 0 || row == nil {
@@ -101,6 +106,7 @@ func (r *replica) admit(row []byte, timestamp time.Time) []byte {
 // get the deletions as changes at position.
 func (r *replica) sweep(ctx context.Context, position int64) error {
 	e := &r.expiry
+	// A published replica (it has a log) has nothing to delete until the horizon moves.
 	if e.Period == 0 || r.log != nil && e.horizon() == e.swept {
 		return nil
 	}
@@ -123,7 +129,8 @@ func (r *replica) sweep(ctx context.Context, position int64) error {
 	return nil
 }
 
-// findExpired examines batchRows rows, beginning at the key from. next is nil at the end of the view.
+// findExpired examines batchRows rows, beginning at the key from. next is nil at the end of the
+// view. Otherwise it is the key at which to go on. deletions has a write for each expired row.
 func (e *expiry) findExpired(x *index.Index, from []byte) (deletions []index.Write, next []byte, err error) {
 	rows := x.Snapshot()
 	defer rows.Release()

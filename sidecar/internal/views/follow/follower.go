@@ -46,13 +46,16 @@ type follower struct {
 	client  *scan.Client
 	replica *replica
 	saver   *saver
-	// skipsSnapshots is true from an unusable snapshot until the end of the load. Newer ones may be no better.
+	// skipsSnapshots is true from the rejection of a snapshot until the end of the load, because
+	// newer snapshots may be no better.
 	skipsSnapshots bool
 	// retention is set together with client.
 	retention atomic.Pointer[topicRetention]
 	// background has the saver and the poller of retention.
 	background sync.WaitGroup
 
+	// retry is the pause after most failures. reload is the longer one after a broken index or a
+	// load that was too slow. failures limits the rate of the warnings about both.
 	retry, reload backoff.Delay
 	failures      seldom.Log
 }
@@ -82,7 +85,9 @@ func (v *View) Run(ctx context.Context, o Options) {
 			f.Logger.Warn("a view cannot use a snapshot; loading again without it",
 				"file", unusable.snapshot.Name(), "error", err)
 			f.saver.rejected.Store(unusable.snapshot)
-			f.skipsSnapshots = !errors.Is(unusable.error, checkpoint.ErrNotFound) // another has just replaced it
+			// A missing file means that another instance has just replaced the snapshot, so the new
+			// one is worth a try.
+			f.skipsSnapshots = !errors.Is(unusable.error, checkpoint.ErrNotFound)
 			f.discard()
 			continue
 		case errors.As(err, new(waitingError)):
@@ -116,7 +121,8 @@ func (f *follower) discard() {
 	}
 }
 
-// fail reports an error and pauses. The last version stays, unless its disk is at fault.
+// fail reports an error and pauses. It discards a replica that cannot read on, so that the next try
+// loads a new one. The last version is still served, unless its index is broken.
 func (f *follower) fail(ctx context.Context, err error) {
 	version, pause := f.view.State().Version, &f.retry
 	switch {
@@ -136,7 +142,8 @@ func (f *follower) fail(ctx context.Context, err error) {
 	_ = pause.Sleep(ctx) // Run sees the end of ctx
 }
 
-// advance publishes the known commit or a later one.
+// advance publishes the known commit or a later one. If the view has that commit already, it only
+// updates the reason why the view does not advance.
 func (f *follower) advance(ctx context.Context, known *commits.State) error {
 	if f.replica != nil && f.replica.index.Err() != nil {
 		return f.replica.index.Err()
@@ -155,6 +162,8 @@ func (f *follower) advance(ctx context.Context, known *commits.State) error {
 	return nil
 }
 
+// publish brings a replica to the cut, and makes its rows the view's Version. A replica that is
+// still loading may end at a later cut.
 func (f *follower) publish(ctx context.Context, cut commits.Cut) (err error) {
 	if cut, err = f.prepare(ctx, cut); err != nil {
 		return err
@@ -180,6 +189,8 @@ func (f *follower) publish(ctx context.Context, cut commits.Cut) (err error) {
 	}})
 	r.index.PurgeIfDue()
 	f.retry.Reset()
+	// Only a replica that has lasted resets this pause. A disk that fails soon after each load
+	// would otherwise cause one load after the other.
 	if time.Since(r.began) > maxReload {
 		f.reload.Reset()
 	}
@@ -208,6 +219,7 @@ func (f *follower) cutOf(known *commits.State) (commits.Cut, error) {
 func (f *follower) readsOn(ctx context.Context, cut commits.Cut) bool {
 	r := f.replica
 	backlog := cut.Position() - r.position()
+	// Applying the backlog would take longer than a load, and it would overflow the changelog.
 	farBehind := r.indexed && backlog*applyCost > cut.Position() && backlog*changeOverhead > int64(f.ChangeBytes())
 	return r.precedes(cut) && (!farBehind || !r.replaceable(ctx))
 }
@@ -233,6 +245,8 @@ func (f *follower) prepare(ctx context.Context, cut commits.Cut) (commits.Cut, e
 	return cut, err
 }
 
+// newReplica sets f.replica to an empty replica for the topic of the cut. The first call connects
+// to Kafka. The view goes on serving its last version, if it has one.
 func (f *follower) newReplica(ctx context.Context, cut commits.Cut) (err error) {
 	if f.client == nil {
 		limited, cancel := context.WithTimeout(ctx, scan.Patience)
@@ -259,7 +273,9 @@ func (f *follower) newReplica(ctx context.Context, cut commits.Cut) (err error) 
 	return nil
 }
 
-// finishLoad makes a new replica fit to be published, and returns the cut that it then has.
+// finishLoad makes a new replica fit to be published, and returns the cut that it then has. It
+// builds the secondary indexes, checks the gaps, deletes the expired rows and begins the changelog.
+// After an error, a later call continues without building the indexes again.
 func (f *follower) finishLoad(ctx context.Context, cut commits.Cut) (_ commits.Cut, err error) {
 	r := f.replica
 	if !r.indexed {

@@ -58,8 +58,9 @@ func (f *follower) lagFromNow(ctx context.Context, topic string) scan.Lag {
 	return scan.Lag{Cluster: f.client.Cluster, Topic: topic, Millis: millis, Since: ends}
 }
 
-// hasFirstGap reports whether the last fetch has passed the first gap of a partition. If an earlier
-// gap was not ruled out, the later ones of its partition cannot be either.
+// hasFirstGap reports whether the last fetch has passed the first gap of a partition. Only then is
+// it worth asking the brokers whether the offsets were merely unused (scan.Lag.RuleOut). If an
+// earlier gap was not ruled out, the later ones of its partition cannot be either.
 func (r *replica) hasFirstGap(cursor *scan.Cursor, partitions int) bool {
 	for p := range int32(partitions) {
 		if found := cursor.Gaps(p); found.BeginFrom(r.next[p]) {
@@ -70,14 +71,15 @@ func (r *replica) hasFirstGap(cursor *scan.Cursor, partitions int) bool {
 }
 
 // noteGaps checks whether compaction or retention has removed records that the replica had yet to
-// read. Those may have been tombstones, so a replica that is live or came from a snapshot fails.
-// Any other replica only records the gap.
+// read. Those may have been tombstones, so a replica that is published or came from a snapshot
+// fails. Any other replica only records the gap.
 func (r *replica) noteGaps(ctx context.Context, cursor *scan.Cursor, partitions int) error {
 	if r.hasFirstGap(cursor, partitions) {
 		r.lag.RuleOut(ctx, cursor)
 	}
 	for p := range int32(partitions) {
 		found := cursor.Gaps(p)
+		// A trim of offsets that held only transaction markers has lost nothing; see markers.go.
 		found.Trimmed = found.Trimmed && cursor.Position(p) > r.markers.ends[p]
 		if found.Compacted <= r.next[p] && !found.Trimmed {
 			continue
@@ -93,8 +95,9 @@ func (r *replica) noteGaps(ctx context.Context, cursor *scan.Cursor, partitions 
 	return nil
 }
 
-// replaceable reports whether a new replica is known to serve as well as r. It would lack the rows
-// that Kafka has trimmed. If r must first catch up because of gaps, so would every new one.
+// replaceable reports whether a new replica is known to serve as well as r. That is not so if Kafka
+// has trimmed the topic, because a new replica would lack those rows. Nor is it so if r is still
+// loading and has passed gaps: r must then catch up with a later cut, and so would every new one.
 func (r *replica) replaceable(ctx context.Context) bool {
 	if r.log == nil && !r.gaps.last.IsZero() {
 		return false
@@ -103,7 +106,10 @@ func (r *replica) replaceable(ctx context.Context) bool {
 	return err == nil && !slices.ContainsFunc(now.Spans, func(s scan.Span) bool { return s.From > 0 })
 }
 
-// checkGaps returns nil if the replica has the rows of the cut although it has passed gaps.
+// checkGaps returns nil if the replica has the rows of the cut although it has passed gaps. It
+// returns errSlowLoad if the load took so long that Kafka may have removed the tombstone of a row
+// that was already read. It returns errCompacted if a record above the cut may have replaced one
+// below it, so that only a later cut can be served.
 func (r *replica) checkGaps(ctx context.Context, cut commits.Cut) error {
 	if r.gaps.last.IsZero() {
 		return nil
@@ -111,7 +117,10 @@ func (r *replica) checkGaps(ctx context.Context, cut commits.Cut) error {
 	if took := r.gaps.last.Sub(r.began); took > quickLoad && !r.keepsTombstones(ctx, took) {
 		return errSlowLoad
 	}
-	if cut.Created.Sub(r.gaps.last) > maxClockSkew { // no cut may ever pass the transactions of another producer
+	// A checkpoint from well after the last gap has all of the job's records that caused the gaps.
+	// It is accepted without the check below, which could fail forever: the transactions of another
+	// producer may stay above every cut.
+	if cut.Created.Sub(r.gaps.last) > maxClockSkew {
 		return nil
 	}
 	if r.gaps.stable == nil {
@@ -151,7 +160,8 @@ func (r *replica) checkNoTransaction(ctx context.Context, spans []scan.Span) err
 	return nil
 }
 
-// keepsTombstones assumes Kafka's default for a user without the DescribeConfigs ACL.
+// keepsTombstones reports whether the topic keeps tombstones for longer than needed. If the setting
+// cannot be read, as without the DescribeConfigs ACL, it assumes Kafka's default of a day.
 func (r *replica) keepsTombstones(ctx context.Context, needed time.Duration) bool {
 	const key = "delete.retention.ms"
 	ctx, cancel := context.WithTimeout(ctx, scan.Patience)

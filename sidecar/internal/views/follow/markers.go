@@ -15,18 +15,22 @@ import (
 // view has read. That looks like lost records. So the view reads those markers in time, and
 // remembers that their offsets held nothing else.
 
-// A replica reads the markers once in markerPoll, within markerTimeout. A commit waits meanwhile.
+// A replica reads the markers once in markerPoll, within markerTimeout. The view cannot advance to
+// a new commit meanwhile.
 const markerPoll, markerTimeout = 5 * time.Second, time.Second
 
 // markers describes the offsets after a replica's position that are known to hold no record for it.
 type markers struct {
 	// ends has the end of those offsets in each partition. A read does not skip to it, because a log
 	// that loses its end uses the offsets again.
-	ends   []int64
+	ends []int64
+	// polled is when the last read of markers ended.
 	polled time.Time
 }
 
-// passMarkers advances markers.ends if that is due. It rests while the job is idle.
+// passMarkers advances markers.ends, at most once in markerPoll. last is the latest known commit.
+// An idle job writes no markers, so the polls end a minute after the instance has learned of that
+// commit, and begin again with the next one.
 func (f *follower) passMarkers(ctx context.Context, last *commits.Commit) {
 	r := f.replica
 	if r == nil || time.Since(r.markers.polled) < markerPoll || r.markers.polled.Sub(last.Learned) > time.Minute {

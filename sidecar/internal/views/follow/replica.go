@@ -40,10 +40,12 @@ type replica struct {
 	began   time.Time
 	// next has the next offset to read in each partition.
 	next []int64
-	// anchors has the last record of each partition. restored is nil unless the replica began with a snapshot.
-	anchors  []snapshots.Anchor
+	// anchors identifies the last record that was read in each partition; see anchors.go.
+	anchors []snapshots.Anchor
+	// restored is the snapshot with which the replica began, or nil.
 	restored *snapshots.Info
-	// run is the job's run at the time checked, when the anchors were last compared with the topic.
+	// checked is when the anchors were last compared with the topic. run is the job's run (one
+	// attempt in one process) in the checkpoint of that comparison.
 	checked time.Time
 	run     string
 	expiry  expiry
@@ -74,6 +76,7 @@ func (r *replica) precedes(cut commits.Cut) bool {
 	return true
 }
 
+// position returns the sum of the next offsets, which is comparable with Cut.Position.
 func (r *replica) position() (sum int64) {
 	for _, offset := range r.next {
 		sum += offset
@@ -135,8 +138,9 @@ func (r *replica) readSpans(ctx context.Context, spans []scan.Span, target int64
 	return nil
 }
 
-// noteLoaded reports the progress of a load, which ends a failure. The rows of a snapshot count in place
-// of the offsets before it.
+// noteLoaded reports the progress of a load from position towards target, both sums of offsets.
+// Progress also clears the failure in the view's state. The rows of a snapshot count in place of
+// the offsets before it.
 func (r *replica) noteLoaded(position, target int64) {
 	if state := r.view.State(); state.Failed {
 		r.view.set(State{Version: state.Version})
@@ -165,12 +169,14 @@ func (r *replica) decodeAll(ctx context.Context, records []*scan.Record) ([]inde
 			return writes, err
 		}
 
+		// If not even the key of a malformed record can be decoded, no row changes.
 		if change.Key != nil {
 			key = r.view.Schema.AppendKey(key[:0], change.Key)
 			row := r.admit(change.Row, fetched.Timestamp)
 			writes = append(writes, index.Write{Key: bytes.Clone(key), Row: row})
 		}
 		r.next[fetched.Partition] = fetched.Offset + 1
+		// The anchor is the partition's last record, so the earlier ones need no digest.
 		if i == len(records)-1 || records[i+1].Partition != fetched.Partition {
 			r.anchors[fetched.Partition] = anchorOf(fetched, change)
 		}
@@ -221,6 +227,7 @@ func (r *replica) skip(fetched *scan.Record, cause error) {
 func (r *replica) incomplete(cut commits.Cut, revisions []string, kept topicRetention) string {
 	const remedy = "give the view a new topic with cleanup.policy=compact, and check with weir plan that it is filled"
 	var reasons []string
+	// A trim is harmless if Kafka deletes only by time, and only rows that have expired anyway.
 	if r.gaps.trimmed && (kept.Bytes > 0 || !kept.outlasts(&r.expiry)) {
 		reasons = append(reasons, "Kafka has deleted the start of topic "+r.topic.Name+", so rows may be missing: "+remedy)
 	}

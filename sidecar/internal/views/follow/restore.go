@@ -54,6 +54,7 @@ func (f *follower) restore(ctx context.Context, cut commits.Cut) (commits.Cut, e
 	}
 
 	r.restored = &info
+	// unanchored is the result of comparing the snapshot's anchors with the topic.
 	var unanchored error
 	begin := func(h snapshots.Header) error {
 		cut = f.awaitCommit(ctx, cut, h.Checkpoint)
@@ -71,6 +72,7 @@ func (f *follower) restore(ctx context.Context, cut commits.Cut) (commits.Cut, e
 		}
 		return r.index.Load(ctx, key, row)
 	})
+	// ofKafka is true if that comparison has failed without a verdict, as in an outage.
 	ofKafka := unanchored != nil && !errors.Is(err, errAnchorReplaced) && !errors.Is(err, errAnchorRemoved)
 	if err == nil || ofKafka || errors.Is(err, index.ErrBroken) {
 		return cut, err
@@ -78,7 +80,9 @@ func (f *follower) restore(ctx context.Context, cut commits.Cut) (commits.Cut, e
 	return cut, snapshotError{err, r.restored}
 }
 
-// awaitCommit returns a cut of the checkpoint wanted or a later one, or else the latest after commitWait.
+// awaitCommit returns a cut of the checkpoint wanted or a later one, or else the latest after
+// commitWait. Another instance may have stored a snapshot of a commit that this one does not know
+// yet.
 func (f *follower) awaitCommit(ctx context.Context, cut commits.Cut, wanted record.CheckpointID) commits.Cut {
 	ctx, cancel := context.WithTimeout(ctx, commitWait)
 	defer cancel()

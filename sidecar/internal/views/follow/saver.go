@@ -17,6 +17,9 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/views/snapshots"
 )
 
+// This file decides when a snapshot of a view is worth its cost, and writes it. restore.go reads
+// the snapshots; see Snapshots in doc.go.
+
 const (
 	// DefaultSlack is the value of Snapshots.Slack that a job uses. That many records load in less
 	// than a second.
@@ -41,7 +44,8 @@ type Snapshots struct {
 	Slack int64
 	// Coordinates reports whether this instance is the coordinator. The others wait twice as long, and
 	// so write only the views that the coordinator does not serve.
-	Coordinates  func() bool
+	Coordinates func() bool
+	// NewDirectory returns a local directory in which a snapshot is written before its upload.
 	NewDirectory func() (index.Directory, error)
 }
 
@@ -56,7 +60,8 @@ type saver struct {
 	known snapshots.Info
 }
 
-// newest returns the snapshot from which a load of the cut would begin, or the zero Info.
+// newest returns the snapshot from which a load of the cut would begin, or the zero Info. A topic
+// of at most Slack records loads quickly, so it gets no snapshot.
 func (s *saver) newest(ctx context.Context, cut commits.Cut) (snapshots.Info, error) {
 	def := s.view.Schema.View
 	if s.Store == nil || cut.Position() <= s.Slack {
@@ -81,6 +86,9 @@ func (s *saver) replacesRejected() bool {
 	return rejected != nil && !s.known.Created.After(rejected.Created)
 }
 
+// run stores a snapshot whenever one is due, until ctx ends. It looks again after each change of
+// the view's state, but first rests, to bound its share of the time (saveRest) and of the network
+// (bytesPerSecond). A failure sets a warning, and is retried.
 func (s *saver) run(ctx context.Context) {
 	retry := backoff.Delay{Min: minSavePause, Max: maxSavePause}
 	for {
@@ -111,7 +119,8 @@ func (s *saver) run(ctx context.Context) {
 	}
 }
 
-// scopeOf returns "" for a version that must not be stored. v may be nil.
+// scopeOf returns the snapshotScope of a version, or "" if the version must not be stored. v may be
+// nil.
 func (s *saver) scopeOf(v *Version) string {
 	if v == nil || v.Incomplete != "" {
 		return ""
@@ -133,12 +142,15 @@ func (s *saver) isDue(v *Version) bool {
 		tolerated, maxAge = 2*tolerated, 2*maxAge
 	}
 	toLoad := v.Position()
+	// The known snapshot spares a load its offsets only if it fits, is young and is not rejected.
 	if k := s.known; k.Scope == scope && time.Since(k.Created) < maxAge && !s.isRejected(k) {
 		toLoad += k.Rows - k.Position
 	}
 	return toLoad-v.header.Rows > tolerated
 }
 
+// saveIfDue stores a snapshot if isDue says so for v. It first lists the store and decides again,
+// because another instance may have stored one meanwhile.
 func (s *saver) saveIfDue(ctx context.Context, v *Version) (err error) {
 	if !s.isDue(v) {
 		return nil
@@ -161,6 +173,8 @@ func (s *saver) saveIfDue(ctx context.Context, v *Version) (err error) {
 	return nil
 }
 
+// writeCurrent writes the view's current version, which may be later than the one that was found
+// due. It returns errUnfit if that version must not be stored.
 func (s *saver) writeCurrent(ctx context.Context, to io.Writer) (snapshots.Info, error) {
 	v := s.view.Acquire().Version
 	if v == nil {

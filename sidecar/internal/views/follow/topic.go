@@ -10,6 +10,9 @@ import (
 	"github.com/weirstream/weir/internal/formats/duration"
 )
 
+// A topic that deletes old records can lose rows that its view should have, which shows only at the
+// next load. This file polls the topic's retention, and warns of such a loss.
+
 // The retention of a view's topic is read once in retentionPoll, within retentionTimeout.
 const retentionPoll, retentionTimeout = time.Minute, 5 * time.Second
 
@@ -38,7 +41,8 @@ func (f *follower) watchRetention(ctx context.Context) {
 	})
 }
 
-// outlasts reports whether Kafka deletes by time, and only after a row has expired.
+// outlasts reports whether Kafka deletes by time, and only after a row has expired. Kafka goes by
+// the timestamp of a record, and the view by the time in its row, which is later by at most e.Lead.
 func (t *topicRetention) outlasts(e *expiry) bool {
 	return e.Period > 0 && t.Age.Milliseconds() >= e.Period.Milliseconds()+e.Lead
 }
@@ -51,6 +55,7 @@ func (f *follower) warnOfTopic() {
 	}
 }
 
+// describeLoss returns the text of that warning with a remedy, or "" if no row is at risk.
 func (f *follower) describeLoss() string {
 	t, e := f.retention.Load(), &f.replica.expiry
 	if t.Age == 0 || t.outlasts(e) {

@@ -14,11 +14,13 @@ import (
 
 // Options are what the views of an instance share.
 type Options struct {
-	Kafka   kafka.Options
+	Kafka kafka.Options
+	// Commits tells which checkpoints of the job are committed.
 	Commits *commits.Watcher
 	// NewIndex returns an empty index.
 	NewIndex func(*query.Schema) (*index.Index, error)
-	// Revisions are those that a manifest of this instance's pipeline can have.
+	// Revisions lists the revisions that a manifest of this instance's pipeline can have. A Version
+	// from any other revision is marked as incomplete.
 	Revisions []string
 	// ChangeBytes returns the memory for the latest changes of one view.
 	ChangeBytes func() int
@@ -36,7 +38,7 @@ type Version struct {
 	// Incomplete tells why the rows may differ from the job's results, or is empty.
 	Incomplete string
 	log        *changelog
-	// header lacks its Scope.
+	// header is for a snapshot of this version. The saver adds its Scope.
 	header snapshots.Header
 }
 
@@ -49,7 +51,8 @@ type State struct {
 	Version *Version
 	// Loaded is the share of the offsets that the latest load has read.
 	Loaded float64
-	// Err tells why the view does not advance, or is nil. Failed is true if that is a fault.
+	// Err tells why the view does not advance, or is nil. Failed is true if that is a failure, and
+	// false if the view only waits, as for a later checkpoint.
 	Err    error
 	Failed bool
 	// Outdated is closed when Version or Err is replaced.
@@ -91,7 +94,8 @@ func (v *View) Acquire() State {
 	return v.mu.state
 }
 
-// set replaces the state, apart from Loaded.
+// set replaces the state, apart from Loaded. It wakes those who wait for a change, and releases the
+// rows of a version that is replaced.
 func (v *View) set(next State) {
 	v.mu.Lock()
 	previous := v.mu.state

@@ -59,6 +59,7 @@ type files struct {
 
 func isTable(name string) bool { return filepath.Ext(name) == ".sst" }
 
+// of returns the file system that has the named file.
 func (f *files) of(name string) vfs.FS {
 	if isTable(name) {
 		return f.disk
@@ -66,7 +67,8 @@ func (f *files) of(name string) vfs.FS {
 	return f.FS
 }
 
-// Create implements vfs.FS.
+// Create implements vfs.FS. It refuses a new SSTable once the index has failed, or the disk is
+// nearly full.
 func (f *files) Create(name string, category vfs.DiskWriteCategory) (vfs.File, error) {
 	if !isTable(name) {
 		return f.FS.Create(name, category)
@@ -82,7 +84,8 @@ func (f *files) Create(name string, category vfs.DiskWriteCategory) (vfs.File, e
 	return &pacedFile{file, pacer{shared: f.pacing}}, nil
 }
 
-// checkSpace accepts a disk of unknown size.
+// checkSpace fails if the disk has less free space than is reserved for the job. It accepts a disk
+// of unknown size.
 func (f *files) checkSpace(dir string) error {
 	usage, _ := f.disk.GetDiskUsage(dir)
 	if usage.AvailBytes < min(usage.TotalBytes/reserveShare, maxReserve) {

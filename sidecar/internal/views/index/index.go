@@ -2,6 +2,10 @@
 //
 // A row is stored under its encoded key. An entry of a secondary index consists of the encoded
 // columns and that key, and its value is the offset of the key. No database is ever reopened.
+//
+// The first rows are written with Load and then FinishLoad, and later changes with Apply.
+// To pace a long loop means to pause it briefly so that reads can run (pacer.go). A purge is a
+// manual compaction that removes tombstones and overwritten values (purge.go).
 package index
 
 import (
@@ -18,19 +22,23 @@ import (
 )
 
 const (
+	// The size of one memtable is within these bounds, in bytes.
 	minMemtable, maxMemtable = 512 << 10, 64 << 20
 	// An index has up to three memtables, which Pebble subtracts from the cache.
-	memtables     = 3
+	memtables = 3
+	// One memtable of each view together takes the cache size divided by memtableShare.
 	memtableShare = 8
-	tableBytes    = 8 << 20
-	maxOpenFiles  = 256
+	// tableBytes is the target size of an SSTable.
+	tableBytes   = 8 << 20
+	maxOpenFiles = 256
 	// Each change of a large view reads one block, which is most of its cost.
 	blockBytes, indexBlockBytes = 2 << 10, 4 << 10
 )
 
 // Memory is what the indexes of an instance share.
 type Memory struct {
-	cache    *pebble.Cache
+	cache *pebble.Cache
+	// memtable is the size of one memtable in bytes.
 	memtable int64
 	pacing   pacing
 }
@@ -72,11 +80,13 @@ type Index struct {
 
 	// The writer owns the rest.
 	batch *pebble.Batch
-	// unpaced is the number of bytes that were written since the last call of await.
+	// unpaced is the number of bytes that were written since the writer last checked, in await,
+	// whether it must wait for flushes and compactions.
 	unpaced int64
 	// rows is valid after FinishLoad. deleted counts the tombstones since the last purge of all keys.
-	rows, deleted   int64
-	pacer           pacer
+	rows, deleted int64
+	pacer         pacer
+	// entry and oldEntry are scratch memory for the entries of a secondary index.
 	entry, oldEntry []byte
 }
 
@@ -93,6 +103,8 @@ func Open(o Options) (*Index, error) {
 	return x, nil
 }
 
+// pebbleOptions configures a database that need not survive a crash. It has no write-ahead log,
+// keeps only its SSTables on disk (files.go), and reports its failures to x.health.
 func (x *Index) pebbleOptions() *pebble.Options {
 	o := &pebble.Options{
 		FS: &files{
@@ -124,6 +136,7 @@ func (x *Index) Err() error { return x.health.check(nil) }
 // Close ends the writing. The files are removed once all snapshots are released.
 func (x *Index) Close() { x.release() }
 
+// release removes a user. The last one closes the database and removes its directory.
 func (x *Index) release() {
 	if x.users.Add(-1) > 0 {
 		return

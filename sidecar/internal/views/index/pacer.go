@@ -21,7 +21,8 @@ const (
 
 // pacing is what the pacers of an instance share.
 type pacing struct {
-	// reads counts the calls of Snapshot.Get and Snapshot.List, and pauses those of all pacers.
+	// reads counts the calls of Snapshot.Get and Snapshot.List. pauses counts the pauses of all
+	// pacers.
 	reads, pauses atomic.Int64
 }
 
@@ -59,9 +60,11 @@ func (p *pacer) pauseIfDue() {
 		return
 	}
 
+	// If another loop has paused during this sleep, that loop has had the core, and not the reads.
+	// So this one sleeps once more.
 	own := p.shared.pauses.Add(1)
 	time.Sleep(pause)
-	if reads != p.reads && p.shared.pauses.Load() != own { // two loops would only take turns
+	if reads != p.reads && p.shared.pauses.Load() != own {
 		time.Sleep(pause)
 	}
 	p.reads, p.waited, p.resumed = reads, time.Since(now), time.Now()

@@ -14,7 +14,8 @@ import (
 const (
 	// minDead is the number of dead entries that are never worth a purge.
 	minDead = 1000
-	// A list asks for a purge if it has also passed more than deadPerLive entries for each live one.
+	// A list (a call of Snapshot.List or another scan) asks for a purge if it has passed minDead
+	// entries, plus deadPerLive for each live one.
 	deadPerLive = 8
 	// After a purge for a list, the next such purge waits purgeRest times as long as it took.
 	purgeRest = 9
@@ -74,6 +75,7 @@ func (p *purger) noteScan(it *pebble.Iterator, r query.Range, descending bool) {
 	steps := func(kind pebble.IteratorStatsKind) int {
 		return stats.ForwardStepCount[kind] + stats.ReverseStepCount[kind]
 	}
+	// Pebble's internal steps include the dead entries. The steps of the caller are the live ones.
 	if steps(pebble.InternalIterCall) < minDead+deadPerLive*steps(pebble.InterfaceCall) {
 		return
 	}
@@ -84,6 +86,7 @@ func (p *purger) noteScan(it *pebble.Iterator, r query.Range, descending bool) {
 	default:
 		r.To = it.Key()
 	}
+	// The appended zero makes the range include the key r.To.
 	offer(p.ofLists, query.Range{From: slices.Clone(r.From), To: slices.Concat(r.To, []byte{0})})
 }
 
@@ -91,6 +94,7 @@ func (p *purger) noteScan(it *pebble.Iterator, r query.Range, descending bool) {
 // after releasing its former snapshot, which would keep them.
 func (x *Index) PurgeIfDue() {
 	live := x.rows * int64(1+len(x.opts.Schema.Indexes))
+	// The range covers the rows and all secondary indexes.
 	if x.deleted > minDead+live && offer(x.purger.ofWriter, query.Range{From: []byte{0}, To: []byte{0xff}}) {
 		x.deleted = 0
 	}

@@ -18,7 +18,8 @@ type scheduler struct {
 	}
 }
 
-// grant starts a compaction if one is due and allowed.
+// grant starts a compaction if one is due and allowed. In Pebble's terms, a grant is the permission
+// to run one compaction. It is given back if Pebble has none to run.
 func (s *scheduler) grant() {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -54,7 +54,8 @@ func (s *Snapshot) Scan(start []byte, visit func(key, row []byte) (more bool, er
 	})
 }
 
-// Get returns the row of a key, or nil.
+// Get returns the row of a key, or nil. A request's key can stand for several stored keys, such as
+// the string "17" and the number 17. The first that has a row counts.
 func (s *Snapshot) Get(key query.Key) ([]byte, error) {
 	s.index.opts.Memory.pacing.reads.Add(1)
 	for _, meaning := range key {
@@ -84,6 +85,7 @@ func (s *Snapshot) List(plan *query.Plan, start []byte, limits Limits) (page Pag
 	s.index.opts.Memory.pacing.reads.Add(1)
 	scanned, bytes := 0, 0
 	visit := func(key, value []byte) (bool, error) {
+		// The page is full, and the next one begins with this entry.
 		if len(page.Rows) >= limits.Rows || scanned >= limits.Scanned || bytes >= limits.Bytes {
 			page.Next = slices.Clone(key)
 			return false, nil
@@ -106,6 +108,8 @@ func (s *Snapshot) List(plan *query.Plan, start []byte, limits Limits) (page Pag
 	return page, err
 }
 
+// rowOf returns the row for an entry of an order. In the order of the key, the value is the row. In
+// a secondary index, the value is the offset at which the row's key begins in the entry's key.
 func (s *Snapshot) rowOf(order *query.Order, key, value []byte) ([]byte, error) {
 	if order == s.index.opts.Schema.Key {
 		return value, nil
@@ -117,6 +121,8 @@ func (s *Snapshot) rowOf(order *query.Order, key, value []byte) ([]byte, error) 
 // visitor takes an entry that is valid during the call, and reports whether to go on.
 type visitor func(key, value []byte) (bool, error)
 
+// each visits the entries in a range, until visit returns false or an error. It requests a purge if
+// it has passed mostly dead entries.
 func (x *Index) each(from pebble.Reader, r query.Range, descending bool, visit visitor) error {
 	it, err := from.NewIter(&pebble.IterOptions{LowerBound: r.From, UpperBound: r.To})
 	if err != nil {

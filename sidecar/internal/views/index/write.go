@@ -18,7 +18,8 @@ import (
 
 const (
 	batchBytes = 64 << 10
-	// The writer waits while level 0 has more sublevels. Many make loading cheap and reads slow.
+	// The writer waits while Pebble's level 0 has more sublevels than these limits, which apply
+	// during a load and after it. Many sublevels make loading cheap and reads slow.
 	loadingSublevels, servingSublevels = 96, 20
 	stallPoll                          = 5 * time.Millisecond
 )
@@ -66,6 +67,7 @@ func (x *Index) moveEntries(key, old, row []byte) {
 	}
 }
 
+// appendEntry appends the key of a row's entry in a secondary index, or nothing for a nil row.
 func appendEntry(dst []byte, order *query.Order, key, row []byte) []byte {
 	if row == nil {
 		return dst
@@ -91,6 +93,8 @@ func (x *Index) commitIfFull(ctx context.Context, sublevels int32) error {
 	return x.commit(ctx, sublevels)
 }
 
+// commit writes the batch. After each eighth of a memtable, it also waits until Pebble has caught
+// up, and level 0 has at most the given number of sublevels.
 func (x *Index) commit(ctx context.Context, sublevels int32) error {
 	x.unpaced += int64(x.batch.Len())
 	if err := x.health.check(x.batch.Commit(pebble.NoSync)); err != nil {
@@ -110,6 +114,7 @@ func (x *Index) await(ctx context.Context, sublevels int32) error {
 	x.unpaced = 0
 	for x.Err() == nil {
 		m := x.db.Metrics()
+		// The threshold is 0 after the load, so compactions are then never paused.
 		x.compactions.paused.Store(m.Levels[0].Sublevels < sublevels-servingSublevels)
 		x.compactions.grant()
 		flushed := m.Flush.NumInProgress == 0 || m.MemTable.Count < memtables

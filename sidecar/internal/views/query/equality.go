@@ -7,6 +7,10 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/views/sortkey"
 )
 
+// Many clients may follow one view, each with a filter such as customer=ann. The hashes in this
+// file let package serve find the changes for each of them without testing every change against
+// every filter.
+
 // Equality returns the columns that f compares with single values. A row can only match if its Hash is
 // among hashes. columns is empty if f has no such condition.
 func (f *Filter) Equality() (columns []string, hashes []uint64) {

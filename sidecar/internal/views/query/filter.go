@@ -58,7 +58,9 @@ type Filter struct {
 	key        []byte
 }
 
-// ParseFilter reads parameters such as customer=ann and total.gte=10. Each has one value.
+// ParseFilter reads parameters such as customer=ann and total.gte=10. Each has one value. A column
+// that is not declared is an error, unless the view is open, which means that its rows may have
+// further columns.
 func (s *Schema) ParseFilter(parameters url.Values) (*Filter, error) {
 	if len(parameters) > maxConditions {
 		return nil, fmt.Errorf("the request has %d filters, and the limit is %d", len(parameters), maxConditions)
@@ -81,6 +83,8 @@ func (s *Schema) ParseFilter(parameters url.Values) (*Filter, error) {
 	return f, nil
 }
 
+// cutOperator splits a parameter such as total.gte into a column and an operator, which is eq by
+// default. A declared column whose own name ends in such a suffix is not split.
 func (s *Schema) cutOperator(parameter string) (name, operator string) {
 	if _, declared := s.column(parameter); declared {
 		return parameter, "eq"
@@ -93,6 +97,8 @@ func (s *Schema) cutOperator(parameter string) (name, operator string) {
 	return parameter, "eq"
 }
 
+// parseCondition returns the values of a column that pass an operator with the operand text. The
+// result has a range for each meaning of text, in ascending order.
 func parseCondition(column viewdef.Column, operator, text string) (condition, error) {
 	c := condition{kind: sortkey.KindOf(column), equality: operator == "eq"}
 	if operator == "prefix" {
@@ -127,6 +133,7 @@ func compared(operator string, key []byte) Range {
 	return equal
 }
 
+// add adds a condition on a column. It merges it with an earlier one on the same column.
 func (f *Filter) add(name string, c condition) {
 	if earlier := f.conditionOf(name); earlier != nil {
 		earlier.ranges = intersect(earlier.ranges, c.ranges)

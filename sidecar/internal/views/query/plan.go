@@ -75,6 +75,7 @@ func (p *Plan) Ranges(start []byte) []Range {
 	switch {
 	case len(start) == 0:
 	case p.Descending:
+		// To is exclusive, so the appended zero makes the range include start.
 		rest.To = append(slices.Clip(start), 0)
 	default:
 		rest.From = start

@@ -1,4 +1,8 @@
 // Package query turns the keys and filters of requests into ranges of a view's index. It does no I/O.
+//
+// An order is a way in which the rows are sorted: by the key, or by a secondary index. Package
+// sortkey encodes the values. The text in a request can have several meanings, which are the
+// encodings that it may stand for: in a column without a type, 17 is a string or a number.
 package query
 
 import (
@@ -65,6 +69,7 @@ func NewSchema(v *viewdef.View) *Schema {
 	return s
 }
 
+// newOrder returns an order by the named columns. number becomes its prefix, and is 0 for the key.
 func (s *Schema) newOrder(number int, names []string) *Order {
 	o := &Order{Prefix: binary.AppendUvarint(nil, uint64(number)), Names: names}
 	for _, name := range names {
@@ -81,7 +86,7 @@ func namesOf(columns []viewdef.Column) (names []string) {
 	return names
 }
 
-// column returns a column without a type if none of that name is declared.
+// column returns the column with a name. If none is declared, it returns one without a type.
 func (s *Schema) column(name string) (c viewdef.Column, declared bool) {
 	i := slices.IndexFunc(s.View.Columns, func(c viewdef.Column) bool { return c.Name == name })
 	if i < 0 {
@@ -144,6 +149,8 @@ func parseJSON(c viewdef.Column, value []byte) ([][]byte, error) {
 	return parseText(c, string(value))
 }
 
+// parseText returns the encodings that a text can mean in the column c, or an error that names the
+// expected type.
 func parseText(c viewdef.Column, text string) ([][]byte, error) {
 	if meanings := sortkey.Parse(sortkey.KindOf(c), text); meanings != nil {
 		return meanings, nil
@@ -155,7 +162,7 @@ func parseText(c viewdef.Column, text string) ([][]byte, error) {
 	return nil, fmt.Errorf("column %s: expected %s, got %.80q", c.Name, expected[sortkey.KindOf(c)], text)
 }
 
-// product returns each head with each tail.
+// product returns the concatenation of each head with each tail.
 func product(heads, tails [][]byte) (all [][]byte) {
 	for _, head := range heads {
 		for _, tail := range tails {

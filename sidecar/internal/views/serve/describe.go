@@ -6,6 +6,8 @@ import (
 	"github.com/weirstream/weir/admin"
 )
 
+// This file describes the views for GET /api/v1/views, for the metrics, and for the job's warnings.
+
 // description is a view in the list of all views.
 type description struct {
 	Name    string     `json:"name"`
@@ -41,6 +43,8 @@ func (s *Server) describe() map[string][]description {
 	return map[string][]description{"views": list}
 }
 
+// describeView returns the definition and the state of a view. The state is idle until its follower
+// has started. A view with a version is ready, even if it has an error and does not advance.
 func (s *Server) describeView(v *view) description {
 	def, state := v.Schema.View, v.State()
 	d := description{

@@ -14,9 +14,10 @@ const heartbeat = 10 * time.Second
 
 // events writes server-sent events. After the first failure it writes nothing, and ctx has ended.
 type events struct {
-	w       http.ResponseWriter
-	ctx     context.Context
-	cancel  context.CancelFunc
+	w      http.ResponseWriter
+	ctx    context.Context
+	cancel context.CancelFunc
+	// written is the time of the last write.
 	written time.Time
 }
 
@@ -36,6 +37,7 @@ func openEvents(ctx, serving context.Context, w http.ResponseWriter) (e *events,
 	})
 	e.write(viewhttp.Reconnect)
 	return e, func() {
+		// If the interruption has begun, it must end before the handler returns, because it uses w.
 		if !stop() {
 			<-interrupted
 		}
@@ -46,7 +48,8 @@ func openEvents(ctx, serving context.Context, w http.ResponseWriter) (e *events,
 
 func (e *events) open() bool { return e.ctx.Err() == nil }
 
-// send changes data, which is JSON. A line break in it can only be white space.
+// send sends an event with data, which is JSON. A line break would end the event's data, and in
+// JSON it can only be white space. So send replaces line breaks by spaces, in place.
 func (e *events) send(name string, data []byte) {
 	for i, c := range data {
 		if c == '\n' || c == '\r' {
@@ -62,12 +65,14 @@ func (e *events) sendWithID(name, id string, data []byte) {
 	e.write("event: %s\nid: %s\ndata: %s\n\n", name, id, data)
 }
 
+// keepAlive sends an empty comment if the stream has been silent for a heartbeat.
 func (e *events) keepAlive() {
 	if time.Since(e.written) >= heartbeat {
 		e.write(":\n\n")
 	}
 }
 
+// write sends text at once. It ends the stream if that fails, or takes longer than writeTimeout.
 func (e *events) write(format string, args ...any) {
 	setDeadline(e.w, writeTimeout) // before the check, so that it never undoes an interruption
 	if !e.open() {

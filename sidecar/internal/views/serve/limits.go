@@ -10,7 +10,8 @@ import (
 
 // The limits of one request.
 const (
-	defaultRows, maxRows       = 100, 1000
+	defaultRows, maxRows = 100, 1000
+	// maxScanned is the most rows that one page examines, also if the filter rejects them.
 	maxScanned                 = 10_000
 	maxKeys                    = 1000
 	maxOffsets                 = 256
@@ -23,7 +24,8 @@ const (
 
 // The limits of an instance.
 const (
-	// The limits of streams and of waiting reads are within these bounds.
+	// However little memory it has, an instance allows leastStreams streams and leastWaits reads
+	// that wait for a version (wait.go). It never allows more than mostHeld of either.
 	leastStreams, leastWaits, mostHeld = 64, 96, 10_000
 	// heldBytes is the memory of a stream or a waiting read, with its connection. Each key or offset of
 	// the request adds keyOverhead.
@@ -75,7 +77,8 @@ func (s *Server) MaxHeld() int {
 	return int(s.maxStreams + s.maxWaits)
 }
 
-// weightOf returns the number of waiting reads that a request counts as.
+// weightOf returns the number of waiting reads that a request counts as, by its memory. The weight
+// is capped, so that leastWaits requests of any size can wait.
 func (l *limits) weightOf(q *request) int64 {
 	return min(1+int64(q.bytes/heldBytes), l.maxWaits/leastWaits)
 }
@@ -89,6 +92,8 @@ func limitReached(limit int64, what string) string {
 	return fmt.Sprintf("the instance has reached its limit of %d %s; %s", limit, what, remedy)
 }
 
+// takeReplySlot waits until fewer than maxReplies large replies are under way. After a success, the
+// caller releases s.replies.
 func (s *Server) takeReplySlot(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, replyWait)
 	defer cancel()

@@ -16,17 +16,19 @@ import (
 // after=TOPIC:PARTITION:OFFSET. The reply then waits for a checkpoint that includes that record.
 // This file parses the parameter, and compares it with the positions of a checkpoint.
 
-// The name of a topic in another cluster has a colon too.
+// offsetForm matches TOPIC:PARTITION:OFFSET. TOPIC may contain a colon, as the name of a topic in
+// another cluster does.
 var offsetForm = regexp.MustCompile(`^(.{1,512}):(\d{1,9}):(\d{1,18})$`)
 
 // inputOffset is a record whose effect a request waits for.
 type inputOffset struct {
 	text, topic       string
 	partition, offset int64
-	// inputs are those that may read the topic.
+	// inputs are the view's sources that may read the topic: by its name, or by a pattern.
 	inputs []viewdef.Input
 }
 
+// takeOffsets moves the values of the parameter after into q.offsets.
 func (q *request) takeOffsets() error {
 	texts := q.parameters["after"]
 	q.parameters.Del("after")
@@ -43,6 +45,8 @@ func (q *request) takeOffsets() error {
 	return nil
 }
 
+// parseOffset parses one value of after. It fails if no input of the view can read the topic. An
+// input without a Topic reads a pattern, so it counts for every topic.
 func parseOffset(text string, v *viewdef.View) (o inputOffset, err error) {
 	parts := offsetForm.FindStringSubmatch(text)
 	if parts == nil {
@@ -66,7 +70,8 @@ func parseOffset(text string, v *viewdef.View) (o inputOffset, err error) {
 	return o, nil
 }
 
-// topicOf takes the name of a topic, or else of a source.
+// topicOf returns the topic that a client means by name. That is name itself, unless it is only the
+// name of a source that reads one topic.
 func topicOf(name string, inputs []viewdef.Input) string {
 	isTopic := slices.ContainsFunc(inputs, func(in viewdef.Input) bool { return in.Topic == name })
 	if i := slices.IndexFunc(inputs, func(in viewdef.Input) bool { return in.Source == name }); i >= 0 && !isTopic {

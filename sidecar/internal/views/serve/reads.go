@@ -73,6 +73,8 @@ func (s *Server) getMany(w http.ResponseWriter, q *request) error {
 	return nil
 }
 
+// readKeys parses a body such as {"keys":["a","b"]}, which may have no other member. It adds the
+// memory of the keys to q.bytes.
 func (q *request) readKeys() (keys []query.Key, err error) {
 	text, err := io.ReadAll(io.LimitReader(q.Body, maxBodyBytes+1))
 	if len(text) > maxBodyBytes {
@@ -116,6 +118,7 @@ func (s *Server) list(w http.ResponseWriter, q *request) error {
 	if err != nil {
 		return err
 	}
+	// The parameter page is the token with which the previous page has ended; see token.go.
 	from, err := q.parseToken("page", q.take("page"))
 	if err != nil {
 		return err
@@ -156,6 +159,8 @@ func (q *request) pageScope(plan *query.Plan) string {
 	return q.scope(plan.Order.Prefix, plan.Order.Names, plan.Descending)
 }
 
+// sendRows completes and sends a reply that begins with head. next is the token of the next page,
+// or empty.
 func sendRows(w http.ResponseWriter, head []byte, rows [][]byte, next string) {
 	body := appendArray(append(head, `,"rows":`...), rows)
 	body = appendString(body, "next", next)

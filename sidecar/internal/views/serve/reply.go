@@ -13,6 +13,8 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/views/follow"
 )
 
+// This file writes the responses that are no streams, and the members that all replies share.
+
 // reason classifies a refusal for programs.
 type reason string
 
@@ -57,6 +59,8 @@ func refuse(why reason, format string, args ...any) error {
 	return &refusalError{why, fmt.Sprintf(format, args...)}
 }
 
+// sendError sends a refusal. Any other error counts as unavailable, which tells the client to
+// retry.
 func sendError(w http.ResponseWriter, r *http.Request, err error) {
 	refusal, ok := errors.AsType[*refusalError](err)
 	if !ok {
@@ -103,7 +107,8 @@ func setDeadline(w http.ResponseWriter, in time.Duration) {
 // answer is the version that a request reads.
 type answer struct {
 	*follow.Version
-	// incomplete also covers the records that the request has waited for.
+	// incomplete tells why the rows may not be final, or is empty. Beside Version.Incomplete, it
+	// has the reasons why a record that the request has waited for may still lack its effect.
 	incomplete string
 	// behind asks the client to go on with another instance.
 	behind bool
@@ -121,7 +126,7 @@ func (s *Server) age(v *view, version *follow.Version) time.Duration {
 	return age
 }
 
-// head returns an unclosed object with the members that all replies have.
+// head returns a JSON object without its closing brace, with the members that all replies have.
 func (s *Server) head(v *view, a answer) []byte {
 	b := append(make([]byte, 0, 512), `{"checkpoint":`...)
 	b = strconv.AppendInt(b, int64(a.Checkpoint), 10)

@@ -17,17 +17,21 @@ import (
 type request struct {
 	*http.Request
 	view *view
-	// parameters has those that are not yet taken.
+	// parameters has the query parameters that are not yet taken, which means parsed and removed.
+	// Those that remain in the end are the filters.
 	parameters url.Values
-	// The reply must reach each of floors, and have the effect of each of offsets.
+	// The reply must be from a checkpoint that has reached each of floors. It must also have the
+	// effect of each input record in offsets; see offsets.go.
 	floors  []floor
 	offsets []inputOffset
+	// timeout is how long the request may wait for such a checkpoint.
 	timeout time.Duration
 	// bytes estimates the memory of the parameters and the keys.
 	bytes int
 }
 
-// floor is the least checkpoint that a client accepts. An empty epoch matches every epoch.
+// floor is the least checkpoint that a client accepts. It applies only in its epoch, because the
+// numbers of another one are unrelated. An empty epoch matches every epoch.
 type floor struct {
 	Epoch      string              `json:"e"`
 	Checkpoint record.CheckpointID `json:"c"`
@@ -70,6 +74,7 @@ func (q *request) take(name string) string {
 	return value
 }
 
+// takeNumber takes an integer parameter from least to most. absent is its default.
 func (q *request) takeNumber(name string, absent, least, most int64) (int64, error) {
 	if !q.parameters.Has(name) {
 		return absent, nil
@@ -89,6 +94,7 @@ func (q *request) plan() (*query.Plan, error) {
 		return nil, refuse(badRequest, "order: expected asc or desc, got %.80q; the filters select the index, "+
 			"and order.eq filters a column called order", order)
 	}
+	// The caller has taken those of these parameters that fit its kind of request.
 	for _, name := range []string{"limit", "page", "resume"} {
 		if q.parameters.Has(name) {
 			return nil, refuse(badRequest, "%s does not apply: a list takes limit and page, and a stream takes resume", name)

@@ -2,6 +2,13 @@
 //
 // The first read of a view starts its follower, unless the pipeline declares the view. The first
 // follower starts the watcher of commits. Nothing else has a goroutine, memory or a directory.
+//
+// A follower (package follow) keeps a local copy of a view's topic, and publishes a version of the
+// rows for committed checkpoints. A list is the read of one page of rows. A stream is a response of
+// server-sent events that keeps a client's copy of the rows current. A client fails over if it has
+// sent viewhttp.FailoverHeader: it prefers a refusal to a long wait, because it can ask another
+// instance. An epoch identifies the job's ledger topic, and the numbers of checkpoints are
+// comparable only within one epoch.
 package serve
 
 import (
@@ -29,7 +36,7 @@ import (
 
 const root = "/api/v1/views"
 
-// changeShare is Options.CacheBytes divided by the memory for the latest changes of all views.
+// The latest changes of all views together may take Options.CacheBytes divided by changeShare.
 const changeShare = 4
 
 // Options configure a Server.
@@ -45,9 +52,12 @@ type Options struct {
 	// Revisions returns the revisions that a checkpoint of this instance's pipeline can have.
 	Revisions func() []string
 	// Ledger is the name of the job's ledger topic.
-	Ledger       string
-	ExactlyOnce  bool
-	CacheBytes   int64
+	Ledger string
+	// ExactlyOnce is false for a job with at_least_once, whose views cannot be read.
+	ExactlyOnce bool
+	// CacheBytes is the size of the block cache that the indexes of all views share.
+	CacheBytes int64
+	// NewDirectory returns an empty directory for an index.
 	NewDirectory func() (index.Directory, error)
 	Snapshots    follow.Snapshots
 	Logger       *slog.Logger
@@ -79,9 +89,11 @@ type Server struct {
 	}
 }
 
+// view is a followed view with what the server keeps about it.
 type view struct {
 	*follow.View
-	started                  atomic.Bool
+	started atomic.Bool
+	// reads and refusals count requests so far. streams is the number of open streams.
 	reads, refusals, streams atomic.Int64
 	touched                  touchedCache
 	progress                 progress
@@ -110,6 +122,8 @@ func New(o Options) *Server {
 	return s
 }
 
+// start starts the follower of v, unless it has one or the server is closed. The first follower
+// also gets the shared memory and the watcher of commits.
 func (s *Server) start(v *view) {
 	if v.started.Swap(true) {
 		return
@@ -170,6 +184,7 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 
 	v := s.byName[segments[0]]
+	// A POST is a read of the keys in its body, so its path must be just the name of a view.
 	switch takesKeys := path != "" && len(segments) == 1; {
 	case r.Method != http.MethodGet && (r.Method != http.MethodPost || !takesKeys):
 		sendError(w, r, refuse(badRequest, "views are read-only: use GET, or POST %s/VIEW for several keys", root))
@@ -196,7 +211,8 @@ func (s *Server) unknownView(name string) error {
 		name, remedy, strings.Join(names, ", "), nearest.Hint(name, names))
 }
 
-// read has written nothing if it returns an error.
+// read answers a request for a view, by its kind. key has the segments of the path after the view's
+// name. read has written nothing if it returns an error.
 func (s *Server) read(w http.ResponseWriter, r *http.Request, v *view, key []string) error {
 	if !s.opts.ExactlyOnce {
 		return refuse(unsupported, needsExactlyOnce)

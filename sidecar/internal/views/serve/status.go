@@ -18,7 +18,8 @@ const commitPatience = time.Minute
 // must not end the wait of a roll.
 const failurePatience = 30 * time.Second
 
-// progress tells when a load has last come further than ever before.
+// progress has the greatest share of its topic that a view has ever loaded, and when it did. A load
+// that begins again and fails at the same place thus makes no progress.
 type progress struct {
 	mu     sync.Mutex // guards the other fields
 	loaded float64
@@ -63,6 +64,7 @@ func (s *Server) Status(instance string) (list []jobstatus.View) {
 // waits for a view that is loading. So classify must not return ViewLoading if the load depends on
 // the roll, or if the results are paused until the roll ends.
 func (v *view) classify(state follow.State, known *commits.State) jobstatus.ViewState {
+	// Either the follower has failed, or the instance cannot find out whether there is a commit.
 	failing := state.Failed || known.Commit == nil && !errors.Is(known.Err, commits.ErrNone)
 	switch stalled := v.progress.stalled(state.Loaded); {
 	case state.Version != nil:
@@ -74,10 +76,13 @@ func (v *view) classify(state follow.State, known *commits.State) jobstatus.View
 	}
 
 	switch cut := known.Commit.Cut(v.Schema.View); {
+	// A repair or an edit is rewriting the rows, or has stopped the results.
 	case cut.Mixed, cut.Replaying, cut.Repair.In(checkpoint.Pausing):
 		return jobstatus.ViewWaiting
+	// The checkpoint does not know the view's topic.
 	case len(cut.Ends) == 0:
 		return jobstatus.ViewAbsent
+	// The load needs a later commit, and the job seems to be idle.
 	case state.Err != nil && !failing && time.Since(cut.Learned) > commitPatience:
 		return jobstatus.ViewWaiting
 	}

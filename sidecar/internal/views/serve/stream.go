@@ -27,7 +27,8 @@ type stream struct {
 	at token
 }
 
-// follow answers a request for server-sent events.
+// follow answers a request for server-sent events. It sends the rows, or the changes since the
+// client's token, and then the changes of each later version until the stream ends.
 func (s *Server) follow(w http.ResponseWriter, q *request) error {
 	at, err := q.parseToken("resume", cmp.Or(q.Header.Get("Last-Event-ID"), q.take("resume")))
 	if err != nil {
@@ -59,7 +60,9 @@ func (s *Server) follow(w http.ResponseWriter, q *request) error {
 	return nil
 }
 
-// next acquires the version after sent. It returns the zero answer if the stream must end.
+// next acquires the version after sent. It returns the zero answer if the stream must end. That is
+// so if the client has left, the server stops, the view has no version, or the client should move
+// to another instance (behind.go).
 func (t *stream) next(sent *follow.Version) answer {
 	for t.open() {
 		state := t.request.view.State()
@@ -108,10 +111,12 @@ func (t *stream) replay(v *follow.Version) bool {
 		return false
 	}
 
+	// wanted spares the stream the changes that cannot match its filter; see touched.go.
 	wanted := t.request.view.touched.candidates(v, t.at.mark(), t.plan.Filter)
 	for done := 0; wanted.anyFrom(done) && t.open(); {
 		start, count := changes, 0
 		t.sendChanges(func() [][]byte {
+			// sendChanges may call this twice, and must get the same chunk again.
 			changes = start
 			chunk := changes.Next()
 			count = len(chunk)
@@ -125,7 +130,8 @@ func (t *stream) replay(v *follow.Version) bool {
 	return !changes.Expired
 }
 
-// matching returns the JSON of the changes that concern the client. first is the number of chunk[0].
+// matching returns the JSON of the changes that concern the client. first is the number of
+// chunk[0]. A row that has ceased to match the filter is a deletion for the client.
 func (t *stream) matching(chunk []follow.Change, first int, wanted candidates) (list [][]byte) {
 	for i, c := range chunk {
 		switch {
@@ -139,7 +145,8 @@ func (t *stream) matching(chunk []follow.Change, first int, wanted candidates) (
 	return list
 }
 
-// reset sends all matching rows.
+// reset tells the client to drop its copy, for the reason why, and sends all matching rows. Its
+// event clears the client's last ID, so an interrupted client cannot resume with a partial copy.
 func (t *stream) reset(a answer, why string) {
 	t.sendWithID("reset", "", []byte(`{"reason":"`+why+`"}`))
 	for start, next := []byte(nil), []byte(nil); t.open(); start = next {
@@ -160,6 +167,7 @@ func (t *stream) reset(a answer, why string) {
 	}
 }
 
+// scan reads one page of rows from start on. It waits while maxScans other streams do so.
 func (t *stream) scan(a answer, start []byte) (index.Page, error) {
 	if !t.acquire(t.server.scans, 1) {
 		return index.Page{}, t.ctx.Err()
@@ -168,15 +176,17 @@ func (t *stream) scan(a answer, start []byte) (index.Page, error) {
 	return a.Rows.List(t.plan, start, index.Limits{Rows: maxRows, Scanned: maxScanned, Bytes: eventBytes})
 }
 
-// change returns the JSON that sets the key of keyed to row, which may be nil.
+// change returns the JSON of a change to row, which is nil for a deletion. keyed is a row from
+// which the key is taken.
 func (t *stream) change(keyed, row []byte) []byte {
 	b := appendArray([]byte(`{"key":`), t.request.view.Schema.Key.Values(keyed))
 	b = appendValue(append(b, `,"row":`...), row)
 	return append(b, '}')
 }
 
-// sendChanges sends the result of collect. If a large event must wait for its budget, the stream frees its
-// memory, and calls collect again afterward.
+// sendChanges sends the result of collect as one event. Large events share a budget of memory
+// (limits.go). If one must wait for that, the stream drops it meanwhile, and calls collect again
+// afterward.
 func (t *stream) sendChanges(collect func() [][]byte) {
 	data := changesEvent(collect())
 	if budget := t.server.largeEvents; len(data) > smallEvent {

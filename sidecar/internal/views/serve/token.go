@@ -45,6 +45,7 @@ func (q *request) parseToken(name, text string) (t token, err error) {
 		return t, nil
 	}
 	content, err := base64.RawURLEncoding.DecodeString(text)
+	// Every token of this package has a scope, so other JSON is refused too.
 	if err != nil || json.Unmarshal(content, &t) != nil || t.Scope == "" {
 		return t, refuse(badRequest, "%s: %.80q is no token of an earlier reply", name, text)
 	}

@@ -23,6 +23,8 @@ type touchedCache struct {
 
 // touched has the hashes of some columns in the changes from a mark up to a version.
 type touched struct {
+	// from is the mark after which the changes begin. to is weak, so that the cache does not keep
+	// an old version in memory.
 	from    follow.Mark
 	to      weak.Pointer[follow.Version]
 	columns []string
@@ -33,13 +35,15 @@ type touched struct {
 	expired bool
 }
 
-// touchedValue has a part of the hash of an old or a new row, and the number of its change.
+// touchedValue has the low 32 bits of the hash of an old or a new row, and the number of its
+// change.
 type touchedValue struct{ hash, change uint32 }
 
 func byHash(a, b touchedValue) int { return cmp.Compare(a.hash, b.hash) }
 
 // candidates are the numbers of the changes that may match a filter, in ascending order.
 type candidates struct {
+	// all is true if every change may match. numbers is then irrelevant.
 	all     bool
 	numbers []int
 }
@@ -49,6 +53,7 @@ func (c candidates) has(number int) bool {
 	return c.all || found
 }
 
+// anyFrom reports whether a change with that number or a higher one may be a candidate.
 func (c candidates) anyFrom(number int) bool {
 	return c.all || len(c.numbers) > 0 && c.numbers[len(c.numbers)-1] >= number
 }
@@ -81,6 +86,8 @@ func (c *touchedCache) candidates(to *follow.Version, from follow.Mark, filter *
 	return candidates{all: t.expired, numbers: numbers}
 }
 
+// entry returns the entry for a range of changes and some columns. If there is none, it adds one
+// that is not filled yet, and drops the oldest from a full cache.
 func (c *touchedCache) entry(from follow.Mark, to weak.Pointer[follow.Version], columns []string) *touched {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -98,6 +105,8 @@ func (c *touchedCache) entry(from follow.Mark, to weak.Pointer[follow.Version], 
 	return t
 }
 
+// read fills t. It hashes both rows of each change, because a client must also learn of a row that
+// has ceased to match its filter.
 func (t *touched) read(changes *follow.Changes, filter *query.Filter) {
 	var number uint32
 	for chunk := changes.Next(); len(chunk) > 0; chunk = changes.Next() {

@@ -22,6 +22,7 @@ func (s *Server) await(q *request) (answer, error) {
 	state := q.view.Acquire()
 	a, err := q.accept(state, q.timeout == 0)
 	switch failsOver := viewhttp.FailsOver(q.Request); {
+	// The request is satisfied, or may not wait, or its client prefers another instance to a load.
 	case err == nil, q.timeout == 0, failsOver && state.Version == nil:
 		return a, err
 	case failsOver && (state.Failed || state.Loaded < 1): // the version will not advance soon
@@ -89,6 +90,7 @@ func (q *request) accept(state follow.State, last bool) (answer, error) {
 // records are in flight.
 func (q *request) compare(v *follow.Version, last bool) (lacks, incomplete string) {
 	for _, f := range q.floors {
+		// The number of a checkpoint from another epoch says nothing about this one.
 		if v.Checkpoint < f.Checkpoint && (f.Epoch == "" || f.Epoch == v.Epoch) {
 			return fmt.Sprint("checkpoint ", f.Checkpoint), ""
 		}
@@ -102,6 +104,7 @@ func (q *request) compare(v *follow.Version, last bool) (lacks, incomplete strin
 		read, delay := o.passedBy(v.Positions)
 		settled, _ := o.passedBy(v.LastSettledFor(q.view.Schema.View.Topic).Positions)
 		switch {
+		// Wait if the job has not read the record, or if a settled checkpoint is worth waiting for.
 		case !read, !settled && !last && (delay == "" || len(v.InFlight) > 0):
 			return o.describe(v.Positions), ""
 		case delay != "":

@@ -21,11 +21,14 @@ import (
 // its bytes. The first field is the Header in JSON. The others are the key and the JSON of each row.
 const magic = "weir view 1\n"
 
+// windowBytes is the size of the Zstandard window. maxFieldBytes limits a row with its key, and so
+// the memory that a damaged length can claim.
 const windowBytes, maxFieldBytes = 1 << 20, 32 << 20
 
 // Header describes the rows of a snapshot.
 type Header struct {
-	// Scope is that of the file's Info.
+	// Scope is a digest of everything that must be unchanged for the snapshot to be valid, such as
+	// the topic and the columns. It equals Info.Scope.
 	Scope      string              `json:"scope"`
 	Checkpoint record.CheckpointID `json:"checkpoint"`
 	Rows       int64               `json:"rows"`
@@ -115,6 +118,7 @@ func Read(from io.Reader, begin func(Header) error, visit Visitor) error {
 	return readRows(fields, h.Rows, visit)
 }
 
+// readHeader reads the first field, and checks that its offsets are plausible.
 func readHeader(from *bufio.Reader) (h Header, _ error) {
 	text, err := readField(from, nil)
 	if err != nil {
@@ -123,6 +127,7 @@ func readHeader(from *bufio.Reader) (h Header, _ error) {
 	if err := json.Unmarshal(text, &h); err != nil {
 		return h, err
 	}
+	// Each partition needs an anchor, which is either zero or a record below the partition's end.
 	isInside := func(a Anchor, end int64) bool { return a == Anchor{} && end >= 0 || a.Offset >= 0 && a.Offset < end }
 	if h.Rows < 0 || !slices.EqualFunc(h.Anchors, h.Ends, isInside) {
 		return h, errors.New("the header is invalid")
@@ -130,6 +135,7 @@ func readHeader(from *bufio.Reader) (h Header, _ error) {
 	return h, nil
 }
 
+// readRows visits count rows. It then reads to the end of the frame, which verifies the checksum.
 func readRows(from *bufio.Reader, count int64, visit Visitor) (err error) {
 	var key, row []byte
 	for range count {
@@ -153,6 +159,7 @@ func readRows(from *bufio.Reader, count int64, visit Visitor) (err error) {
 	return nil
 }
 
+// readField reads one field, into scratch if that is large enough. No valid field is empty.
 func readField(from *bufio.Reader, scratch []byte) ([]byte, error) {
 	size, err := binary.ReadUvarint(from)
 	if err != nil {

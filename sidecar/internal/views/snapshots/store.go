@@ -19,11 +19,13 @@ import (
 )
 
 const (
-	// The snapshots of a job may take maxBytes, or maxKafkaBytes in a topic.
+	// The snapshots of a job may take maxBytes, or maxKafkaBytes if the checkpoint store is a
+	// topic.
 	maxBytes, maxKafkaBytes = 16 << 30, 1 << 30
-	// diskShare is the free space of a disk divided by what a new snapshot may take of it.
+	// A new snapshot may take the free space of a disk divided by diskShare.
 	diskShare = 4
-	// A load gives up a snapshot if the store is silent for readTimeout.
+	// A load gives up a snapshot if the store is silent for readTimeout. replaceTimeout limits the
+	// writing and the upload of one snapshot.
 	readTimeout, replaceTimeout = 30 * time.Second, time.Hour
 )
 
@@ -38,6 +40,7 @@ type Info struct {
 	Created               time.Time
 }
 
+// labelFormat has View, Scope, Position, Rows and Bytes of an Info.
 const labelFormat = "%16s-%16s-%d-%d-%d"
 
 func (i Info) file() checkpoint.ViewFile {
@@ -64,7 +67,8 @@ type Store struct {
 	writing chan struct{}
 }
 
-// NewStore does no I/O, and does not call catalog.
+// NewStore returns the snapshots in the checkpoint store at l. It does no I/O, and does not call
+// catalog.
 func NewStore(l checkpoint.Location, catalog func() *checkpoint.Catalog) *Store {
 	s := &Store{Budget: maxBytes, dir: l.Dir, catalog: catalog, writing: make(chan struct{}, 1)}
 	if l.Kafka != nil {
@@ -73,6 +77,7 @@ func NewStore(l checkpoint.Location, catalog func() *checkpoint.Catalog) *Store 
 	return s
 }
 
+// list returns the snapshots of all views. It skips the files whose names it cannot parse.
 func (s *Store) list(ctx context.Context) (all []Info, _ error) {
 	ctx, cancel := progress.WithTimeout(ctx, readTimeout, errSilent)
 	defer cancel()
@@ -97,7 +102,8 @@ func (s *Store) Newest(ctx context.Context, view, scope string) (Info, error) {
 	return Info{}, err
 }
 
-// Read is the function Read for a stored snapshot.
+// Read opens a stored snapshot, and reads it with the function Read. It fails if the store is
+// silent for readTimeout.
 func (s *Store) Read(ctx context.Context, i Info, begin func(Header) error, visit Visitor) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
@@ -140,8 +146,10 @@ func (s *Store) Replace(ctx context.Context, view, scratch string, write func(io
 		return Info{}, err
 	}
 	former := slices.DeleteFunc(slices.Clone(stored), func(i Info) bool { return i.View != view })
+	// The view's newest snapshot stays until the new one is stored. Older ones are removed first,
+	// so that failed removals cannot fill the store.
 	newest := max(len(former)-1, 0)
-	if err := s.remove(ctx, former[:newest]); err != nil { // so failed removals cannot fill the store
+	if err := s.remove(ctx, former[:newest]); err != nil {
 		return Info{}, err
 	}
 
@@ -165,7 +173,8 @@ func (s *Store) remove(ctx context.Context, list []Info) (err error) {
 	return err
 }
 
-// available returns the bytes that the next snapshot of a view may have.
+// available returns the bytes that the next snapshot of a view may have. That is the budget without
+// the snapshots of other views, and at most a share of the free disk space.
 func (s *Store) available(view string, stored []Info, scratch string) int64 {
 	bytes := s.Budget
 	for _, i := range stored {

@@ -28,11 +28,13 @@ const (
 	tagNested
 )
 
-// textEnd sorts before every byte of a text, in which a zero is followed by 0xff.
+// textEnd ends the encoding of a text. A zero byte within a text is encoded as 0x00 0xff, so
+// textEnd sorts before any continuation, and "a" before "ab".
 const textEnd = "\x00\x01"
 
 // Date and TimeOfDay refine viewdef.Text. Their values are checked, and sort as text in one notation.
 const (
+	// The numbers begin above those of package viewdef.
 	Date viewdef.Kind = 0x80 + iota
 	TimeOfDay
 )
@@ -81,6 +83,8 @@ func Parse(kind viewdef.Kind, text string) [][]byte {
 	}
 
 	keys := [][]byte{key}
+	// Without a type, the text also means the JSON value that it spells, unless white space
+	// surrounds it. A quoted string and null are only taken literally.
 	if value := []byte(text); kind == viewdef.Any && json.Valid(value) && len(bytes.TrimSpace(value)) == len(value) {
 		if other := Append(nil, kind, value); other[0] != tagText && other[0] != tagNull {
 			keys = append(keys, other)
@@ -89,7 +93,8 @@ func Parse(kind viewdef.Kind, text string) [][]byte {
 	return keys
 }
 
-// appendAs reports whether text is a value of the kind.
+// appendAs appends the encoding of text as a value of the kind, and reports whether text is such a
+// value. If it is not, the returned bytes are meaningless.
 func appendAs(dst []byte, kind viewdef.Kind, text []byte) ([]byte, bool) {
 	switch kind {
 	case viewdef.Number:
@@ -115,6 +120,7 @@ func appendAs(dst []byte, kind viewdef.Kind, text []byte) ([]byte, bool) {
 	}
 }
 
+// appendInt appends n with its sign bit flipped, so that negative numbers sort first.
 func appendInt(dst []byte, n int64) []byte {
 	return binary.BigEndian.AppendUint64(dst, uint64(n)^1<<63)
 }
@@ -130,6 +136,7 @@ func appendText(dst []byte, tag byte, text []byte) []byte {
 	return append(dst, textEnd...)
 }
 
+// appendNested encodes an object or an array as its JSON text without white space.
 func appendNested(dst, value []byte) []byte {
 	var compact bytes.Buffer
 	_ = json.Compact(&compact, value) // the value is valid JSON
@@ -144,7 +151,8 @@ func TextPrefix(text string) []byte {
 // TypePrefix returns the bytes that begin the encodings of all values with the type of key.
 func TypePrefix(key []byte) []byte { return key[:1:1] }
 
-// After returns the least bytes above all that begin with prefix, which needs a byte below 0xff.
+// After returns the least byte string above all that begin with prefix. prefix must have a byte
+// below 0xff.
 func After(prefix []byte) []byte {
 	last := len(prefix) - 1
 	for prefix[last] == 0xff {

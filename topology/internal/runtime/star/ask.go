@@ -11,7 +11,8 @@ import (
 // The changes of the fact go to one step for each join, and to one for home. All decide in the same
 // way whether a change asks a join, so home knows which answers to wait for.
 
-// keyWatch tells whether a change of the fact concerns the foreign key of one join.
+// keyWatch tells whether a change of the fact concerns the foreign key of one join. It has a picker
+// for each of the two rows, because a picker reuses its memory.
 type keyWatch struct{ before, after picker }
 
 func (l *Layout) watchKey(i int) keyWatch { return keyWatch{l.questionPicker(i), l.questionPicker(i)} }
@@ -29,7 +30,8 @@ func (w *keyWatch) changes(before, after []byte) (bool, error) {
 	return !bytes.Equal(was, is), err
 }
 
-// asker is the result of Layout.Ask.
+// asker is the result of Layout.Ask. Its pickers reduce the old and the new row to the columns of
+// the foreign key.
 type asker struct {
 	key           keyWatch
 	before, after picker
@@ -40,6 +42,7 @@ type asker struct {
 func (l *Layout) Ask(i int) step.Func {
 	j := &l.Joins[i]
 	left := picker{columns: make([]Column, len(j.Left)), width: l.factWidth()}
+	// The input 1 of a picker stands for null.
 	for at := range left.columns {
 		left.columns[at].Input = 1
 	}
@@ -81,7 +84,8 @@ func (l *Layout) Versions() step.Func {
 	return keys
 }
 
-// Apply implements step.Func.
+// Apply implements step.Func. It replaces a change by a version (messages.go), which has the new
+// row and the joins that the change has asked. A deletion waits for no answer.
 func (keys versioner) Apply(b *record.Batch, r *record.Record) (keep bool, err error) {
 	before, after, err := change.Rows(r.Value)
 	if err != nil || before == nil && after == nil {

@@ -9,15 +9,17 @@ import "github.com/weirstream/weir/internal/base/sized"
 //	hiddenFlag  the fact has no result, so wide follows with its length
 //	waitsFlag   the stored form of waits comes last
 type entry struct {
-	// wide has the columns of a result, and rest those of Layout.rest. Both are nil without a fact.
+	// wide has the columns of a result, even if an inner join without a match hides that result.
+	// rest has the other columns that the joins use (Layout.rest). Both are nil without a fact.
 	wide, rest []byte
-	links      []link
+	// links has an element for each join.
+	links []link
 }
 
 const factFlag, hiddenFlag, waitsFlag = 1, 2, 4
 
-// read sets e to views into the row and the parts of the stage Rows. e.links must have its length.
-// storedWaits is nil if nothing waits.
+// read decodes the row and the parts that the stage Rows has stored. e then shares their memory.
+// e.links must already have an element for each join. storedWaits is nil if nothing waits.
 func (e *entry) read(result, parts []byte) (storedWaits []byte, err error) {
 	e.wide, e.rest = nil, nil
 	clear(e.links)
@@ -47,7 +49,8 @@ func (e *entry) read(result, parts []byte) (storedWaits []byte, err error) {
 	return rest, nil
 }
 
-// appendParts appends nothing if there is no fact and w is nil.
+// appendParts appends the parts of e, and w unless that is nil. It appends nothing if there is no
+// fact and w is nil.
 func (e *entry) appendParts(dst []byte, joins []Join, w *waits) []byte {
 	if e.wide == nil && w == nil {
 		return dst
@@ -73,7 +76,8 @@ func (e *entry) appendParts(dst []byte, joins []Join, w *waits) []byte {
 	return dst
 }
 
-// passes reports whether the fact has a result of the first joins of a star.
+// passes reports whether the fact exists, and has a match in each inner join among joins. Those are
+// all joins of the star, or the first few.
 func (e *entry) passes(joins []Join) bool {
 	for i := range joins {
 		if joins[i].Inner && !e.links[i].matched {

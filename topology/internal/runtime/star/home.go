@@ -10,14 +10,17 @@ import (
 	"github.com/weirstream/weir/topology/step"
 )
 
-// Home implements stage.Assembler. It belongs to one goroutine.
+// Home combines the versions of each fact with the answers of the joins into results; see Order in
+// doc.go. It implements stage.Assembler: for each record, the stage Rows calls Take, then Next
+// until no result is left, and then Parts. It belongs to one goroutine.
 type Home struct {
 	joins   []Join
 	sources []string
 	// wide and rest build the two rows of an entry.
 	wide, rest builder
 	// inputs has the fact, the dimensions, and the two stored rows.
-	inputs    []input
+	inputs []input
+	// questions picks, for each join, the columns of the fact that make its foreign key.
 	questions []picker
 
 	// waiting has the facts for which something waits. spare has empty waits.
@@ -33,6 +36,7 @@ type Home struct {
 	update  answer
 	updates bool
 
+	// claims has the answers that isAnswered has found for the oldest version.
 	claims         []claim
 	parts, scratch []byte
 }
@@ -51,13 +55,15 @@ type claim struct{ join, at int }
 // builder makes a row in which the columns of some inputs are replaced.
 type builder struct {
 	// fresh has the place of each column in its input, and stored its place in the stored rows.
+	// chosen is scratch memory for the places that one call of build uses.
 	fresh, stored []Column
 	chosen        []Column
 	// The last row stays valid while the next is built.
 	buf, spare []byte
 }
 
-// build takes the columns of the input i from that input if replaced has the bit i.
+// build returns a new row. A column comes from its input i if replaced has the bit i, and otherwise
+// from the stored rows.
 func (b *builder) build(inputs []input, replaced uint64) (_ []byte, err error) {
 	b.chosen = append(b.chosen[:0], b.stored...)
 	for i, c := range b.fresh {
@@ -82,6 +88,7 @@ func NewHome(l *Layout, sources []string) *Home {
 
 	newBuilder := func(columns []Column) builder {
 		stored := l.storedAs(columns)
+		// In h.inputs, the two stored rows follow the fact and the dimensions.
 		for i := range stored {
 			stored[i].Input += len(l.Joins) + 1
 		}
@@ -92,7 +99,9 @@ func NewHome(l *Layout, sources []string) *Home {
 	return h
 }
 
-// Take implements stage.Assembler.
+// Take implements stage.Assembler. A version, or an answer to a question, is queued for Next. A
+// changed row of a dimension updates the waiting answers with its key. If the current fact refers
+// to that row, Next applies the change to the fact too.
 func (h *Home) Take(r *record.Record, row, parts []byte) error {
 	h.key, h.updates = r.Key, false
 	storedWaits, err := h.entry.read(row, parts)
@@ -118,7 +127,8 @@ func (h *Home) Take(r *record.Record, row, parts []byte) error {
 	return nil
 }
 
-// findWaits sets h.waits. The stored ones count only after a restore, and are otherwise outdated.
+// findWaits sets h.waits to those of the current key: the ones in memory, or else new ones that are
+// filled from stored. The stored ones count only after a restore, and are otherwise outdated.
 func (h *Home) findWaits(group record.KeyGroup, stored []byte) error {
 	h.waits, h.listed = h.waiting[string(h.key)]
 	if h.listed {
@@ -137,8 +147,10 @@ func (h *Home) findWaits(group record.KeyGroup, stored []byte) error {
 	return h.waits.read(stored)
 }
 
-// enqueue makes the version in r wait. The first in line is released by itself or by its own answer,
-// which has the same timestamp, headers and offset. Any other must keep those.
+// enqueue makes the version in r wait. Its result must have the timestamp, headers and offset of r.
+// The first version in line is applied during its own record or that of its own answer, which has
+// the same ones, so its value is enough. A later version may be applied during another record, so
+// the whole of r is kept.
 func (h *Home) enqueue(r *record.Record) {
 	w, item := h.waits, r.Value
 	if len(w.versions) > 0 {
@@ -148,7 +160,9 @@ func (h *Home) enqueue(r *record.Record) {
 	w.versions = append(w.versions, w.keep(item))
 }
 
-// Next implements stage.Assembler.
+// Next implements stage.Assembler. It applies a change of a dimension if Take has noted one.
+// Otherwise it applies the oldest version, if all its questions are answered. row is nil if the
+// fact then has no result.
 func (h *Home) Next(b *record.Batch, r *record.Record) (row []byte, ok bool, err error) {
 	for i := range h.inputs {
 		h.inputs[i].row = nil
@@ -179,6 +193,7 @@ func (h *Home) Next(b *record.Batch, r *record.Record) (row []byte, ok bool, err
 	return h.apply(&v)
 }
 
+// readQueued decodes an element of waits.versions.
 func readQueued(item []byte) (_ version, err error) {
 	if item[0] == recordMark {
 		if _, item, err = keyed.ReadValue(item[1:]); err != nil {
@@ -213,7 +228,7 @@ func (h *Home) isAnswered(v *version) (bool, error) {
 	return true, nil
 }
 
-// apply makes v the current version, with the answers in h.claims.
+// apply makes v the current version, with the answers in h.claims. It returns the result of Next.
 func (h *Home) apply(v *version) (row []byte, ok bool, err error) {
 	e := &h.entry
 	if v.row == nil {
@@ -222,6 +237,7 @@ func (h *Home) apply(v *version) (row []byte, ok bool, err error) {
 		return nil, true, nil
 	}
 
+	// A new fact asks every join. A version that has not is an update of a fact that home lacks.
 	if e.wide == nil && len(h.claims) < len(h.joins) {
 		return nil, false, errUnknownFact
 	}
@@ -258,7 +274,8 @@ func (h *Home) rebuild(replaced uint64) (row []byte, ok bool, err error) {
 	return e.wide, true, nil
 }
 
-// Parts implements stage.Assembler.
+// Parts implements stage.Assembler. The parts leave out what waits, which stays in h.waiting until
+// AllParts stores it for a checkpoint. Waits that have become empty are kept for reuse.
 func (h *Home) Parts() []byte {
 	h.parts = h.entry.appendParts(h.parts[:0], h.joins, nil)
 

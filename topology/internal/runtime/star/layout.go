@@ -39,7 +39,8 @@ type Join struct {
 type Column struct {
 	Input int `json:"input,omitempty"`
 	Index int `json:"index"`
-	// Text is true if the value is in the tail of a row.
+	// Text is true if the value has a variable length. Its slot in a row then points into the tail,
+	// which follows the slots; see package rowlayout.
 	Text bool `json:"text,omitempty"`
 }
 
@@ -92,7 +93,8 @@ func (l *Layout) keyColumns(i int) (columns []Column) {
 	return columns
 }
 
-// storedAs returns where home has some columns. Input 0 is the result, and input 1 the rest.
+// storedAs returns where an entry of home has the given columns. In the result, input 0 is
+// entry.wide, and input 1 is entry.rest.
 func (l *Layout) storedAs(columns []Column) (stored []Column) {
 	rest := l.rest()
 	for _, c := range columns {

@@ -38,7 +38,7 @@ func readVersion(b []byte) (v version, err error) {
 
 // link is what a fact knows about one of its joins. Its bytes are flags and the owner with its length.
 type link struct {
-	// owner is the stage.Update.Owner of the foreign key.
+	// owner identifies the foreign key, in the form of stage.AppendOwner.
 	owner []byte
 	// refers is true if the join has stored the key of the fact. It is false if the foreign key is or
 	// contains a null.
@@ -70,7 +70,8 @@ func (l *link) cut(b []byte) (rest []byte, ok bool) {
 	return rest, ok
 }
 
-// follows reports whether l is affected by the row of the dimension that other has.
+// follows reports whether l and other refer to the same row of the dimension, so that a change of
+// that row affects l.
 func (l *link) follows(other *link) bool {
 	return l.refers && other.refers && string(l.owner) == string(other.owner)
 }
@@ -80,7 +81,8 @@ func (l *link) follows(other *link) bool {
 type answer struct {
 	join int
 	link
-	// question is nil if a change of the dimension has caused the answer.
+	// question has the columns of the fact that make the foreign key, by which home finds the
+	// answer for a version. It is nil if a change of the dimension has caused the answer.
 	question []byte
 	// row is nil unless matched is true.
 	row []byte
@@ -105,7 +107,9 @@ func (a *answer) read(b []byte, joins int) (err error) {
 	return err
 }
 
-// Answers returns the verb.Context.Answer of join i for one subtask.
+// Answers returns the verb.Context.Answer of join i for one subtask. The join calls it to encode an
+// answer. left is the row that has asked, or nil after a change of the dimension. right is the row
+// of the dimension, or nil. owner and refers are as in link.
 func (l *Layout) Answers(i int) func(dst, owner, left, right []byte, refers bool) ([]byte, error) {
 	j := &l.Joins[i]
 	question := picker{width: len(j.Left)}

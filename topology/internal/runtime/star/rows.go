@@ -7,6 +7,9 @@ import (
 	"github.com/weirstream/weir/topology/step"
 )
 
+// This file copies columns between rows without decoding them. A row has flags for its non-null
+// columns, a slot of fixed size for each column, and a tail with the texts; see package rowlayout.
+
 var errCorrupt = step.Fatal(errors.New("a fact or a dimension of a star join is corrupt"))
 
 // input is a row with its number of columns. If the row is nil, all columns are null.
@@ -37,6 +40,7 @@ func appendRow(dst []byte, columns []Column, inputs []input) ([]byte, error) {
 
 		fromSlots, fromTail := rowlayout.Cut(in.row, in.width)
 		bits := rowlayout.Bits(fromSlots, c.Index)
+		// The slot of a text has its place in the tail, which differs in the new row.
 		if c.Text {
 			from, to := rowlayout.Text(bits)
 			if to > uint64(len(fromTail)) {

@@ -44,7 +44,9 @@ func (l *Layout) Holders(step string) []string {
 	return []string{l.Home()}
 }
 
-// Unfold returns the entries of a join of the star, or of one of its stages.
+// Unfold returns the entries of a join of the star, or of one of its stages. The file's first
+// comment lists them. The stage Rows of join i has the facts that pass that join, and its stage
+// Merge those that pass the joins before it.
 func (c *Checkpoint) Unfold(step string) keyed.Entries {
 	i := c.Index(step)
 	switch step {
@@ -64,13 +66,15 @@ func (c *Checkpoint) Unfold(step string) keyed.Entries {
 	return func(visit func(verb.Entry) error) error { return c.unfoldJoin(i, visit) }
 }
 
-// Omits reports whether a step is a stage that only the chain has. l may be nil.
+// Omits reports whether a step is a stage that only the chain has: the stage Merge of any join, or
+// the stage Rows of any but the last. l may be nil.
 func (l *Layout) Omits(step string) bool {
 	owner := stepname.Owner(step)
 	return l.Index(step) >= 0 && step != l.Home() && (step == owner+stepname.Rows || step == owner+stepname.Merge)
 }
 
-// OmittedEntries returns the entries that such a stage would have for the facts that home visits.
+// OmittedEntries returns the entries that a stage for which Omits is true would have. home scans
+// the stored facts from which they are made.
 func (l *Layout) OmittedEntries(step string, home verb.Scan) keyed.Entries {
 	facts := func(visit func(verb.Entry) error) error { return home(stage.RowsTable, visit) }
 	c := Checkpoint{Layout: l, Stored: func(string) keyed.Entries { return facts }}
@@ -85,7 +89,8 @@ type fact struct {
 	row   []byte
 }
 
-// facts visits each fact that passes the first n joins.
+// facts visits each fact that passes the first n joins. The visited fact has a row with the given
+// columns, and is valid during the call.
 func (c *Checkpoint) facts(n int, columns []Column, visit func(*fact) error) error {
 	e := entry{links: make([]link, len(c.Joins))}
 	columns = c.storedAs(columns)
@@ -110,7 +115,8 @@ func (c *Checkpoint) facts(n int, columns []Column, visit func(*fact) error) err
 	})
 }
 
-// unfoldJoin visits the entries of join i in the order of their tables.
+// unfoldJoin visits the entries of join i in the order of their tables. The table of referrers is
+// made from home, and all others are passed on as stored.
 func (c *Checkpoint) unfoldJoin(i int, visit func(verb.Entry) error) error {
 	tables := func(wanted func(table string) bool) error {
 		return c.Stored(c.Joins[i].Name)(func(e verb.Entry) error {

@@ -16,12 +16,12 @@ import (
 // length in front.
 type waits struct {
 	group record.KeyGroup
-	// versions has the oldest first. One that has found no other waiting is kept as it came. Any other
-	// is recordMark and a whole record.
+	// versions has the oldest first. A version that arrived at an empty queue is kept as its bytes.
+	// Any other is kept as recordMark and its whole record; see Home.enqueue.
 	versions [][]byte
 	// answers has those of each join in the order of their arrival.
 	answers [][]answer
-	// chunk has room for further copies.
+	// chunk is the buffer into which keep copies versions and answers.
 	chunk []byte
 	// copied counts the bytes of all copies since reset.
 	copied int
@@ -68,7 +68,7 @@ func (w *waits) addAnswer(b []byte) error {
 	return nil
 }
 
-// follow gives a changed row of a dimension to the answers that have an older version of it.
+// follow gives a changed row of a dimension to the waiting answers that have an older state of it.
 func (w *waits) follow(update *answer) {
 	for i := range w.answers[update.join] {
 		if a := &w.answers[update.join][i]; a.follows(&update.link) {
