@@ -68,8 +68,8 @@ type Graph struct {
 	// Settings.
 	SQLRules int
 	Settings written.Settings
-	// Connectors describes the options of each source and sink. A repair (a rebuild or a rollback)
-	// compares them to tell whether an edit has changed any.
+	// Connectors has a digest of the options that decide what each source reads and each sink
+	// writes. A repair (a rebuild or a rollback) compares the digests to notice an edit of those.
 	Connectors written.Connectors
 	// Catalog provides the schemas of formats such as Avro. It is nil if the graph was compiled
 	// without schemas.

@@ -214,9 +214,9 @@ func (o *OperatorNode) chooseStages() {
 // IgnoresWatermarks reports whether neither the results of o nor the expiry of its state depend on
 // the watermark. Sources with time.order: on_demand do not hold each other back in such an operator.
 //
-// That requires on_demand in each source of o that has event time. Besides, the results must not
-// have waited for the watermark, and the verb must have no window (Closes) and no state that
-// expires.
+// That requires on_demand in each source that gives o its event times, and at least one such
+// source. The table of a lookup does not count. Besides, the results must not have waited for the
+// watermark, and the verb must have no window (Closes) and no state that expires.
 func (o *OperatorNode) IgnoresWatermarks() bool {
 	p := &o.Pace
 	return !p.Fixed && p.OnDemand && !p.Waited && !o.Closes() && !o.expires() && o.Compiled.Traits.Pace.TTL == 0

@@ -41,7 +41,7 @@ func matchByColumns(p diff.Pair, stored accumulate.Fields) {
 		}
 	}
 
-	// A field whose result nothing reads has the use "", which identifies nothing.
+	// A field that no filter or map downstream reads has the use "", which identifies nothing.
 	for use, were := range removed {
 		names := added[use]
 		if use != "" && len(were) == 1 && len(names) == 1 && (isGenerated(were[0].Name) || isGenerated(names[0])) {

@@ -25,7 +25,7 @@ import (
 // ../../doc.go defines "backfill".
 
 // keptLatest reports whether o is a last_row operator (LatestWins), and its stored step was one too
-// that computed the same results.
+// with the same options and columns. The keys of the two may differ.
 func (p *planner) keptLatest(o *dag.OperatorNode) bool {
 	was, is := p.before.Operator(p.list.To(o.Name).From), p.now.Operator(o.Name)
 	return o.Compiled.Traits.LatestWins && was != nil && was.StateKind == is.StateKind &&

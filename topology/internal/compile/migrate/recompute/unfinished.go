@@ -28,7 +28,7 @@ const backfillEndsBeforeTheNextEdit decision.Rule = "BackfillEndsBeforeTheNextEd
 // That requires an unchanged pipeline.
 func resumeBackfill(before, now *blueprint.Blueprint, list decision.List) bool {
 	work := before.Backfill
-	// pipelineText compares all but the expression trees, which SameStep compares for each step.
+	// pipelineText omits the expression trees, so SameStep compares those for each step.
 	if work == nil || blueprint.GraphOf(now) == nil ||
 		pipelineText(before) != pipelineText(asRankedIn(before, now)) ||
 		slices.ContainsFunc(diff.PairsOf(before, now), func(p diff.Pair) bool { return !diff.SameStep(p.Was, p.Is) }) {
