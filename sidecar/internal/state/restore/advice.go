@@ -56,6 +56,8 @@ func (a advisor) noteStarts(ctx context.Context) (noted bool) {
 	return true
 }
 
+// replaceStarts warns of each source whose edited start has no effect, and then stores the current
+// starts if they differ from the noted ones.
 func (a advisor) replaceStarts(ctx context.Context) error {
 	before, err := inputs.ReadStarts(ctx, a.catalog)
 	if err != nil {
@@ -63,6 +65,8 @@ func (a advisor) replaceStarts(ctx context.Context) error {
 	}
 	for _, c := range before.Ignored(a.settings.Graph, staying(a.positions, a.moves)) {
 		start := inputs.Node(a.settings.Graph, c.Operator).Start
+		// A rebuild of all state obeys a start at the earliest offset or at a fixed time. Such an
+		// edit does take effect, and needs no warning.
 		if !a.startsOver || repair.StartOf(start) != start {
 			a.status.Warn(c.Reason)
 		}
@@ -84,6 +88,8 @@ func (a advisor) warnOfDeletedHistory(ctx context.Context) {
 	resuming := inputs.Resuming(graph, a.positions)
 	for i := range graph.Sources {
 		s := &graph.Sources[i]
+		// A source that resumes is not new. One that reads a file, or starts at the end of its
+		// topic, needs no old records from Kafka.
 		if resuming[s.Name] || s.File != nil || s.Start.Latest {
 			continue
 		}
@@ -98,6 +104,8 @@ func (a advisor) warnOfDeletedHistory(ctx context.Context) {
 
 		text := fmt.Sprintf("source %s may lack part of its input: Kafka has deleted the first %d offsets of %s, "+
 			"usually because of retention", s.Name, offsets, groupstart.List(trimmed))
+		// An operator with state and without windows, such as a running total, cannot mark its
+		// results as incomplete. The warning then goes into the status, and not only into the log.
 		if len(graph.WithoutCutoff(s.Name)) > 0 {
 			a.status.Warn(text + "; totals and other results with state cover only the remaining records")
 		} else {
@@ -144,6 +152,7 @@ func (a advisor) deletedHistory(
 	return trimmed, offsets, unlisted
 }
 
+// warnOfUnusedPartitions names each output topic that has more partitions than the job writes.
 func (a advisor) warnOfUnusedPartitions() {
 	for _, topic := range slices.Sorted(maps.Keys(a.layout.Widths)) {
 		a.status.Note(fmt.Sprintf("output topic %s has %d partitions, and the job writes to the first %d so that each key "+
@@ -171,6 +180,8 @@ func (a advisor) warnOfCutTimestamps() {
 // once they keep the order.
 func (a advisor) warnOfLostOrder() {
 	report, g := a.status.WarnUntilWithdrawn, a.settings.Graph
+	// A single subtask cannot reorder records. With FeatureKeyOrder, the lookups keep the order of
+	// keys.
 	if plan := a.layout.Plan; plan.Subtasks == 1 || plan.Features()[topology.FeatureKeyOrder] != nil {
 		report = a.status.Withdraw
 	}
@@ -179,12 +190,15 @@ func (a advisor) warnOfLostOrder() {
 	}
 }
 
-// warnOfMissingRows names each recreated upsert topic that the attempt does not give all its rows.
+// warnOfMissingRows warns of each upsert topic that was deleted and created again, and so lacks
+// rows. During a repair the warning says that the rows come later. The attempt that fills the topic
+// from the state withdraws that warning, and gives another one if the state cannot supply all rows.
 func (a advisor) warnOfMissingRows(at *draft) {
 	const waits = "topic %s was recreated, and lacks rows until the repair has ended"
 	for _, topic := range repair.Recreated(at.Outputs, repair.KnownOutputs(&checkpoint.Manifest{Repair: at.Repair})) {
 		a.status.Warn(fmt.Sprintf(waits, topic))
 	}
+	// A new job has no stored state, and so no earlier topics.
 	if at.continuing == nil {
 		return
 	}

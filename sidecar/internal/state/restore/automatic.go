@@ -68,7 +68,8 @@ func (a automaticSavepoint) lastRevision(ctx context.Context) (string, error) {
 	return mutablenotes.Of(a.catalog, revisionNote).Get(ctx, revisionNote)
 }
 
-// noteRevision leaves the work to the next attempt after an error.
+// noteRevision stores own, the revision of the attempt, in the checkpoint store. It only logs an
+// error, because the next attempt tries again.
 func (a automaticSavepoint) noteRevision(ctx context.Context, own string) {
 	if err := mutablenotes.Of(a.catalog, revisionNote).Replace(ctx, revisionNote, own); err != nil {
 		a.settings.Logger.Warn("cannot note the revision in the checkpoint store, so the next edit may keep no savepoint",
@@ -85,6 +86,9 @@ func (a automaticSavepoint) needsSavepoint(ctx context.Context, was, own string)
 		return true, nil
 	}
 	from, continues := a.restored.(stored.Checkpoint)
+	// No edit is known if the attempt does not continue from a checkpoint, or if the earlier
+	// revision is unknown or the same. The checkpoint of an earlier release gets its savepoint in
+	// way_back.go.
 	if !continues || was == "" || was == own || stored.IsOutdated(from) { // wayBack covers a conversion
 		return false, nil
 	}
@@ -109,6 +113,10 @@ func (a automaticSavepoint) changedSince(ctx context.Context, saved *checkpoint.
 	return newest == nil || newest.Checkpoint > saved.Checkpoint, nil
 }
 
+// keepAutomatic marks the last checkpoint, which the given revision has written, as an automatic
+// savepoint. It keeps none while a repair replays or corrects, because the outputs then do not
+// match the state. If the attempt abandons a replay, it keeps the checkpoint from before that
+// rebuild.
 func (a automaticSavepoint) keepAutomatic(ctx context.Context, revision string) (err error) {
 	m := a.last
 	if m.Repair.In(checkpoint.Replaying, checkpoint.Correcting) {

@@ -43,7 +43,9 @@ func chooseBase(ctx context.Context, load *loader, found recovered, asked reques
 		return configured.replaceLostCheckpoint(ctx, found.commitRecord, found.unreadable)
 	}
 
-	if last != nil && flags.Replay != last.Checkpoint { // a valid --replay has priority over the requests
+	// A --replay that names the last checkpoint asks for the savepoint of --from-savepoint. That has
+	// priority over the requests.
+	if last != nil && flags.Replay != last.Checkpoint {
 		returnTo := cmp.Or(asked.beforeReplay, found.manifest)
 		if at, err := rollBack(ctx, load, last, found.manifest, returnTo); at != nil || err != nil {
 			return at, err

@@ -44,10 +44,13 @@ func refuseCanceled(
 	ctx context.Context, catalog *checkpoint.Catalog, orders repair.Orders, written *checkpoint.Written,
 ) error {
 	own := orders.Revision
+	// Nothing is refused if the checkpoint names no revision, or if this pipeline has written it.
 	if written == nil || written.Revision == own {
 		return nil
 	}
 	request := orders.Request
+	// The caller has found no pending request for this revision, so one that still exists has
+	// expired. That is harmless if the request did not come with an edit (Unchanged).
 	expired := request != nil && request.Revision == own && !request.Unchanged
 	if note, err := catalog.CanceledRebuilds().Get(ctx, own); err != nil || note == "" && !expired {
 		return err
@@ -100,7 +103,10 @@ func (b rebuilder) begin(ctx context.Context, request *checkpoint.Rebuild) (*dra
 	return b.beginReplay(ctx, plan, head)
 }
 
-// checkConsent fails if a risk has arisen since the request.
+// checkConsent fails if the plan has a risk that the user did not accept with the request, usually
+// because it has arisen since. One such risk is Unfinished: the job has not paused, so its last
+// checkpoint may hold results for an append topic that are due and not yet written. UnknownHistory
+// is exempt. It says only that this process cannot read the cleanup policy of an input topic.
 func checkConsent(plan *repair.Rebuild, request *checkpoint.Rebuild) error {
 	if plan.Unfinished && !slices.Contains(request.Accepted, repair.Unfinished) {
 		return new(failure.NotPausedError)
@@ -146,6 +152,8 @@ func (b rebuilder) beginReplay(
 	} else {
 		at, err = b.startOver(ctx, plan)
 	}
+	// Count the rows that the job has in its tables. After the replay, a table with fewer rows is a
+	// sign that the replay has lacked input. A head start brings its own counts.
 	if err == nil && head == nil && !b.load.isDryRun() {
 		plan.JobRows, err = repair.CountJobRows(ctx, b.load.settings, plan.catalog, b.last, plan.Counted)
 	}
@@ -174,6 +182,8 @@ func (b rebuilder) useHeadStart(ctx context.Context, r *checkpoint.Repair, m che
 		return nil, err
 	}
 
+	// The rebuild takes over what the replay has found so far: where it began, the signs that it
+	// did not read the input as the job did, and which outputs lack input (Partial).
 	r.Starts, r.Doubts, r.JobRows = m.Repair.Starts, m.Repair.Doubts, m.Repair.JobRows
 	for i, c := range r.Outputs {
 		lackedInput := func(was checkpoint.Correction) bool { return was.Topic == c.Topic && was.Partial }

@@ -59,6 +59,9 @@ func rollBack(
 		job.KeepInRollback(r, kept, returnTo)
 	}
 
+	// The rollback needs a repair if it has a topic to correct or to keep, or a recreated upsert
+	// topic to fill. Otherwise its upsert topics all stay uncorrected, and that outcome is recorded
+	// at once.
 	at.began = &repair.Beginning{From: saved.Savepoint, Kept: kept}
 	isRecreated := len(r.Outputs) > 0 && repair.Recreated(at.Outputs, saved.Outputs) != nil
 	refillsLater := isRecreated && repair.Unsupported(s) == "" // the end of a repair fills such a topic
@@ -72,8 +75,10 @@ func rollBack(
 	return at, err
 }
 
-// keptByRollback returns the topics that the requested rollback leaves alone. The job has run on
-// since the command checked them.
+// keptByRollback returns the topics whose queries keep their newer state in the requested rollback.
+// The command has checked that this is possible, but the job has run on since, so the checks are
+// repeated. If they fail, the rollback is refused if the request requires keeping the topics.
+// Otherwise it replays them too, with a warning.
 func keptByRollback(ctx context.Context, load *loader, job *repair.Job) ([]string, error) {
 	request, err := load.catalog.Rollback(ctx)
 	if err == nil && request == nil {

@@ -43,7 +43,10 @@ func (f savepointFlag) savepointOrCheckpoint(
 ) (*draft, error) {
 	r := f.settings.Restore
 	saved, err := ops.OpenSavepoint(ctx, *f.settings, f.catalog, r.Savepoint)
+	// The job was restored from some savepoint before. Check whether the flag names that one,
+	// unless a new --replay names the last checkpoint, which is a valid instruction to restore.
 	if m != nil && m.Savepoint != nil && (r.Replay != m.Checkpoint || r.Replay == m.Savepoint.Replayed) {
+		// A job that has claimed its savepoint deletes it, so only the name is left to compare.
 		claimed := err != nil && errors.Is(err, checkpoint.ErrNotFound) && m.Savepoint.Name == r.Savepoint
 		again := r.Replay != 0 && r.Replay != m.Savepoint.Replayed // a new replay, not a restart after one
 		if !again && (claimed || err == nil && m.Savepoint.Digest == saved.Digest) {
@@ -60,6 +63,8 @@ func (f savepointFlag) savepointOrCheckpoint(
 		return nil, err
 	}
 	if err := f.newerResults(m, saved); err != nil {
+		// The job has started from a savepoint of this name, but the digest differs: the flag is
+		// old.
 		if r.Replay == 0 && m.Savepoint != nil && m.Savepoint.Name == r.Savepoint {
 			f.settings.Logger.Warn("the savepoint was recreated after the job started from it; "+
 				"continuing from the last checkpoint", "savepoint", r.Savepoint,
@@ -89,13 +94,16 @@ func (f savepointFlag) flagsPrecedeRollback(m *checkpoint.Manifest) bool {
 func (f savepointFlag) replaceLostCheckpoint(ctx context.Context, last *txsink.Witness, err error) (*draft, error) {
 	r := f.settings.Restore
 	var lost *failure.LostCheckpointError
-	if r.Savepoint == "" || f.settings.Until != "" || !errors.As(err, &lost) { // the lost checkpoint may be a live job's
+	// A savepoint can replace only a lost checkpoint. It never does so in a run with --until,
+	// because the lost checkpoint may belong to a live job, which such a run must not end.
+	if r.Savepoint == "" || f.settings.Until != "" || !errors.As(err, &lost) {
 		return nil, err
 	}
 	saved, missing := ops.OpenSavepoint(ctx, *f.settings, f.catalog, r.Savepoint)
 	if missing != nil {
 		return nil, fmt.Errorf("%w; %w", err, missing)
 	}
+	// The savepoint is of another checkpoint, and --replay does not allow results to be repeated.
 	if saved.Manifest != last.Manifest.Digest && r.Replay != last.Checkpoint {
 		lost.Savepoint = r.Savepoint
 		return nil, err
@@ -202,6 +210,8 @@ func (f savepointFlag) useCheckpointAfterSavepoint(
 	origin.Name = r.Savepoint // the name that the instances are now configured with
 	m.Savepoint = &origin
 	at, err := f.load.checkpoint(ctx, m, manifest)
+	// The pipeline does not fit the checkpoint. The error explains that the savepoint was already
+	// restored, and takes into account whether the pipeline would fit the savepoint.
 	if loss := (*failure.StateLossError)(nil); saved != nil && errors.As(err, &loss) {
 		fits := stored.Fits(f.settings, stored.Savepoint{Saved: saved})
 		return nil, failure.Restored(r.Savepoint, m.Checkpoint, loss, fits)

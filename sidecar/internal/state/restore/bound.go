@@ -19,10 +19,13 @@ type boundFinder struct {
 	kafka    *kafka.Cluster
 	status   *status.Tracker
 	sources  []topology.Source
-	starts   []record.Position
+	// starts are the positions at which the attempt begins to read.
+	starts []record.Position
 }
 
-// find returns the job's bound and its offsets for each source. bound is nil if the job is new.
+// find returns the job's bound, which is the stored result of --until, and the end offset of each
+// partition by source. The parameter bound is that of the last checkpoint. It is nil in a new job,
+// and find then asks Kafka.
 func (f boundFinder) find(
 	ctx context.Context, bound *checkpoint.Bound,
 ) (_ *checkpoint.Bound, ends map[string][]int64, err error) {

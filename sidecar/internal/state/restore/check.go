@@ -27,12 +27,14 @@ const trialPauseFactor = 10
 // Checker repeatedly checks one pipeline. The zero value is ready, and any goroutine may use it.
 type Checker struct{ last atomic.Pointer[trial] }
 
-// trial is the outcome of a trial conversion of the stored entries. blueprint describes the
-// pipeline that stored them.
+// trial is the outcome of converting the stored entries without keeping the results.
 type trial struct {
+	// blueprint is the job graph that stored the entries. The outcome is reused only for the same
+	// one.
 	blueprint []byte
-	refusal   error
-	expires   time.Time
+	// refusal is the error with which a start would fail, or nil.
+	refusal error
+	expires time.Time
 }
 
 // Check returns the error with which Resolve would refuse to continue from the newest checkpoint in
@@ -66,6 +68,8 @@ func (c *Checker) checkEntries(ctx context.Context, at *draft) error {
 			next.refusal = obstacle.Err
 			break
 		}
+		// An obstacle that a graceful stop removes is ignored. Any other one means that the entries
+		// could not be read. That is no answer, so it is not cached.
 		if !obstacle.NeedsStop {
 			return obstacle.Err
 		}

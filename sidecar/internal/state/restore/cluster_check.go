@@ -17,7 +17,9 @@ type clusterCheck struct {
 	mirrors   mirrorCheck
 }
 
-// verify reports whether later attempts can skip the check.
+// verify fails if the newest checkpoint was taken against another Kafka cluster, or with another
+// --until. --accept-loss for the ledger allows the other cluster. The bool is true if the check has
+// passed for good, so that later attempts can skip it.
 func (c clusterCheck) verify(ctx context.Context) (bool, error) {
 	m, _, err := c.manifests.newest(ctx)
 	switch {

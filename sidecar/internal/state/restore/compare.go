@@ -14,7 +14,8 @@ import (
 )
 
 // CompareStart compares the pipeline with the state that a start would give it. Like a start, it
-// obeys the job's rollback and rebuild requests.
+// obeys the job's rollback and rebuild requests. If such a request would make the start fail, the
+// reason is in the Refusals of the result, and is not returned as an error.
 func CompareStart(ctx context.Context, s settings.Settings, catalog *checkpoint.Catalog) (*ops.Comparison, error) {
 	last, err := ops.LastCommitted(ctx, s, catalog)
 	if err != nil {

@@ -53,6 +53,8 @@ func (cf cursorFinder) storedCursors(t checkpoint.Topic) (cursors []record.Posit
 		if c.Topic != t.Topic {
 			continue
 		}
+		// The cursor is valid if the topic is still the same one and has its partition. Without
+		// --accept-loss, an invalid cursor is passed on unchanged, and keeps its old topic ID.
 		if !t.ID.Replaces(c.TopicID) && int(c.Partition) < t.Partitions {
 			c.TopicID = t.ID // the cursor may be from before the brokers reported IDs
 		} else if settings.AcceptsLoss(cf.settings, t.Topic) {

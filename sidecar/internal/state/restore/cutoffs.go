@@ -64,8 +64,11 @@ func (f cutoffFinder) warnOfPartialState() {
 }
 
 // cutoffOf returns where the records of a source are incomplete for an operator that starts empty.
-// An error does not stop the job, because its start may have been chosen to skip unreadable
-// records.
+// In the result, windows up to Skipped are not written, and windows up to Missed are only reported
+// as incomplete; see package cutoff.
+//
+// An error does not stop the job, because the source's start may have been chosen to skip
+// unreadable records. All windows up to the present are then reported.
 func (f cutoffFinder) cutoffOf(ctx context.Context, source string) cutoff.Cutoff {
 	if c, known := f.storedCutoff(source); known {
 		return c
@@ -82,6 +85,7 @@ func (f cutoffFinder) cutoffOf(ctx context.Context, source string) cutoff.Cutoff
 		c = c.WithoutSkipping()
 	}
 
+	// The rebuild keeps the incomplete windows out of all outputs, so there is nothing to report.
 	if repair.HidesPartialRows(f.scope, source) {
 		c.Missed = cutoff.None().Missed
 	}
@@ -93,7 +97,9 @@ func (f cutoffFinder) cutoffOf(ctx context.Context, source string) cutoff.Cutoff
 	return c
 }
 
-// storedCutoff returns the cutoff of a source whose event times the checkpoint has.
+// storedCutoff returns the cutoff of a source that the job has read before. An operator that starts
+// empty has missed all records up to the greatest event time in the stored positions. known is
+// false if no position in the source's present topics has an event time.
 func (f cutoffFinder) storedCutoff(source string) (c cutoff.Cutoff, known bool) {
 	c = cutoff.None()
 	for _, p := range f.positions {
@@ -114,6 +120,8 @@ func (f cutoffFinder) sampleCutoff(ctx context.Context, source string) (cutoff.C
 	defer client.Close()
 
 	for i, s := range f.plan.Sources {
+		// The plan has an entry for each topic of the source. A file, or a topic without event
+		// time, has no times to sample.
 		if subscription.SourceOf(s.Name) != source || s.Topic == "" || !s.Time.IsEventTime() {
 			continue
 		}

@@ -31,7 +31,9 @@ type destinationNoter struct {
 	status   *status.Tracker
 	layout   Layout
 	// isNewJob is true if the job has neither a checkpoint nor a savepoint to continue from.
-	isNewJob    bool
+	isNewJob bool
+	// hasInFlight is true if the base has in-flight records. Those may be results in the old layout
+	// of a file sink, which the attempt writes among results in the new one.
 	hasInFlight bool
 }
 
@@ -89,8 +91,9 @@ func (d destinationNoter) warnOfEarlierResults(ctx context.Context, topic string
 	return nil
 }
 
-// noteLayouts notes where the results of a changed file sink begin. The earlier attempts are
-// fenced, and this one has not written yet.
+// noteLayouts notes, for each file sink whose layout (such as its columns) has changed, the offsets
+// in its topic at which the results in the new layout begin. The present ends of the topic are
+// those offsets, because the earlier attempts are fenced, and this one has not written yet.
 func (d destinationNoter) noteLayouts(ctx context.Context) error {
 	written := d.layout.Outputs
 	for _, sink := range graphOf(d.settings, d.layout.Plan).ReadingBack() {

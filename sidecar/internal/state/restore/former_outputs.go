@@ -48,6 +48,8 @@ type formerOutput struct {
 	leftAt time.Time
 	// producers are the producer IDs of the job's transactions.
 	producers []int64
+	// overtaken counts the attempts that have failed because another producer wrote the key of a
+	// waiting row; see errOvertaken. The Resolver owns the counter, so that it outlasts an attempt.
 	overtaken *atomic.Int32
 }
 
@@ -60,6 +62,7 @@ func (f FormerOutputs) Widths() topology.Partitions {
 	return widths
 }
 
+// topics describes the former outputs as of the restored checkpoint.
 func (f FormerOutputs) topics() (list []checkpoint.Topic) {
 	for _, topic := range f.Widths().Topics() {
 		list = append(list, f[topic].was)
@@ -76,6 +79,8 @@ func (e formerOutputError) Error() string { return string(e) }
 // OperatorDecides marks an error that a restart would repeat.
 func (formerOutputError) OperatorDecides() bool { return true }
 
+// wrapFormer adds the topic to an error about a former output. If another attempt would fail in the
+// same way, the result also suggests --drop-state for the step in which the records wait.
 func wrapFormer(err error, topic, step string) error {
 	if !failure.NeedsIntervention(err) && !kafka.Permanent(err) {
 		return fmt.Errorf("records wait for the former output %s: %w", topic, err)
@@ -85,6 +90,8 @@ func wrapFormer(err error, topic, step string) error {
 
 // unwritableError is a scriptnames.Refusal for the records that a former output cannot take.
 type unwritableError struct {
+	// step is the step in which the records wait. dropName is the value to suggest for
+	// --drop-state, which Worded replaces by the name in a SQL script.
 	topic, step, dropName string
 	cause                 error
 }
@@ -177,12 +184,16 @@ func (f formerFinder) inspect(ctx context.Context, o *formerOutput, origin *chec
 	if err := o.locate(ctx, f.kafka, origin); err != nil {
 		return err
 	}
+	// The state is from a savepoint of another job. If that job continues, it writes the same
+	// waiting records, and in a topic without upserts they would then count twice.
 	if !o.isTable && origin.Job != f.settings.Job && f.settings.ExactlyOnce() {
 		return formerOutputError("the job " + origin.Job + " may append them too")
 	}
 	return o.checkRights(ctx, f.kafka)
 }
 
+// isSame reports whether the current topic, is, is still the one that a checkpoint describes in
+// was. A topic with another ID or with fewer partitions was recreated.
 func isSame(was checkpoint.Topic, is *kafka.Topic) bool {
 	return !record.TopicID(is.ID).Replaces(was.ID) && len(is.Partitions) >= was.Partitions
 }
@@ -198,7 +209,8 @@ func (f formerFinder) origin() *checkpoint.Manifest {
 	return c.Manifest
 }
 
-// runsBeside reports whether job is another one, and is active.
+// runsBeside reports whether job, which has stored the restored state, is a different job from this
+// one and is still running. It then writes the waiting records itself.
 func (f formerFinder) runsBeside(ctx context.Context, job string) (bool, error) {
 	if job == f.settings.Job {
 		return false, nil

@@ -82,6 +82,7 @@ func (o *formerOutput) offsets(ctx context.Context, cluster *kafka.Cluster, at i
 	return offsets, err
 }
 
+// cursor returns a reader of the topic. from and to have an offset for each partition.
 func (o *formerOutput) cursor(client *scan.Client, from, to []int64) *scan.Cursor {
 	spans := make([]scan.Span, o.partitions)
 	for p := range spans {
@@ -90,8 +91,10 @@ func (o *formerOutput) cursor(client *scan.Client, from, to []int64) *scan.Curso
 	return client.Cursor(&scan.Topic{Name: o.was.Topic, ID: o.was.ID}, spans)
 }
 
-// visitLater visits the upserts that the topic has got since the state was stored. It waits for the
-// open transactions of other writers.
+// visitLater visits the upserts that the topic has got since the state was stored. It passes each
+// to visit with the result of replacesUpTo. oldest is the earliest timestamp of a waiting row.
+// Reading begins at that time in a partition for which the checkpoint has no end offset. visitLater
+// waits for the open transactions of other writers.
 func (o *formerOutput) visitLater(
 	ctx context.Context, s *settings.Settings, oldest int64, visit func(*record.Record, int64) error,
 ) error {
@@ -175,7 +178,9 @@ func (o *formerOutput) collectWrites(
 	})
 }
 
-// checkWrites returns errOvertaken if both this attempt and another producer have written a key.
+// checkWrites returns errOvertaken if both this attempt and another producer have written a key. It
+// relies on the order from collectWrites: the items of other producers have no value, and come
+// right before this attempt's items with the same key.
 func checkWrites(writes *spill.Sorter) error {
 	var foreign []byte
 	return writes.Drain(func(item spill.Item) error {

@@ -84,7 +84,10 @@ func (f forwarder) addFormerOutputs(ctx context.Context, list []*topology.Former
 	return opened, nil
 }
 
-// placeFormerRows adds the topic of rows to opened, unless it discards the rows.
+// placeFormerRows decides on the records that wait in one step for a removed topic. It discards
+// them if there are none, or if formerFinder.find calls them obsolete. Otherwise it opens the topic
+// and adds it to opened. For an upsert topic it also sets rows.Later, so that a waiting row does
+// not overwrite a newer one; see former_writers.go.
 func (f forwarder) placeFormerRows(ctx context.Context, rows *topology.FormerRows, opened FormerOutputs) error {
 	count, err := rows.Count(f.entries.Steps(ctx, f.settings))
 	if err != nil || count == 0 {
@@ -115,6 +118,8 @@ func (f forwarder) placeFormerRows(ctx context.Context, rows *topology.FormerRow
 	return f.warnOfUndelivered(ctx, rows.Topic, count)
 }
 
+// openFormerOutput adds the topic to the attempt's transactions. For an upsert topic it also notes
+// the present end offsets, which separate the two checks in former_writers.go.
 func (f forwarder) openFormerOutput(ctx context.Context, o *formerOutput) (err error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, f.settings.Timeouts.Start, failure.ErrStartTimeout)
 	defer cancel()

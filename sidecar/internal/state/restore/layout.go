@@ -28,10 +28,12 @@ import (
 
 // Layout is the job as planned for the current topics.
 type Layout struct {
+	// Partitions has the partition count of each input and output topic.
 	Partitions topology.Partitions
 	// Outputs are the topics that the job writes to, including the ledger.
 	Outputs []checkpoint.Topic
-	// Widths has the number of written partitions of each output that has more; see outputs.Widths.
+	// Widths has the number of written partitions for each output of which the job does not write
+	// all partitions; see outputs.Widths.
 	Widths topology.Partitions
 	Plan   *topology.Plan
 }
@@ -66,6 +68,8 @@ func (r *Resolver) LayOut(ctx context.Context) (l Layout, err error) {
 	l.Partitions = topology.Partitions{}
 	for i, name := range topics {
 		lookUp := r.topics().await
+		// The job waits for a missing topic that the pipeline names, but not for one that only a
+		// pattern has matched.
 		if i < len(inputs)+len(matched) && !slices.Contains(named, name) {
 			lookUp = r.Kafka.Topic // if a matching topic has just been deleted, the next attempt omits it
 		}
@@ -106,7 +110,9 @@ func (r *Resolver) firstPlan(ctx context.Context, l *Layout) (err error) {
 	return err
 }
 
-// chooseSubtasks decides once, so that an added partition does not rescale a running job.
+// chooseSubtasks sets the number of subtasks. With FitsTopics, a single instance uses no more than
+// are useful for the partition counts. The choice is made only once, so that an added partition
+// does not rescale a running job.
 func (r *Resolver) chooseSubtasks(partitions topology.Partitions) {
 	if r.subtasks > 0 {
 		return

@@ -51,7 +51,9 @@ func (l *loader) mirrors(layout Layout) mirrorCheck {
 	return mirrorCheck{settings: l.settings, kafka: l.kafka, catalog: l.catalog, txns: l.txns, layout: layout}
 }
 
-// checkpoint restores m, which is stored in the file manifest.
+// checkpoint makes m, which is stored in the file manifest, the base of a draft. It plans the job
+// to fit m, and fails if state, input or in-flight records would be lost without consent. It then
+// has the writer migrate the state. A dry run ends before the check of the in-flight records.
 func (l *loader) checkpoint(ctx context.Context, m *checkpoint.Manifest, manifest record.Blob) (*draft, error) {
 	from := stored.Checkpoint{Manifest: m}
 	layout, err := l.fitCheckpoint(from)
@@ -66,6 +68,8 @@ func (l *loader) checkpoint(ctx context.Context, m *checkpoint.Manifest, manifes
 		return nil, err
 	}
 
+	// Recreated upsert topics are filled from the state, but not during a repair, whose state is
+	// incomplete.
 	if !at.Repair.In(checkpoint.Replaying, checkpoint.Correcting) { // see repair/recreated.go
 		at.continuing = at.refilling(at.continuing, repair.KnownOutputs(m))
 	}
@@ -96,6 +100,7 @@ func (l *loader) checkpoint(ctx context.Context, m *checkpoint.Manifest, manifes
 // fitCheckpoint fits the plan to a checkpoint, and checks the output topics.
 func (l *loader) fitCheckpoint(c stored.Checkpoint) (fitted, error) {
 	var groups int
+	// State and in-flight records are stored by key group, so the plan should keep their number.
 	if len(c.States)+len(c.InFlight) > 0 {
 		groups = c.Groups
 	}
@@ -106,7 +111,10 @@ func (l *loader) fitCheckpoint(c stored.Checkpoint) (fitted, error) {
 	return layout, layout.checkOutputs(l.settings, c.Manifest)
 }
 
-// continuedRepair returns the repair that follows the restored checkpoint m, or nil.
+// continuedRepair returns the repair that follows the restored checkpoint m, in the phase that this
+// attempt runs, or nil. If m ends a replay, it first compares the row counts of the replayed tables
+// with those of the job. It fails if the pipeline or the settings have changed so that the repair
+// cannot go on.
 func (l *loader) continuedRepair(
 	ctx context.Context, at *draft, m *checkpoint.Manifest,
 ) (_ *checkpoint.Repair, err error) {
@@ -134,7 +142,8 @@ type chosenSavepoint struct {
 	// name is used in messages.
 	name string
 	// base has what continues from the job's last checkpoint, such as the checkpoint IDs.
-	base   Base
+	base Base
+	// widths has the number of written partitions of each output that has more.
 	widths topology.Partitions
 	// kept are the topics whose queries do not continue from the savepoint.
 	kept []string
@@ -144,7 +153,9 @@ type chosenSavepoint struct {
 	rebuilds bool
 }
 
-// savepoint restores the state and the positions of a savepoint.
+// savepoint makes the state and the positions of a savepoint the base of a draft. It makes the same
+// checks as for a checkpoint, and then has the writer copy the state. The cursors and the history
+// of --seek do not go back to the savepoint: the job keeps its own, and adds those that it lacks.
 func (l *loader) savepoint(ctx context.Context, chosen chosenSavepoint) (*draft, error) {
 	s := stored.Savepoint{Saved: chosen.saved}
 	layout, err := l.fitSavepoint(s, chosen.widths)
@@ -155,6 +166,8 @@ func (l *loader) savepoint(ctx context.Context, chosen chosenSavepoint) (*draft,
 	at.FromSavepoint = chosen.byFlag
 	at.Base.Cursors = stored.MergeCursors(at.Base.Cursors, s.Cursors)
 
+	// Recreated upsert topics are filled from the state now, unless a repair will do that at its
+	// end.
 	if chosen.byFlag || repair.Unsupported(l.settings) != "" { // no repair follows
 		at.continuing = at.refilling(at.continuing, s.Outputs)
 	}
@@ -222,8 +235,9 @@ func (l *loader) mergeSeeks(saved seek.History) seek.History {
 	return slices.Concat(l.seeks, saved.Without(l.seeks))
 }
 
-// checkLoss fails if an operator in list or a cursor loses state without the user's consent. It also
-// warns of added sources whose history is late, and of readers that miss or repeat records.
+// checkLoss fails if an operator in list or a cursor loses state, or if the pipeline reads a field
+// that stored rows lack, without the user's consent. It also logs the other effects of the edit,
+// such as an added source whose history is late, or a reader that misses or repeats records.
 func (l *loader) checkLoss(at *draft, from stored.State, list []topology.Transition) error {
 	for _, late := range stored.LateHistory(at.continuing, from, at.Transitions) {
 		l.settings.Logger.Warn("the history of an added input is late", "source", late.Operator, "detail", late.Reason)

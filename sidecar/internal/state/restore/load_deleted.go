@@ -36,6 +36,8 @@ func (d deletedInputs) find(
 ) (map[string]bool, error) {
 	deleted := map[string]bool{}
 	for _, p := range positions {
+		// Skip a topic that exists, one that is handled already, and one that the pipeline would
+		// not read any more.
 		if existing[p.Topic] > 0 || deleted[p.Source] || !inputs.Continues(d.settings.Graph, p) {
 			continue
 		}
@@ -79,8 +81,10 @@ func (d deletedInputs) forget(ctx context.Context, p record.Position, positions 
 	return nil
 }
 
-// confirm fails unless a topic is gone. The list of topics may have come from a broker that lags,
-// and it omits the topics that this user may no longer see. One wait is enough for all topics.
+// confirm returns errStaleLayout if the topic exists after all. The plan may lack it because the
+// list of topics came from a broker that lags. That list also omits the topics that this user may
+// no longer see. If wait is true, confirm first gives the topic time to appear. One such wait is
+// enough for all missing topics.
 func (d deletedInputs) confirm(ctx context.Context, topic string, wait bool) error {
 	if wait {
 		topics := topicFinder{settings: d.settings, kafka: d.kafka, status: d.status}

@@ -15,6 +15,8 @@ func (r *Resolver) checkLoops(ctx context.Context, read []string, outputs []chec
 	for _, name := range read {
 		in, bare := r.Kafka.Route(name)
 		i := slices.IndexFunc(outputs, func(t checkpoint.Topic) bool { return t.Topic == bare })
+		// A loop needs an input that is read through kafka_clusters, has the name of an output, and
+		// is in a cluster with the same ID as the job's own.
 		if in == r.Kafka || i < 0 || in.ID() != r.Kafka.ID() {
 			continue
 		}

@@ -21,8 +21,10 @@ func (f manifestFinder) newest(ctx context.Context) (*checkpoint.Manifest, recor
 	return f.newestAfter(ctx, 0, func(*checkpoint.Manifest) bool { return true })
 }
 
-// newestAfter returns the newest readable checkpoint that fits accepts, or nil. It considers only
-// IDs above after.
+// newestAfter returns the newest readable checkpoint that the function fits accepts, and its
+// manifest file. It considers only checkpoint IDs above after, and returns nil if there is none. It
+// skips a damaged checkpoint. From then on it also skips those that are kept as automatic
+// savepoints, so that the job does not silently fall back to very old state.
 func (f manifestFinder) newestAfter(
 	ctx context.Context, after record.CheckpointID, fits func(*checkpoint.Manifest) bool,
 ) (*checkpoint.Manifest, record.Blob, error) {

@@ -49,6 +49,8 @@ func (c mirrorCheck) offerCopies(ctx context.Context, positions []record.Positio
 	checked := map[string]bool{}
 	resuming := inputs.Resuming(c.settings.Graph, positions)
 	for _, p := range positions {
+		// --accept-loss for the source skips the check, unless the savepoint is from before the
+		// move to the copy.
 		if checked[p.Source] || settings.AcceptsLoss(c.settings, p.Source) && !c.precedesCopy {
 			continue
 		}
@@ -73,15 +75,20 @@ func (c mirrorCheck) offerCopies(ctx context.Context, positions []record.Positio
 	return offer
 }
 
-// replacement returns an error value if the source of p now reads another topic, and the name by
-// which --seek selects that topic.
+// replacement finds out whether the source of p now reads another topic than the one in p. If so,
+// it returns the name by which --seek selects the source, and an error value that describes the
+// change. Otherwise it returns "" and nil.
 func (c mirrorCheck) replacement(ctx context.Context, p record.Position, resuming map[string]bool) (string, error) {
 	node := inputs.Node(c.settings.Graph, p.Source)
 	switch {
+	// The source was removed, reads a file, or reads a topic that Weir itself fills. No mirror
+	// applies.
 	case node == nil || node.File != nil || c.settings.Graph.Fills()[node.Topic] != nil:
 		return "", nil
+	// The source reads none of the topics in which it has positions.
 	case !resuming[node.Name]:
 		return node.Name, &consumer.RenamedError{Source: node.Name, Old: p.Topic, New: node.Topic + node.TopicPattern}
+	// The source continues in other topics, and this one has left its pattern or was deleted.
 	case !node.Reads(p.Topic) || c.layout.Partitions[p.Topic] == 0:
 		return "", nil
 	}
@@ -98,6 +105,7 @@ func (c mirrorCheck) replacement(ctx context.Context, p record.Position, resumin
 // refuseOtherCluster fails if m was taken against another Kafka cluster.
 func (c mirrorCheck) refuseOtherCluster(ctx context.Context, m *checkpoint.Manifest) error {
 	lost, err := ledgerLoss{settings: c.settings, kafka: c.kafka, layout: c.layout}.describe(ctx, m)
+	// Strange is true if no topic of the job has the ID that the checkpoint recorded.
 	if err != nil || !lost.Strange {
 		return err
 	}
@@ -126,6 +134,8 @@ func (c mirrorCheck) offerMove(ctx context.Context, lost *failure.LostLedgerErro
 		return withoutOffer(lost, local, c.settings.Group)
 	}
 
+	// --seek takes care of the sources, so --accept-loss needs to name only the ledger and the
+	// outputs.
 	lost.Others = slices.DeleteFunc(lost.Others, func(name string) bool {
 		return !slices.ContainsFunc(m.Outputs, func(t checkpoint.Topic) bool { return t.Topic == name })
 	})
@@ -133,8 +143,10 @@ func (c mirrorCheck) offerMove(ctx context.Context, lost *failure.LostLedgerErro
 	return offer
 }
 
-// withoutOffer keeps the command line from printing a command for lost if the job has read any
-// input. Until the offsets are translated, a mirrored topic looks like one that was created again.
+// withoutOffer returns the error for a job in another Kafka cluster in which no input seems to be
+// mirrored. For lost itself, the command line prints a ready command with --accept-loss. That would
+// be bad advice if the job has read any input: until the mirror has translated the offsets, a
+// mirrored topic looks like one that was created again. The result is then an untranslatedError.
 func withoutOffer(lost *failure.LostLedgerError, read []record.Position, group string) error {
 	if !slices.ContainsFunc(read, func(p record.Position) bool { return p.Offset > 0 }) {
 		return lost
@@ -161,8 +173,10 @@ func (e *untranslatedError) Unwrap() error { return e.lost }
 // Loss returns "", so that no instance prints a command with --accept-loss.
 func (e *untranslatedError) Loss() string { return "" }
 
-// offerMoveFrom names all options at once if a savepoint of this job comes from another Kafka
-// cluster.
+// offerMoveFrom fails if the savepoint s was taken against another Kafka cluster. It checks only a
+// savepoint that lists the job's ledger with another ID than ledgerID, the present one. The error
+// names all options that the move needs at once, so that the user need not find them one start at a
+// time.
 func (c mirrorCheck) offerMoveFrom(
 	ctx context.Context, s *checkpoint.Savepoint, ledgerID record.TopicID, applied seek.History,
 ) error {
@@ -177,7 +191,9 @@ func (c mirrorCheck) offerMoveFrom(
 	return c.refuseOtherCluster(ctx, m)
 }
 
-// copyOption returns the --seek for the translated offsets of a source, or "" if it finds none.
+// copyOption returns the --seek that moves the named source to a consumer group with translated
+// offsets, or "" if no group has offsets for it. otherCluster is true if the whole job has moved to
+// another Kafka cluster.
 func (c mirrorCheck) copyOption(ctx context.Context, name string, applied seek.History, otherCluster bool) string {
 	ctx, cancel := context.WithTimeoutCause(ctx, c.settings.Timeouts.Start, failure.ErrStartTimeout)
 	defer cancel()
@@ -203,7 +219,8 @@ func (c mirrorCheck) copyOption(ctx context.Context, name string, applied seek.H
 
 // groupsFor returns the consumer groups that may have translated offsets for a source. If the
 // source is configured to start at a group's offsets, that group counts only if the setting has
-// just changed. Otherwise the job has long passed those offsets.
+// just changed. Otherwise the job has long passed those offsets. The job's own group counts in
+// another Kafka cluster, or if somebody other than Weir may have written its offsets.
 func (c mirrorCheck) groupsFor(ctx context.Context, source string, otherCluster bool) (groups []string) {
 	graph := c.settings.Graph
 	start := inputs.Node(graph, source).Start
@@ -218,8 +235,8 @@ func (c mirrorCheck) groupsFor(ctx context.Context, source string, otherCluster 
 	return groups
 }
 
-// groupWasEdited reports whether the job's group may have offsets that are not left from an earlier
-// run.
+// groupWasEdited reports whether somebody other than Weir may have written the offsets of the job's
+// group. It returns false if it cannot tell, as beside a running job.
 func (c mirrorCheck) groupWasEdited(ctx context.Context) bool {
 	if c.txns == nil {
 		return false

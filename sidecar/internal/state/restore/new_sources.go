@@ -72,6 +72,8 @@ func (n newSources) needingOffsets() (list []groupstart.Source) {
 	resuming := inputs.Resuming(n.settings.Graph, n.positions)
 	windowed := n.feedingNewWindows()
 	for _, s := range n.settings.Graph.Sources {
+		// cuts is true if the coordinator must fix the offsets even without a group or a relative
+		// start.
 		cuts := windowed[s.Name] && inputs.StartOf(s.Start) != consumer.StartEarliest
 		if n.rebuilds && s.File == nil {
 			s.Start, cuts = repair.StartOf(s.Start), true
@@ -95,6 +97,8 @@ func (n newSources) feedingNewWindows() map[string]bool {
 	return sources
 }
 
+// groupSource describes a source of the pipeline for package groupstart. A source with a pattern
+// has one source in the plan for each of its topics.
 func groupSource(s *settings.Settings, plan *topology.Plan, node *topology.SourceNode) groupstart.Source {
 	topics := slices.DeleteFunc(slices.Clone(plan.Sources), func(t topology.Source) bool {
 		return subscription.SourceOf(t.Name) != node.Name

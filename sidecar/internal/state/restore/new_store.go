@@ -10,8 +10,12 @@ import (
 	"github.com/weirstream/weir/txsink"
 )
 
-// CheckNewStore returns an error if Resolve is known to refuse an empty checkpoint store. It changes
-// nothing. It leaves a ledger that cannot be read to the later checks of the start.
+// CheckNewStore returns an error if Resolve is known to refuse an empty checkpoint store. That is
+// the case if the job has committed before: with transactions the ledger shows that, and without
+// them the state directory. A start from a savepoint needs no checkpoint, and passes.
+//
+// CheckNewStore changes nothing. It leaves a ledger that cannot be read to the later checks of the
+// start.
 func CheckNewStore(ctx context.Context, s *settings.Settings, brokers *kafka.Cluster, lease *statedir.Lease) error {
 	store := s.Checkpoint.Store.String()
 	switch {

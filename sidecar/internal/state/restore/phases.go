@@ -18,11 +18,13 @@ type phases struct {
 	// layout has the partition counts and the plan. It does not yet fit the stored state.
 	layout Layout
 	// txns is nil beside a running job.
-	txns  *txsink.Transactions
+	txns *txsink.Transactions
+	// began is when the attempt began.
 	began time.Time
 	// dryRun is true if the phases must write nothing.
 	dryRun bool
 
+	// recovered and requests are the results of recoverLastCommit and readRequests.
 	recovered recovered
 	requests  requests
 	// at is the state from which the attempt starts. The later phases complete its Point.
@@ -69,8 +71,8 @@ func (p *phases) recoverLastCommit(ctx context.Context) (err error) {
 	return err
 }
 
-// readRequests reads what administrators have asked for in the checkpoint store, such as a seek, a
-// rollback or a rebuild.
+// readRequests reads the rebuild request in the checkpoint store, and the values of --seek that the
+// job has applied. It also decides which checkpoint the attempt follows.
 func (p *phases) readRequests(ctx context.Context) (err error) {
 	r := requestReader{settings: p.Settings, catalog: p.Catalog, ownRevision: p.ownRevision, handsOver: p.HandsOver}
 	p.requests, err = r.read(ctx, p.recovered.committed)
@@ -102,6 +104,8 @@ func (p *phases) loader() *loader {
 	return l
 }
 
+// chooseFeatures decides which optional ways of storing state the plan uses; see
+// topology.StateFeature. An operator keeps those of its stored state, and an empty one may use all.
 func (p *phases) chooseFeatures(context.Context) error {
 	p.at.Plan.ChooseFeatures(p.at.Transitions, func(topology.StateFeature) bool { return true })
 	return nil
@@ -275,6 +279,8 @@ func (p *phases) advise(ctx context.Context) error {
 		settings: p.Settings, kafka: p.Kafka, catalog: p.Catalog, status: p.Status,
 		layout: at.Layout, positions: at.Base.Positions, groupOffsets: at.GroupOffsets, moves: at.moves,
 	}
+	// The attempt starts over if its repair takes no state from a savepoint, a kept query or a
+	// stored table.
 	if began := at.began; began != nil {
 		a.startsOver = began.From == nil && len(began.Kept)+len(began.Scope.StoredTables()) == 0
 	}

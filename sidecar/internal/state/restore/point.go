@@ -15,10 +15,11 @@ import (
 // Base is the checkpoint that an attempt continues from. Its Checkpoint is 0 for a new job.
 type Base struct {
 	Checkpoint record.CheckpointID
-	Committed  time.Time
-	Manifest   record.Blob
-	Positions  []record.Position
-	States     []record.StateHandle
+	// Committed is when that checkpoint was created, and Manifest is its file.
+	Committed time.Time
+	Manifest  record.Blob
+	Positions []record.Position
+	States    []record.StateHandle
 	// Savepoint is the savepoint that the job was started from, or nil.
 	Savepoint *checkpoint.Origin
 	InFlight  []record.InFlight
@@ -32,6 +33,7 @@ type Base struct {
 type Point struct {
 	// Layout has the key groups, key forms and features of the restored state in its plan.
 	Layout
+	// Number is the number of the attempt.
 	Number record.Attempt
 	// Run names the files of the attempt in the checkpoint store.
 	Run  string
@@ -45,10 +47,12 @@ type Point struct {
 	Translated []record.Position
 	// Cutoffs tells which windows have an incomplete input.
 	Cutoffs cutoff.ByOperator
-	// Bound is nil in a job without --until. Ends has its offsets for the sources of the plan.
+	// Bound is nil in a job without --until. Ends has, for each source of the plan, the offset of
+	// each partition at which reading stops.
 	Bound *checkpoint.Bound
 	Ends  map[string][]int64
-	// Repair is nil unless one is under way. Ends then has its cut.
+	// Repair is nil unless a repair is under way. Ends then has the offsets at which its replay
+	// stops.
 	Repair *checkpoint.Repair
 	// WrittenBefore describes the outputs before the attempt's first write. It is nil without
 	// transactions.
@@ -67,6 +71,7 @@ type Point struct {
 
 	// deleted are the sources of Base.Positions whose topics no longer exist.
 	deleted map[string]bool
+	// rewound is the input that the last rollback still has to read again, if it has no repair.
 	rewound rewoundInput
 }
 
@@ -87,6 +92,8 @@ func (at *Point) UnreadPositions() (unread []record.Position) {
 	for _, p := range at.Base.Positions {
 		known[p.Source] = true
 	}
+	// If a source without positions reads a topic, any earlier source of that topic counts as
+	// renamed.
 	for _, s := range at.Plan.Sources {
 		if !known[s.Name] {
 			renamed[s.Topic] = true

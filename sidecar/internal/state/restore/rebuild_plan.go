@@ -44,7 +44,9 @@ func PlanRebuild(
 	return plan.Rebuild, err
 }
 
-// RepairJob describes the pipeline in s as an edit of the checkpoint last. It changes nothing.
+// RepairJob returns the repair.Job for the pipeline in s after the checkpoint last. A repair.Job
+// holds what the rules of package repair need to know, such as the plan and the outputs. If the
+// pipeline cannot be planned to fit last, the plan is that of a new job. RepairJob changes nothing.
 func RepairJob(
 	ctx context.Context, s settings.Settings, brokers *kafka.Cluster, catalog *checkpoint.Catalog,
 	last *checkpoint.Manifest,
@@ -86,7 +88,7 @@ type plannedRebuild struct {
 	layout fitted
 	// saved is the savepoint of the request, or nil.
 	saved *checkpoint.Saved
-	// catalog is that of the job.
+	// catalog is the job's checkpoint store, even if a replay beside the job writes to another one.
 	catalog *checkpoint.Catalog
 }
 
@@ -125,8 +127,9 @@ func (p rebuildPlanner) plan(ctx context.Context, request *checkpoint.Rebuild) (
 	return plan, p.job(plan.layout.Layout).Keep(plan.Rebuild, request)
 }
 
-// planInStoredLayout plans the rebuild in the layout of the last checkpoint, if that differs from
-// fresh and lets an output keep its state. Otherwise it returns nil and fresh.
+// planInStoredLayout plans the rebuild in the layout of the last checkpoint, if that lets an output
+// keep its state and differs from fresh, the layout that a new job would get. Otherwise it returns
+// nil and fresh.
 func (p rebuildPlanner) planInStoredLayout(
 	ctx context.Context, request *checkpoint.Rebuild, fresh fitted,
 ) (*repair.Rebuild, fitted, error) {
@@ -186,6 +189,7 @@ func (p rebuildPlanner) misfit(ctx context.Context, plan plannedRebuild, m *chec
 	if source := tablefiles.FirstChanged(ctx, p.settings.Graph.Files(), m.TableFiles); source != "" {
 		return "it was computed with another file for source " + source, nil
 	}
+	// Both must leave the same queries out of the replay, because m has no state for those.
 	if !slices.Equal(m.Repair.Kept, r.Kept) ||
 		!slices.Equal(m.Repair.KeptSteps, r.KeptSteps) {
 		return "it was computed for another set of queries", nil

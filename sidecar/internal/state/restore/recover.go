@@ -59,7 +59,8 @@ func (r recovery) run(ctx context.Context) (recovered, error) {
 	return r.fromLedger(ctx)
 }
 
-// fromStore accepts m, which is nil or was taken without a transaction.
+// fromStore takes m for the last committed checkpoint. m is nil or was taken without a transaction.
+// Nothing fences another instance in that case, so fromStore first checks that none is running.
 func (r recovery) fromStore(ctx context.Context, m *checkpoint.Manifest, manifest record.Blob) (recovered, error) {
 	if err := r.duplicates.CheckStore(ctx, r.txns); err != nil {
 		return recovered{}, err
@@ -74,7 +75,9 @@ func (r recovery) fromStore(ctx context.Context, m *checkpoint.Manifest, manifes
 	return recovered{attemptID: id, committed: m, manifest: manifest}, err
 }
 
-// fromLedger fences the earlier attempts, and then trusts the last commit record.
+// fromLedger fences the earlier attempts, and returns the checkpoint of the last commit record, or
+// a later one that needs no such record. If the checkpoint of the record cannot be read, the reason
+// is in recovered.unreadable, and is not returned as an error.
 func (r recovery) fromLedger(ctx context.Context) (recovered, error) {
 	ledger, err := r.topics.await(ctx, r.settings.Ledger)
 	if err != nil {
@@ -90,6 +93,8 @@ func (r recovery) fromLedger(ctx context.Context) (recovered, error) {
 	if err != nil {
 		return found, err
 	}
+	// A checkpoint that counts without a commit record is newer than last, and so takes priority.
+	// With neither of them, the job is new.
 	found.committed, found.manifest, err = r.unrecorded.newest(ctx, found.ledger, last)
 	if err != nil || found.committed != nil || last == nil {
 		return found, err

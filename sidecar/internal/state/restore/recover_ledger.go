@@ -43,9 +43,12 @@ func (u unrecordedCommits) newest(ctx context.Context, ledger record.TopicID, la
 				return t.Topic == s.Ledger && !ledger.Replaces(t.ID)
 			})
 	})
+	// The ledger has no commit record, and no topic ID shows that it was replaced. The brokers may
+	// not report IDs, so look for other signs.
 	if err == nil && last == nil && (m == nil || m.Transaction.IsZero()) {
 		m, manifest, err = u.orOfLostLedger(ctx, m, manifest)
 	}
+	// A checkpoint without a transaction is valid as it is.
 	if err != nil || m == nil || m.Transaction.IsZero() {
 		return m, manifest, err
 	}
@@ -83,6 +86,7 @@ func (u unrecordedCommits) orOfLostLedger(
 	}
 	ledger := kafka.TopicPartition{Topic: s.Ledger}
 	logs, err := u.kafka.Extents(ctx, []kafka.TopicPartition{ledger})
+	// At most this many checkpoints can be stored and not yet committed at one time.
 	uncommitted := record.CheckpointID(max(s.Checkpoint.Transactions, s.Checkpoint.InFlight))
 	if err != nil || logs[ledger].End > 0 && m.Checkpoint <= after+uncommitted {
 		return base, blob, err
@@ -97,7 +101,8 @@ type ledgerLoss struct {
 	layout   Layout
 }
 
-// describe returns an error value that says how the ledger of a checkpoint was lost.
+// describe returns an error value that says how the ledger of checkpoint m was lost: the job is in
+// another Kafka cluster (Strange), the ledger has another name (Renamed), or else it was recreated.
 func (l ledgerLoss) describe(ctx context.Context, m *checkpoint.Manifest) (*failure.LostLedgerError, error) {
 	lost := &failure.LostLedgerError{Topic: l.settings.Ledger, Newest: m.Checkpoint}
 	var err error

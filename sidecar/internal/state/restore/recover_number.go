@@ -14,8 +14,10 @@ import (
 // numbering gives an attempt a number above all that the ledger, the store, the other instances and
 // this process know of.
 type numbering struct {
-	catalog    *checkpoint.Catalog
-	status     *status.Tracker
+	catalog *checkpoint.Catalog
+	status  *status.Tracker
+	// owner and lastAgreed are the functions Owner and LastAttempt of Options: the ID that goes
+	// into the name of the run, and the last attempt number that the cluster agreed on.
 	owner      func() string
 	lastAgreed func() record.Attempt
 	began      time.Time
@@ -29,7 +31,8 @@ type attemptID struct {
 	failedBefore bool
 }
 
-// assign also shows the number in the status. last is the last commit record, or nil.
+// assign chooses the number and the run of the attempt, and shows the number in the status. last is
+// the last commit record, or nil. After an error the result has only the number in that record.
 func (n numbering) assign(ctx context.Context, last *txsink.Witness) (attemptID, error) {
 	var inLedger record.Attempt
 	if last != nil {

@@ -39,6 +39,8 @@ func (t inDoubtTransactions) resolve(ctx context.Context) (*txsink.Witness, erro
 	start := t.settings.Timeouts.Start
 	asking, cancel := progress.WithTimeout(ctx, start, failure.ErrStartTimeout)
 	defer cancel()
+	// The hint is the last commit record that is visible now. A later commit may still be in
+	// progress.
 	hint, err := t.txns.Hint(asking)
 	if err != nil {
 		return nil, fmt.Errorf("read the ledger: %w", err)
@@ -67,8 +69,9 @@ func (t inDoubtTransactions) resolve(ctx context.Context) (*txsink.Witness, erro
 	return last, nil
 }
 
-// formerOutputs returns the topics that the pipeline no longer writes, but that may lack the marker
-// of the last commit or of a prepared checkpoint. hint may be nil.
+// formerOutputs returns the former outputs that belong to the transaction of the last commit or of
+// a prepared checkpoint. The pipeline no longer names these topics, but recovery must still check
+// that they get the transaction marker. hint is the last visible commit record, or nil.
 func (t inDoubtTransactions) formerOutputs(
 	ctx context.Context, hint *txsink.Witness, prepared []txsink.Witness,
 ) ([]txsink.Output, error) {
@@ -91,7 +94,7 @@ func (t inDoubtTransactions) formerOutputs(
 	return t.remaining(ctx, topics)
 }
 
-// remaining leaves out the topics that the user has deleted, or has closed to the job.
+// remaining leaves out the topics that were deleted or recreated, or that the job's ACLs now hide.
 func (t inDoubtTransactions) remaining(ctx context.Context, topics []checkpoint.Topic) (list []txsink.Output, _ error) {
 	for _, was := range topics {
 		exists, err := t.kafka.Exists(ctx, was.Topic)

@@ -19,6 +19,10 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
+// This file connects an attempt with package repair. It closes a repair that has ended, and gives
+// an attempt that continues one its end offsets and the state of its correctors. A corrector is the
+// step that compares the rows of a replay with those in one output topic; see package correct.
+
 // newRepairJob describes an attempt that follows the checkpoint last, which may be nil. The plan of
 // l must be final.
 func newRepairJob(
@@ -61,6 +65,9 @@ func (rc repairCloser) end(ctx context.Context, r *checkpoint.Repair, request *c
 	return nil
 }
 
+// recordOutcome stores the finished repair r in the checkpoint store. For each topic, it withdraws
+// the earlier warnings of wrong rows if the repair has replaced all rows, and warns if some may
+// still be wrong.
 func (rc repairCloser) recordOutcome(ctx context.Context, r *checkpoint.Repair) error {
 	for _, c := range r.Outputs {
 		rc.settings.Logger.Info("the repair of a topic has ended",
@@ -86,7 +93,10 @@ func warnOfRows(s *settings.Settings, tracker *status.Tracker, topic, text strin
 	tracker.WarnOfRows(topic, text, needsRebuild)
 }
 
-// describeOutputs returns the state of the outputs before the first write of the revision own.
+// describeOutputs returns the state of the output topics before the attempt's first write. own is
+// the attempt's revision, and list has its transitions. If one of those drops state, the upsert
+// topics may have rows that the state no longer accounts for, and the result is marked as
+// Inherited.
 func describeOutputs(
 	ctx context.Context, job *repair.Job, own string, list []topology.Transition, former FormerOutputs,
 ) (*checkpoint.Written, error) {
@@ -117,6 +127,7 @@ func (at *Point) endAtCut(ctx context.Context, job *repair.Job, scope *checkpoin
 	}
 	at.Ends = repair.Ends(at.Repair.Cut)
 	at.skipKeptInput()
+	// The correctors have stored state only if the last checkpoint belongs to the same repair.
 	if was := job.Last.Repair; was != nil && was.ID == at.Repair.ID {
 		at.Base.States = append(at.Base.States, correctorStates(at.Repair, job.Last)...)
 	}

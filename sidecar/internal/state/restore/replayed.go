@@ -37,6 +37,8 @@ type rewoundInput struct{ starts, ends []record.Position }
 // other attempt, it returns the input that the last rollback still has to read again. last is the
 // checkpoint that the attempt follows.
 func (r replayRange) track(ctx context.Context, last *checkpoint.Manifest) (rewoundInput, error) {
+	// The corrections begin with this attempt: the last checkpoint still belongs to a rebuild's
+	// replay.
 	if r.repair.In(checkpoint.Correcting) && last.Repair.Former().Name != "" {
 		return rewoundInput{}, r.catalog.RecordReplay(ctx, last)
 	}
@@ -56,6 +58,8 @@ func (r replayRange) track(ctx context.Context, last *checkpoint.Manifest) (rewo
 // returns what it has found so far.
 func (r replayRange) findRewoundInput(ctx context.Context) (rewound rewoundInput, _ error) {
 	origin := r.base.Savepoint
+	// origin.Replayed is the checkpoint that the job left for the savepoint. It is 0 if the restore
+	// did not repeat any results.
 	if r.repair != nil || origin == nil || origin.Replayed == 0 {
 		return rewound, nil
 	}
@@ -68,6 +72,8 @@ func (r replayRange) findRewoundInput(ctx context.Context) (rewound rewoundInput
 	}
 
 	rewound = rewoundInput{r.base.Positions, left.Positions}
+	// The job has no checkpoint since the rollback, so the restored positions are those of the
+	// savepoint.
 	if r.base.Checkpoint == origin.Replayed {
 		return rewound, nil
 	}
@@ -83,7 +89,8 @@ func (r replayRange) findRewoundInput(ctx context.Context) (rewound rewoundInput
 	return rewound, nil
 }
 
-// startsBefore reports whether the attempt reads the records before a position.
+// startsBefore reports whether the plan has the source of end, and its restored offset in the same
+// partition of the same topic is still before end.
 func (r replayRange) startsBefore(end record.Position) bool {
 	isBefore := func(p record.Position) bool {
 		return p.Partition == end.Partition && p.Offset < end.Offset && p.Source == end.Source && p.TopicID == end.TopicID

@@ -25,7 +25,8 @@ type requestReader struct {
 	settings    *settings.Settings
 	catalog     *checkpoint.Catalog
 	ownRevision func() (string, error)
-	handsOver   bool
+	// handsOver is true once the cluster has chosen another revision.
+	handsOver bool
 }
 
 // requests is the result of a requestReader. It is zero in a job without a checkpoint.
@@ -33,7 +34,8 @@ type requests struct {
 	// seeks are the values of --seek that the job has applied.
 	seeks seek.History
 	// bound is nil in a job without --until.
-	bound  *checkpoint.Bound
+	bound *checkpoint.Bound
+	// orders has the rebuild request, and what tells whether it is meant for this pipeline.
 	orders repair.Orders
 	// last is the checkpoint that the attempt follows. That is the last committed one, unless the job
 	// abandons a replay.
@@ -105,6 +107,8 @@ func (r requestReader) refuseUnrecognized(ctx context.Context, orders repair.Ord
 		return nil
 	}
 	former, err := BeforeReplay(ctx, r.catalog, m)
+	// The pipeline from before the rebuild may start. So may any pipeline if that revision is
+	// unknown.
 	if err != nil || former.Written == nil || orders.IsOwn(former.Written.Revision) {
 		return err
 	}
@@ -151,6 +155,8 @@ func inPlaceOf(
 		return nil, failure.WrapCheckpoint(err, m.Job, m.Checkpoint, blob.Name)
 	}
 
+	// Delivery does not go back with the state, so the cursors of m replace those of the earlier
+	// checkpoint. The cursors of a topic that the earlier pipeline did not deliver are dropped.
 	delivered := slices.DeleteFunc(slices.Clone(m.Cursors), func(c record.Position) bool {
 		return !slices.ContainsFunc(former.Cursors, func(was record.Position) bool { return was.Topic == c.Topic })
 	})

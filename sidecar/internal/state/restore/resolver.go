@@ -45,11 +45,12 @@ type Resolver struct {
 	startsNoted bool
 	// firstBegan is when the first attempt began.
 	firstBegan time.Time
-	// subtasks is 0 until the first plan.
+	// subtasks is the number of subtasks in all plans. It is 0 until the first plan.
 	subtasks int
 	// revision caches ownRevision.
 	revision string
-	// overtaken counts the attempts that have ended with errOvertaken.
+	// overtaken counts the attempts that have failed because another producer wrote the same key to a
+	// former output; see errOvertaken.
 	overtaken atomic.Int32
 }
 

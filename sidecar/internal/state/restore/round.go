@@ -16,9 +16,11 @@ import (
 
 // Round is an attempt that replays beside the job, up to one of the job's checkpoints.
 type Round struct {
+	// Request is the rebuild that the round computes.
 	Request *checkpoint.Rebuild
-	Number  record.Attempt
-	Run     string
+	// Number and Run identify the round as an attempt, and name its files.
+	Number record.Attempt
+	Run    string
 	// Last is the job's checkpoint.
 	Last *checkpoint.Manifest
 	// Local has the checkpoints of the rounds. Previous is the last of them, or nil.
@@ -43,8 +45,11 @@ func ResolveRound(
 	if err != nil {
 		return nil, err
 	}
+	// An exact replay ends at the very offsets of the job's checkpoint.
 	plan.Exact = plan.Exact || round.Final
 
+	// From here on the phases use the store of the rounds, so that they write nothing to that of
+	// the job.
 	r.Catalog, planner.catalog = round.Local, round.Local
 	if err := round.checkPrevious(ctx, planner, plan); err != nil {
 		return nil, err
@@ -63,6 +68,8 @@ func ResolveRound(
 	if err != nil {
 		return nil, err
 	}
+	// Note the partitions that have recent or unread records, so that the replay does not treat
+	// them as idle when it reaches its end offsets.
 	if !round.Final {
 		plan.Active, err = planner.job(p.at.Layout).Active(ctx, plan.Cut)
 	}

@@ -21,7 +21,8 @@ type seekApplier struct {
 	// checkLayout fails if the topics have changed since the plan was made.
 	checkLayout func(context.Context) error
 	sources     []topology.Source
-	applied     seek.History
+	// applied has the values of --seek that earlier attempts have carried out.
+	applied seek.History
 	// repair may be nil. A move marks its outputs as partial.
 	repair *checkpoint.Repair
 }
@@ -79,6 +80,8 @@ func (s seekApplier) fitMoves() error {
 	if len(moves) == 0 || !r.In(checkpoint.Pausing, checkpoint.Replaying) {
 		return nil
 	}
+	// The offsets are fixed if the replay must end exactly where the job stopped, if it belongs to
+	// a rebuild, or if an earlier attempt has already chosen its cut.
 	if r.Exact || r.Rebuilding != nil || r.Cut != nil {
 		return moves[0].Refuse("the job is being repaired; start it without this flag until the replay has ended")
 	}
@@ -89,6 +92,7 @@ func (s seekApplier) fitMoves() error {
 	return nil
 }
 
+// logSpentSeeks logs each value of --seek that the job has applied before, and how to repeat it.
 func (s seekApplier) logSpentSeeks() {
 	for _, text := range s.settings.Restore.Seek {
 		if r, err := seek.Parse(text); err == nil && s.applied.Has(r.String()) {

@@ -49,6 +49,7 @@ func (f topicFinder) inputs(ctx context.Context) ([]string, error) {
 	s := f.settings
 	for begin := time.Now(); ; {
 		topics, err := inputs.Discover(ctx, f.kafka, s.Graph, s.Ledger)
+		// Only a pattern without a match is worth waiting for, and only until the timeout.
 		if e, ok := errors.AsType[*inputs.PatternError](err); !ok || !e.NoMatch || time.Since(begin) > s.Timeouts.Missing {
 			return topics, err
 		}

@@ -52,6 +52,8 @@ func (w wayBack) keep(ctx context.Context, c stored.Checkpoint) error {
 		w.settings.Logger.Warn("converting the state of an earlier release without a savepoint", "because", refusal)
 		return nil
 	}
+	// The state in the middle of a repair is no use as a savepoint. During the replay of a rebuild,
+	// the checkpoint from before that rebuild takes its place.
 	if c.Repair.In(checkpoint.Replaying, checkpoint.Correcting) && w.beforeReplay.Name == "" {
 		w.settings.Logger.Warn("converting the state of an earlier release without a savepoint",
 			"because", "the outputs do not match the state during a repair")
@@ -79,7 +81,9 @@ func (w wayBack) keep(ctx context.Context, c stored.Checkpoint) error {
 	return nil
 }
 
-// newestUpgrade returns the newest upgrade and its savepoint. Both are nil unless both can be read.
+// newestUpgrade returns the newest upgrade record and its savepoint. Such a record names the
+// savepoint from before a change of the pipeline or the binary. Both results are nil, without an
+// error, if either is missing or unreadable, or if another savepoint has taken the name.
 func newestUpgrade(ctx context.Context, catalog *checkpoint.Catalog) (*checkpoint.Upgrade, *checkpoint.Saved, error) {
 	u, err := catalog.FindUpgrade(ctx, func(*checkpoint.Upgrade) bool { return true })
 	if errors.Is(err, checkpoint.ErrUnreadable) {
@@ -101,6 +105,9 @@ func newestUpgrade(ctx context.Context, catalog *checkpoint.Catalog) (*checkpoin
 }
 
 // prepares reports whether weir upgrade has recorded u for the change from c to the revision own.
+// That excludes a record that the job has made itself (wayBackPrefix), and one older than
+// preparedWithin. It also excludes one whose savepoint the job has restored since: that upgrade was
+// rolled back, and the job has run on.
 func prepares(u *checkpoint.Upgrade, c stored.Checkpoint, own string) bool {
 	rolledBack := c.Savepoint != nil && c.Savepoint.Digest == u.Digest
 	return !strings.HasPrefix(u.Savepoint, wayBackPrefix) && u.To.Revision == own &&
@@ -144,6 +151,8 @@ func (w wayBack) record(ctx context.Context, c stored.Checkpoint, own string) (*
 	})
 }
 
+// export takes a savepoint of the given name from the stored files of w.manifest, and shows its
+// progress in the status. It first removes the files of unfinished savepoints.
 func (w wayBack) export(ctx context.Context, c stored.Checkpoint, name string) (*checkpoint.Saved, error) {
 	w.settings.Logger.Info("taking a savepoint before the upgrade", "savepoint", name)
 	if _, err := w.catalog.SweepSavepoints(ctx, time.Now()); err != nil {

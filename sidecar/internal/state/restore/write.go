@@ -15,6 +15,10 @@ import (
 	"github.com/weirstream/weir/txsink"
 )
 
+// This file writes the files from which the workers restore: migrated state, and copies of what a
+// savepoint holds. write_state.go converts the entries, and write_kept.go merges state after a
+// repair.
+
 // baseWriter stores the files of a base that has passed the checks of the loader. The files belong
 // to the attempt's run. If the attempt ends before its first checkpoint, the next one writes them
 // again.
@@ -106,6 +110,8 @@ func (w *baseWriter) collectOrphans(ctx context.Context, committed record.Blob) 
 	if !w.failedBefore || !w.settings.ExactlyOnce() {
 		return
 	}
+	// alone fails if another instance has begun to fence this attempt. The files may then be its
+	// own.
 	alone := func(ctx context.Context) error {
 		ctx, cancel := context.WithTimeoutCause(ctx, w.settings.Timeouts.Start, failure.ErrStartTimeout)
 		defer cancel()

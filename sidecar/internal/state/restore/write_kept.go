@@ -102,6 +102,9 @@ func mergePositions(former, replayed *checkpoint.Manifest, d topology.Division) 
 			continue
 		}
 
+		// If the edit has changed the source's event time, the earlier clock is in other terms, and
+		// that of the replay applies. Otherwise the watermark is the later of the two, so that it
+		// never goes back.
 		if former.Written.EventTimes[at.source] != replayed.Written.EventTimes[at.source] {
 			was.Clock = p.Clock // no kept step follows that time
 		} else if p.Clock.Timed {

@@ -56,6 +56,8 @@ func (m migration) ofCheckpoint(
 		if !topology.Restores(t, c.Holds) {
 			continue
 		}
+		// The files can be used as they are if no entry changes its form, its key group or, in a
+		// lookup, the subtask whose copy of the table it belongs to.
 		if !t.Rewrites() && c.Groups == m.plan.Groups && !copies.Move(t) {
 			handles = append(handles, renamed(c.States, topology.StoredAs(t), t.To)...)
 			continue
@@ -77,6 +79,8 @@ func (m migration) ofCheckpoint(
 	return handles, nil
 }
 
+// lookupCopies returns the rules for the lookups that store their whole table once in each subtask.
+// Such copies do not follow key groups, so a rescaled job must write them again.
 func (m migration) lookupCopies(from stored.State) (*topology.LookupCopies, error) {
 	before, err := topology.ParseBlueprint(from.Blueprint())
 	if err != nil {
@@ -85,8 +89,9 @@ func (m migration) lookupCopies(from stored.State) (*topology.LookupCopies, erro
 	return topology.NewLookupCopies(m.plan, before), nil
 }
 
-// keepForms makes the plan compute keys as the restored state has them, and tells it what that
-// state lacks.
+// keepForms makes the plan compute keys in the key form of the restored state. It also records in
+// the plan which fields the stored rows lack, because a later edit that reads such a field must
+// know that. holds reports whether a stored step may have entries.
 func (m migration) keepForms(list []topology.Transition, holds func(step string) bool) {
 	m.plan.KeepKeyForms(list)
 	for _, note := range graphOf(m.settings, m.plan).KeyFormNotes(list) {
@@ -184,7 +189,8 @@ func (c *converter) operator(ctx context.Context, t *topology.Transition) (handl
 	return handles, nil
 }
 
-// count counts one entry, and updates the progress in the status at most once a second.
+// count counts one entry, and updates the progress in the status at most once a second. It reads
+// the clock only every 4096 entries.
 func (c *converter) count() {
 	c.done++
 	if c.done%(1<<12) == 0 && time.Since(c.reported) > time.Second {

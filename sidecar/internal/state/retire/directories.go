@@ -20,6 +20,8 @@ func (p *Plan) addDirectories() {
 	}
 
 	if _, err := os.Stat(s.Cluster.Dir); err == nil {
+		// Only the directory that Weir chooses for an ephemeral instance is certain to hold nothing
+		// else.
 		kept := "it may have other files; empty it by hand"
 		if s.Cluster.Dir == filepath.Join(s.State.Dir, ".raft", s.Job) {
 			kept = ""

@@ -26,6 +26,8 @@ func (p *Plan) addGroups(ctx context.Context) error {
 		return nil
 	}
 	members, err := p.client.Cluster.Group(ctx, c.Group, nil)
+	// The instances use this group only to find each other, so any offsets in it are somebody
+	// else's. Joined is false if the group has never had a member.
 	if len(members.Topics) > 0 {
 		p.addGroup(c.Group, keptGroup)
 	} else if members.Joined {
@@ -50,6 +52,7 @@ func (p *Plan) addOffsetGroup(ctx context.Context) error {
 
 	name := p.settings.Group
 	group, err := p.client.Cluster.Group(ctx, name, slices.Collect(maps.Keys(own)))
+	// A group that has no offsets and has never had a member leaves nothing to remove.
 	if err != nil || len(group.Topics) == 0 && !group.Joined {
 		return err
 	}
@@ -63,9 +66,11 @@ func (p *Plan) addOffsetGroup(ctx context.Context) error {
 			"correct checkpoint.store, or delete the group by hand if the checkpoints are lost", name, own.location)
 	}
 
-	// A successor may have taken over a group with a name of its own.
+	// A group that is not named after the job may have passed to a successor. That shows in offsets
+	// for other topics, or in offsets that differ from those of the last checkpoint.
 	onlyInputs := !slices.ContainsFunc(group.Topics, func(topic string) bool { return !p.isInput(topic) })
 	unchanged := len(own) > 0 && onlyInputs && maps.Equal(own, group.Offsets)
+	// Pending means that an open transaction has offsets for the group, so somebody still uses it.
 	if weirs && !group.Pending && (name == p.Job || unchanged) {
 		p.addGroup(name, "")
 	} else {

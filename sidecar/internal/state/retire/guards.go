@@ -51,6 +51,8 @@ func (p *Plan) checkStopped(ctx context.Context) error {
 	return err
 }
 
+// hasLedger reports whether the ledger topic exists. A job without transactions needs no ACL for a
+// ledger, so for that job a denied topic counts as missing.
 func (p *Plan) hasLedger(ctx context.Context) (bool, error) {
 	exists, err := p.client.Cluster.Exists(ctx, p.settings.Ledger)
 	if errors.Is(err, kafka.ErrTopicDenied) && !p.settings.ExactlyOnce() {
@@ -59,7 +61,9 @@ func (p *Plan) hasLedger(ctx context.Context) (bool, error) {
 	return exists, err
 }
 
-// checkQuiet watches for a job that has no transactions, and for one that has run since the survey.
+// checkQuiet fails at the signs of a running job that checkStopped cannot see. A job without
+// transactions shows only by the checkpoints that it stores, so checkQuiet watches the store for a
+// while. It also fails if the checkpoints have changed since Survey listed them.
 func (p *Plan) checkQuiet(ctx context.Context) error {
 	s, own := p.settings, p.stores[0]
 	if own.catalog == nil {
@@ -91,6 +95,8 @@ func (p *Plan) checkCluster(ctx context.Context) error {
 		return nil
 	}
 
+	// An interrupted removal has passed this check, and may have deleted the topics since; see
+	// noteCluster.
 	begun, err := p.notes().Get(ctx, p.clusterNote())
 	if err != nil || begun != "" {
 		return err
@@ -102,6 +108,7 @@ func (p *Plan) checkCluster(ctx context.Context) error {
 			topics = append(topics, checkpoint.Topic{Topic: at.Topic, ID: at.TopicID})
 		}
 	}
+	// One topic that still exists with its stored ID is enough.
 	for _, was := range slices.Compact(topics) {
 		is, err := p.topic(ctx, was.Topic)
 		if err != nil || is != nil && !record.TopicID(is.ID).Replaces(was.ID) {
@@ -114,6 +121,8 @@ func (p *Plan) checkCluster(ctx context.Context) error {
 
 func (p *Plan) notes() checkpoint.Notes { return p.stores[0].catalog.Notes("removal") }
 
+// clusterNote returns the key and the text of the note that noteCluster stores. It is valid only
+// for the run of the last checkpoint, and for this Kafka cluster.
 func (p *Plan) clusterNote() string { return p.last.Run + " in " + p.client.Cluster.ID() }
 
 // noteCluster records in the checkpoint store that checkCluster has passed. That check looks for
@@ -134,6 +143,8 @@ func (p *Plan) checkStore(ctx context.Context) error {
 	}
 
 	own := p.stores[0]
+	// The store must have the ledger's last checkpoint, unless the job has continued without
+	// transactions. The ledger is then outdated, and that checkpoint may have been deleted.
 	follows := p.last != nil && p.last.Checkpoint > commit.Checkpoint && p.last.Transaction.IsZero()
 	isCommitted := func(r checkpoint.Ref) bool { return r.Location == commit.Manifest.Name }
 	if follows || slices.ContainsFunc(own.refs, isCommitted) {

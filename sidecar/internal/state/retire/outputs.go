@@ -19,7 +19,9 @@ import (
 
 const keptOutput = "--outputs removes it"
 
-// addOutputs adds the topics of sinks and dead letters, and what depends on their offsets.
+// addOutputs adds the topics of sinks and dead letters, from both the pipeline and the last
+// checkpoint. It also adds what depends on their offsets: the cursors in destinations, and the
+// topic with the progress of weir dlq redrive. That topic stays if any output topic stays.
 func (p *Plan) addOutputs(ctx context.Context) error {
 	existing, err := p.client.Cluster.TopicNames(ctx)
 	if err != nil {
@@ -63,6 +65,8 @@ func (p *Plan) addOutput(ctx context.Context, name string) (stays bool, _ error)
 		return false, err
 	}
 
+	// A destination's cursors belong to a topic ID. If the topic is gone, the last checkpoint has
+	// that ID.
 	at := record.Position{Topic: name}
 	if i := slices.IndexFunc(p.written(), func(t checkpoint.Topic) bool { return t.Topic == name }); i >= 0 {
 		at.TopicID = p.written()[i].ID
@@ -112,6 +116,7 @@ func (p *Plan) whyKept(ctx context.Context, topic *kafka.Topic) (string, error) 
 // known transactional ID may be an earlier one of the job. It is taken for that only if it has no
 // open transaction, and has not written since the job's last checkpoint.
 func (p *Plan) otherWriter(writers []kafka.Writer) string {
+	// The job's own transactional IDs are its name and a number.
 	own := regexp.MustCompile("^" + regexp.QuoteMeta(p.Job) + "-[0-9]+$")
 	for _, w := range writers {
 		switch {
@@ -128,8 +133,10 @@ func (p *Plan) otherWriter(writers []kafka.Writer) string {
 	return ""
 }
 
-// addDestination adds the records and the cursors of a sink. Cursors stay with their topic, because
-// a later job would otherwise write that topic to the destination a second time.
+// addDestination adds the items for a sink that feeds an external system from its topic. The
+// delivered records are listed, and never removed. The cursors, which are the offsets up to which a
+// database has applied the topic, are removed unless the topic stays. Without them, a later job
+// would write that topic to the destination a second time.
 func (p *Plan) addDestination(ctx context.Context, sink *topology.SinkNode, topic record.Position, stays bool) error {
 	target := topology.DestinationOf(sink)
 	p.Items = append(p.Items, Item{

@@ -3,6 +3,10 @@
 // The ledger and the checkpoints prove that they belong to the same job, so both are removed late, and the
 // ledger first. An interrupted removal can then be repeated. Where evidence points to another owner, the
 // item stays and the list says why.
+//
+// This is the command weir retire. [Survey] makes a [Plan], which lists the items, and
+// [Plan.Remove] deletes them. A parameter or variable called kept holds the reason why an item
+// stays, and is "" for an item to remove.
 package retire
 
 import (
@@ -22,6 +26,7 @@ import (
 
 // Options select what is removed beyond the job's own bookkeeping.
 type Options struct {
+	// Outputs also removes the output topics, and Savepoints the savepoints.
 	Outputs, Savepoints bool
 	// RedriveTopic has the progress of weir dlq redrive.
 	RedriveTopic string
@@ -53,7 +58,7 @@ type Plan struct {
 	stores []*store
 	// last is the newest checkpoint, or nil.
 	last *checkpoint.Manifest
-	// readers names another job for each topic that one reads.
+	// readers maps a topic to another job that reads it.
 	readers map[string]string
 	closers []func()
 }
@@ -96,6 +101,8 @@ func Survey(ctx context.Context, s *settings.Settings, o Options) (*Plan, error)
 	return p, nil
 }
 
+// connect opens the clients for the job's own Kafka cluster. It leaves out the other clusters from
+// which the job reads.
 func (p *Plan) connect(ctx context.Context) (err error) {
 	s := p.settings
 	ctx, cancel := context.WithTimeoutCause(ctx, s.Timeouts.Start, failure.ErrStartTimeout)
@@ -154,6 +161,8 @@ func (p *Plan) Remove(ctx context.Context) error {
 	return nil
 }
 
+// checkRights fails unless this user may remove every pending item. The error names all that are
+// denied.
 func (p *Plan) checkRights(ctx context.Context) error {
 	var denied []error
 	for _, item := range p.Pending() {

@@ -14,16 +14,18 @@ import (
 // This file adds the job's checkpoints and savepoints to the list of things to remove, and the
 // topic of a store in Kafka if nothing else is in it.
 
-// store is the job's part of a store.
+// store describes what one checkpoint or savepoint store holds for the job.
 type store struct {
 	location checkpoint.Location
 	// catalog is nil if the store does not exist.
-	catalog    *checkpoint.Catalog
+	catalog *checkpoint.Catalog
+	// refs are the job's checkpoints, newest first, and savepoints are the names of its savepoints.
 	refs       []checkpoint.Ref
 	savepoints []string
 }
 
-// openStores sets Plan.stores and Plan.last.
+// openStores sets p.stores to the checkpoint store and any separate store of savepoints. A store
+// that does not exist is no error. It sets p.last to the newest checkpoint that is not damaged.
 func (p *Plan) openStores(ctx context.Context) (err error) {
 	own := &store{location: p.settings.Checkpoint.Store}
 	p.stores = []*store{own}
@@ -47,6 +49,7 @@ func (p *Plan) openStores(ctx context.Context) (err error) {
 	return nil
 }
 
+// open opens a store, and lists the job's checkpoints and savepoints in it.
 func (p *Plan) open(ctx context.Context, s *store) error {
 	files, err := checkpoint.OpenToChange(s.location)
 	if err != nil {
@@ -105,6 +108,7 @@ func (p *Plan) addStore(ctx context.Context, s *store) error {
 		kept = "it has files of another job"
 	case keptSaved != "":
 		kept = "it has files that stay"
+	// An empty topic counts as the job's only if it is named after the job.
 	case len(files.Own)+len(files.Saved) == 0 && name != p.Job+"-weir-checkpoints":
 		kept = "it has no file of this job"
 	}
@@ -112,6 +116,8 @@ func (p *Plan) addStore(ctx context.Context, s *store) error {
 	return err
 }
 
+// addFiles completes item so that it removes the named files from s, and adds it unless there are
+// none. The removal also deletes the note of noteCluster, which is useless without the checkpoints.
 func (p *Plan) addFiles(s *store, item Item, names []string) {
 	if len(names) == 0 {
 		return

@@ -55,7 +55,9 @@ func (p *Plan) deleteTopic(ctx context.Context, name string) error {
 	return p.client.Cluster.AwaitDeletion(ctx, topic)
 }
 
-// findReaders finds other jobs by the usual names of their ledgers and groups.
+// findReaders fills p.readers. It recognizes another job by a topic with the default name of a
+// ledger, and takes the topics that the job reads from the consumer group of the same name. It
+// misses a job that has configured other names.
 func (p *Plan) findReaders(ctx context.Context) error {
 	topics, err := p.client.Cluster.TopicNames(ctx)
 	if err != nil {
@@ -86,7 +88,8 @@ func (p *Plan) isInput(topic string) bool {
 	return slices.ContainsFunc(p.settings.Graph.Sources, func(s topology.SourceNode) bool { return s.Reads(topic) })
 }
 
-// addFills adds the copies of finite inputs that Weir has named, also those of earlier pipelines.
+// addFills adds the topics to which Weir has copied finite inputs, such as files; see package
+// filling. It finds them by their default names, so it includes those of earlier pipelines.
 func (p *Plan) addFills(ctx context.Context) error {
 	topics, err := p.client.Cluster.TopicNames(ctx)
 	slices.Sort(topics)
@@ -109,7 +112,9 @@ func (p *Plan) addFills(ctx context.Context) error {
 
 var errOtherRecords = errors.New("it has records of another job or application")
 
-// addLedger reads the whole ledger, because kafka.ledger may name any topic.
+// addLedger adds the ledger topic. kafka.ledger may name any topic, so addLedger reads all of it.
+// The topic stays if the key of a record does not begin with the job's name, or if it is empty and
+// does not have the default name. Otherwise it must belong to the configured checkpoint store.
 func (p *Plan) addLedger(ctx context.Context) error {
 	name := p.settings.Ledger
 	if hasLedger, err := p.hasLedger(ctx); err != nil || !hasLedger {

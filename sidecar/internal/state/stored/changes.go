@@ -40,6 +40,10 @@ func RebuildTransitions(s *settings.Settings, from State) ([]topology.Transition
 	return transitions(s, from, true)
 }
 
+// transitions compares the stored blueprint with the pipeline. It first adds to the blueprint what
+// the job graph does not show: the sources that have offsets, their clocks, and the in-flight
+// records. Dropping the state of one step can change what happens to others, so it repeats the
+// comparison until no further step is given up. Finally it adds advice to the losses.
 func transitions(s *settings.Settings, from State, rebuilding bool) ([]topology.Transition, error) {
 	before, err := topology.ParseBlueprint(from.Blueprint())
 	if err != nil {
@@ -63,6 +67,8 @@ func transitions(s *settings.Settings, from State, rebuilding bool) ([]topology.
 // compare tells what becomes of each stored operator in the new pipeline. It leaves out the losses,
 // the nulls and the warnings about fields of operators that have no entries.
 func compare(s *settings.Settings, from State, before *topology.Blueprint) []topology.Transition {
+	// --same-keys declares that an operator's new key expression yields the same keys as the old
+	// one. The flag may name the operator, or its view in a SQL script.
 	same := func(operator string) bool {
 		view := topology.ScriptNames(s.Graph).View(operator)
 		return slices.Contains(s.Restore.SameKeys, operator) || slices.Contains(s.Restore.SameKeys, view)
@@ -75,6 +81,8 @@ func compare(s *settings.Settings, from State, before *topology.Blueprint) []top
 			return c.Warning && c.Field != "" && empty
 		})
 		for i := range t.Changes {
+			// A step without a stored predecessor (From is "") never has entries, so its loss still
+			// counts. An example is a new table that would lack earlier rows.
 			if t.Changes[i].Loses && t.From != "" && empty {
 				t.Changes[i].Loses = false
 				t.Changes[i].Reason += "; nothing is lost, because the operator has no entries"
@@ -133,7 +141,8 @@ func CheckNulls(s *settings.Settings, from State, list []topology.Transition) er
 	return nil
 }
 
-// LateHistory returns a change for each added source or topic whose earlier records will be late.
+// LateHistory returns a warning for each added source or topic whose earlier records will be late,
+// because the job's watermark has already passed them.
 func LateHistory(s *settings.Settings, from State, list []topology.Transition) []topology.Change {
 	before, err := topology.ParseBlueprint(from.Blueprint())
 	if err != nil {
@@ -142,7 +151,8 @@ func LateHistory(s *settings.Settings, from State, list []topology.Transition) [
 	return s.Graph.LateHistory(before, list, from.Offsets())
 }
 
-// Rewired returns a warning for each reader that will miss or repeat records that wait in an operator.
+// Rewired returns a warning for each step whose input an edit has connected differently, so that it
+// will miss or repeat records that wait in an operator.
 func Rewired(s *settings.Settings, from State, list []topology.Transition) []topology.Change {
 	before, err := topology.ParseBlueprint(from.Blueprint())
 	if err != nil {
@@ -151,7 +161,8 @@ func Rewired(s *settings.Settings, from State, list []topology.Transition) []top
 	return s.Graph.Rewired(before, list, from.Holds)
 }
 
-// Fits reports whether the pipeline of s can keep all of the stored state.
+// Fits reports whether the pipeline of s can keep all of the stored state, without the help of
+// --drop-state or --accept-nulls.
 func Fits(s *settings.Settings, from State) bool {
 	strict := *Continuing(s, from)
 	strict.Restore.DropState, strict.Restore.AcceptNulls = nil, nil

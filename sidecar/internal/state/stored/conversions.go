@@ -34,6 +34,8 @@ func declineConversions(r settings.Restore, before *topology.Blueprint, list []t
 	}
 
 	for _, t := range list {
+		// A conversion can stop the start in two ways: a stored value may fail its check, or the
+		// pipeline reads a field that the stored rows lack, and --accept-nulls does not allow that.
 		mayFail := t.ChecksValues() && covers(dropping, t.To)
 		refused := len(t.Nulls()) > 0 && covers(r.DropState, t.To) && !covers(r.AcceptNulls, t.To)
 		if (mayFail || refused) && !slices.Contains(before.Unconverted, t.From) {

@@ -9,7 +9,9 @@ import (
 )
 
 // CursorTransitions returns what happens to the delivery of each topic when the pipeline of s
-// continues from stored cursors. A delivery is called deliver:TOPIC, which no operator can be.
+// continues from stored cursors. A sink with deliver reads its own topic and sends the records to a
+// service, and its cursors are the next offsets to send. Removing such a sink counts as a loss of
+// state. The transition is called deliver:TOPIC, which is not a valid name for an operator.
 func CursorTransitions(s *settings.Settings, cursors []record.Position) (list []topology.Transition) {
 	seen := map[string]bool{}
 	add := func(topic string, fate topology.Fate, reason string) {

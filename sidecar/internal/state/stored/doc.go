@@ -10,4 +10,8 @@
 // In-flight records are those that were on their way between steps when an unaligned checkpoint was
 // taken. Waiting records are those that a step holds in its state, for example until the watermark
 // passes them.
+//
+// The destinations of an in-flight record are the steps or topics that were to receive it. A
+// destination of a sink is something else: an external system, such as a database, that is fed from
+// the sink's topic. A cursor is the next offset to deliver from such a topic.
 package stored

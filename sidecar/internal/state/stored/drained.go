@@ -42,6 +42,8 @@ func (c Checkpoint) Compare(
 	return Checkpoint{&m}, list, err
 }
 
+// isEmpty reports whether a stored step certainly has no entries. It stops reading at the first
+// one.
 func (e Entries) isEmpty(ctx context.Context, s *settings.Settings, step string) bool {
 	err := e.scan(ctx, s, step, func(statestore.Entry) error { return errHasEntries })
 	if err != nil && !errors.Is(err, errHasEntries) {

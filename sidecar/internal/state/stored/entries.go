@@ -58,6 +58,9 @@ func SavepointEntries(s Savepoint) Entries {
 
 // Convert emits the entries with which the operator of t starts in a job with the given number of key
 // groups. dir is a path that only this call uses. progress is called for each entry that is read.
+//
+// An entry that cannot be converted gives a *failure.StateValueError, unless the cause already
+// tells the user what to do. Errors that may quote stored data are wrapped by package redact.
 func (e Entries) Convert(
 	ctx context.Context, t *topology.Transition, groups int, dir string, progress func(), emit func(verb.Entry) error,
 ) error {
@@ -119,6 +122,7 @@ func (e Entries) Try(ctx context.Context, s *settings.Settings, list []topology.
 		return !t.MayRefuse() || !topology.Restores(&t, e.Holds)
 	})
 	c, isCheckpoint := e.State.(Checkpoint)
+	// A running job deletes its old checkpoints, so pin this one if its files will be read.
 	if (len(conversions) > 0 || forwarding >= 0) && isCheckpoint {
 		release := tryPin(ctx, e.catalog, c, cmp.Or(s.Logger, slog.Default()))
 		defer release()

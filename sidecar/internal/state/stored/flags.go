@@ -11,18 +11,21 @@ import (
 // --drop-state and --accept-nulls take the name of an operator, or of a view in a SQL script. This
 // file finds the steps that such a name covers, and the name that an error should suggest.
 
-// covers reports whether names has a step, or the operator or source that it belongs to.
+// covers reports whether names has a step, or the operator or source that the step belongs to. For
+// example, totals covers totals.order.
 func covers(names []string, step string) bool {
 	return slices.Contains(names, step) || slices.Contains(names, stepname.Owner(step))
 }
 
-// drops reports whether the names of --drop-state accept the losses of t.
+// drops reports whether the names of --drop-state accept the losses of t. Besides its own name, a
+// transition may list other operators whose name also covers its losses.
 func drops(names []string, t *topology.Transition) bool {
 	named := func(step string) bool { return covers(names, step) }
 	return named(t.Name()) || slices.ContainsFunc(topology.DroppedWith(t), named)
 }
 
-// flagsFor returns the flags of a start, with the steps in list of each view that they name.
+// flagsFor returns the restore flags of s. Where --drop-state or --accept-nulls names a view of a
+// SQL script, it adds that view's steps in list, under both their stored and their new names.
 func flagsFor(s *settings.Settings, list []topology.Transition) settings.Restore {
 	script := topology.ComparedNames(s.Graph, list)
 	withSteps := func(names []string) []string {
@@ -49,11 +52,15 @@ func dropName(s *settings.Settings, list []topology.Transition, step string) str
 	names := topology.ComparedNames(s.Graph, list)
 	migrated := func(c topology.Change) bool { return c.Fate == topology.Migrated || c.Field != "" }
 	for _, t := range list {
+		// Only a step that would otherwise keep its state can be harmed. Skip the new and the
+		// removed ones, those that lose state anyway, and those that the step's own name covers.
 		if t.From == "" || t.To == "" || len(t.Losses()) > 0 || covers([]string{step}, t.To) {
 			continue
 		}
 
 		sameView := names.View(t.From) == names.View(step) || names.View(t.To) == names.View(step)
+		// --drop-state makes a step start empty if it is renamed or needs a conversion; see
+		// conversions.go.
 		if sameView && (t.From != t.To || t.ChecksValues() || slices.ContainsFunc(t.Changes, migrated)) {
 			return step
 		}

@@ -26,8 +26,9 @@ import (
 // forwardedFileBytes is the size at which a file of forwarded records ends.
 const forwardedFileBytes = 4 << 20
 
-// Forward makes in-flight files of the waiting records whose steps an edit has removed or rekeyed. It
-// passes them to keep in their order, each with a handle that has no blob yet. plan must have its features.
+// Forward makes in-flight files of the waiting records whose steps an edit has removed or rekeyed.
+// It passes the files to keep in their order, each with a handle that has no blob yet. The caller
+// must have called plan.ChooseFeatures.
 func (e Entries) Forward(
 	ctx context.Context, s *settings.Settings, plan *topology.Plan, list []topology.Transition,
 	keep func(record.InFlight, []byte) error,
@@ -104,6 +105,8 @@ func (f InFlight) walk(
 
 		var failed error
 		err := f.read(ctx, &h, func(channel int, r *record.Record) {
+			// A record without an input record, such as the result of a timer, has a negative
+			// source.
 			if r.Source >= 0 {
 				r.Source = int32(plans.SourceIndex(plan, h.Sources[r.Source])) //nolint:gosec // there are few
 				if r.Source < 0 {
@@ -125,12 +128,15 @@ func (f InFlight) walk(
 type forwardedFiles struct {
 	plan *topology.Plan
 	keep func(record.InFlight, []byte) error
-	// file is the open one, and targets has the target of each of its channels.
+	// file has the content of the file being written. channels describes its channels, and targets
+	// has the step or sink to which each of them leads.
 	file     []byte
 	channels []record.Channel
 	targets  []topology.Target
 }
 
+// add appends records to the current file, in the channel of their target. It flushes the file once
+// that has reached forwardedFileBytes.
 func (f *forwardedFiles) add(to topology.Target, records []record.Record) (err error) {
 	n := slices.Index(f.targets, to)
 	if n < 0 {
@@ -147,6 +153,7 @@ func (f *forwardedFiles) add(to topology.Target, records []record.Record) (err e
 	return f.flush()
 }
 
+// flush passes the current file to keep, unless it is empty, and begins a new one.
 func (f *forwardedFiles) flush() error {
 	if len(f.file) == 0 {
 		return nil

@@ -22,6 +22,7 @@ import (
 type InFlight struct {
 	// Moved is true if --seek moves a source, whose offsets may then name other records.
 	Moved bool
+	// From is the checkpoint or savepoint, and Files are the handles of its in-flight files.
 	From  State
 	Files []record.InFlight
 	// Content reads one of the files.
@@ -40,7 +41,8 @@ func inFlightOf(from State) []record.InFlight {
 func (c Checkpoint) inFlight() []record.InFlight { return c.InFlight }
 func (s Savepoint) inFlight() []record.InFlight  { return s.InFlight }
 
-// InFlightRecords returns the in-flight records of the checkpoint. Their Check leaves the manifest as it is.
+// InFlightRecords returns the in-flight records of the checkpoint. InFlight.Check replaces elements
+// of Files, so that slice is a copy of the one in the manifest.
 func (c Checkpoint) InFlightRecords(catalog *checkpoint.Catalog, list []topology.Transition) InFlight {
 	return InFlight{From: c, Files: slices.Clone(c.InFlight), Content: catalog.Content, Transitions: list}
 }
@@ -70,10 +72,13 @@ func (s Savepoint) CheckGroups(g *topology.Graph, partitions topology.Partitions
 	return nil
 }
 
-// Check returns a *failure.InFlightError if the plan has no place for some of the records, unless the
-// settings accept their loss. It renames the destinations in Files that would misread their records,
-// and removes those whose records a backfill or the returned input records replace. The plan
-// remembers which of the others a later edit must not read again.
+// Check fits the in-flight records to the plan of an edited pipeline, and changes f.Files to match.
+// It renames each destination that would misread its records, so that the plan has no place for
+// them. It removes a destination if a recomputation replaces its records, or if their input records
+// can be read again from Kafka. The result has those input records.
+//
+// If records remain for which the plan has no place, Check returns a *failure.InFlightError, unless
+// the settings accept their loss.
 func (f InFlight) Check(ctx context.Context, s *settings.Settings, plan *topology.Plan) (Originals, error) {
 	before, err := topology.ParseBlueprint(f.From.Blueprint())
 	if err != nil {
@@ -87,6 +92,9 @@ func (f InFlight) Check(ctx context.Context, s *settings.Settings, plan *topolog
 	if err != nil {
 		return Originals{}, err
 	}
+	// Record in the plan the floors: the offsets below which a later edit must not read input
+	// again. After --seek, or --accept-loss for anything but in-flight records, the job may
+	// continue in a replaced log, in which the stored offsets belong to other records.
 	if rules != nil {
 		skips := slices.ContainsFunc(s.AcceptLoss, func(loss string) bool { return loss != failure.InFlight })
 		rules.KeepFloors(f.destinations(), f.From.Offsets(), skips || f.Moved)

@@ -37,13 +37,17 @@ type Originals struct {
 // originalReader fetches the input records of claims.
 type originalReader struct {
 	Originals
-	client    *scan.Client
-	plan      *topology.Plan
+	client *scan.Client
+	plan   *topology.Plan
+	// positions are the stored offsets of the sources. The job has read only the records before
+	// them.
 	positions []record.Position
 	// refusal counts the claims that stay without a record.
 	refusal *failure.InFlightError
 }
 
+// read fetches the input records of all claims into o.Originals, source by source. A claim whose
+// record is gone or does not fit into the file is no error here. It is added to o.refusal.
 func (o *originalReader) read(ctx context.Context, connection kafka.Options, all []claim) (err error) {
 	if len(all) == 0 {
 		return nil
@@ -112,7 +116,9 @@ func (o *originalReader) readSource(ctx context.Context, source *topology.Source
 	return nil
 }
 
-// spanOf returns the offsets of a run of claims that the topic still has.
+// spanOf returns the offsets of a run of claims that the topic still has, and that the job had
+// read. The span is empty if the topic is not the one in the stored positions, as after it was
+// recreated, or if it lacks the partition.
 func (o *originalReader) spanOf(topic *scan.Topic, run []claim) scan.Span {
 	at := run[0].at
 	i := slices.IndexFunc(o.positions, func(p record.Position) bool {
@@ -127,7 +133,8 @@ func (o *originalReader) spanOf(topic *scan.Topic, run []claim) scan.Span {
 	return scan.Span{From: max(run[0].offset, log.From), To: min(run[len(run)-1].offset+1, log.To, o.positions[i].Offset)}
 }
 
-// readRun reads claims of one partition with one scan.
+// readRun reads claims of one partition with one scan. It refuses each claim whose offset the scan
+// passes without a record or does not reach, as after compaction or retention.
 func (o *originalReader) readRun(ctx context.Context, topic *scan.Topic, run []claim) error {
 	deleted := "topic " + topic.Name + " no longer has their input records"
 	err := o.client.Each(ctx, topic, scan.Only(run[0].at.Partition, o.spanOf(topic, run)), func(r *scan.Record) error {
@@ -147,6 +154,7 @@ func (o *originalReader) readRun(ctx context.Context, topic *scan.Topic, run []c
 	return err
 }
 
+// refuse notes in o.refusal that the in-flight record of c cannot be replaced, and why.
 func (o *originalReader) refuse(c claim, obstacle string) {
 	o.refusal.Records++
 	o.refusal.Gone = append(o.refusal.Gone, c.destination)

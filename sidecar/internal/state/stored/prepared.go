@@ -11,9 +11,11 @@ import (
 	"github.com/weirstream/weir/txsink"
 )
 
-// Prepared returns the checkpoints after hint whose manifests are stored, and which may therefore
-// still be committed. If several runs tried the same checkpoint number, only the latest can have an
-// open transaction, because each run fenced the earlier ones.
+// Prepared returns the commit records of the checkpoints whose manifests are stored, and which may
+// therefore still be committed. hint is the last visible commit record, or nil. The result has the
+// checkpoints that follow hint without a gap, all from one run. A run is the name under which one
+// attempt stores its files. If several runs tried the same checkpoint number, only the latest can
+// have an open transaction, because each run fenced the earlier ones.
 func Prepared(
 	ctx context.Context, catalog *checkpoint.Catalog, hint *txsink.Witness, logger *slog.Logger,
 ) ([]txsink.Witness, error) {

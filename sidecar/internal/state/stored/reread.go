@@ -20,9 +20,11 @@ import (
 
 // claim asks for the input record of an in-flight record.
 type claim struct {
+	// at and offset locate the input record. due is the due time of the in-flight record.
 	at          record.SourcePartition
 	offset, due int64
-	addresses   []string
+	// addresses are the destinations in the new plan that must get the input record.
+	addresses []string
 	// destination is that of the in-flight record.
 	destination string
 }
@@ -51,6 +53,7 @@ func (f InFlight) detachRereadable(
 		return fits
 	})
 	c := claims{rules: rules, lists: map[string][]claim{}, obstacles: map[string]error{}}
+	// rules is nil if the stored pipeline allows no reading again; see topology.Plan.Rereading.
 	if len(stale) == 0 || c.rules == nil {
 		return nil, "", nil
 	}
@@ -89,6 +92,8 @@ func (f InFlight) detachRereadable(
 // add makes a claim for the in-flight record r of the file h, once for each of its destinations. If
 // the input record cannot replace r for a destination, it notes that obstacle instead.
 func (c *claims) add(plan *topology.Plan, h *record.InFlight, destinations []string, r record.Record) {
+	// r.Source is an index into the sources of the stored job, and is negative for a record without
+	// an input record. It becomes an index into the sources of the plan.
 	hadSource := r.Source >= 0
 	if hadSource {
 		r.Source = int32(plans.SourceIndex(plan, h.Sources[r.Source]))

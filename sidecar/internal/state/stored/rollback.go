@@ -16,7 +16,7 @@ import (
 
 // RollbackSavepoint returns the savepoint that a coordinator with the settings s restores because
 // of a rollback request. It returns nil if the coordinator continues from last, the last committed
-// checkpoint. It logs a request that is not spent and does not apply.
+// checkpoint. It warns of a request that is unreadable, has expired, or is for another release.
 func RollbackSavepoint(
 	ctx context.Context, s *settings.Settings, catalog *checkpoint.Catalog, last *checkpoint.Manifest,
 ) (*checkpoint.Saved, error) {
@@ -25,6 +25,7 @@ func RollbackSavepoint(
 		s.Logger.Warn("ignoring the rollback request; weir rollback --cancel removes it", "error", err)
 		return nil, nil
 	}
+	// A request is spent once the job has restored a savepoint since the request was made.
 	if err != nil || r == nil || r.Spent(last) {
 		return nil, err
 	}
@@ -37,6 +38,7 @@ func RollbackSavepoint(
 	case !r.Pending(last, time.Now()):
 		log.Warn("ignoring an expired rollback request; weir rollback renews it, and weir rollback --cancel removes it")
 		return nil, nil
+	// The request names the pipeline or the release of Weir that is to carry it out.
 	case !r.For.Matches(own, s.Version):
 		log.Warn("a rollback request waits for another release; weir rollback --cancel removes it")
 		return nil, nil

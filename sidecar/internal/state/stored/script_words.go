@@ -24,7 +24,9 @@ func InScript(s *settings.Settings, list []topology.Transition, err error) error
 	return refusal.Worded(scriptnames.StepWords{Subject: names.Step(step), DropName: soleDropName(s, list, step)})
 }
 
-// soleDropName returns a value of --drop-state that drops nothing besides the records of step.
+// soleDropName returns a value of --drop-state that drops nothing besides the records of step. The
+// name of the step's view is too wide if another step of that view has waiting records to forward,
+// has a conversion that may fail, or loses state. The result is then the step's own name.
 func soleDropName(s *settings.Settings, list []topology.Transition, step string) string {
 	names := topology.ComparedNames(s.Graph, list)
 	alsoAtRisk := func(t topology.Transition) bool {

@@ -45,8 +45,9 @@ func (c Checkpoint) String() string { return fmt.Sprintf("checkpoint %d", c.Chec
 // Blueprint implements State.
 func (c Checkpoint) Blueprint() []byte { return []byte(c.Plan) }
 
-// Holds implements State. A handle also lists the key groups that were only read, so it must have
-// content too.
+// Holds implements State. The key groups of a state handle do not prove that it has entries,
+// because it also lists those that were only read. So the handle must have files or inline data
+// too.
 func (c Checkpoint) Holds(operator string) bool {
 	return slices.ContainsFunc(c.States, func(h record.StateHandle) bool {
 		hasContent := len(h.Blobs) > 0 || len(h.Inline) > 0
@@ -128,7 +129,8 @@ func (s Savepoint) state(operator string) checkpoint.SavedState {
 	return checkpoint.SavedState{}
 }
 
-// Walk is the Walker of the savepoint. It downloads one file at a time.
+// Walk is the Walker of the savepoint. It downloads one file at a time, and uses dir as the path of
+// that file.
 func (s Savepoint) Walk(ctx context.Context, operator, dir string, visit func(statestore.Entry) error) error {
 	st := s.state(operator)
 	if st.Format != statestore.DumpFormat {
