@@ -15,4 +15,7 @@
 // crash before step 4, the next attempt repeats the steps and finds nothing to write.
 //
 // A job is either bounded or unbounded for its whole life (guard.go).
+//
+// The bound of a run is the value of --until together with the end offsets that it gave. A span is
+// a range of offsets in one partition.
 package bounded

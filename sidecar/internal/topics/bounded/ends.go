@@ -48,13 +48,16 @@ func Find(
 	}
 	defer client.Close()
 	b := &checkpoint.Bound{Until: s.Until}
-	fills := s.Graph.Fills() // their timestamps are those of the copy
+	fills := s.Graph.Fills()
 	for _, source := range inputs.ForConsumer(s, planned, positions) {
 		if source.Topic == "" {
 			continue
 		}
 		t, err := unread(ctx, client.Cluster, source, positions)
-		// A table without event time means its latest rows. Compaction has removed earlier ones.
+		// A time in --until shortens the spans, except for two kinds of source that are read to
+		// their end. In the topic of a source with fill, the timestamps only tell when Weir copied
+		// the rows. A table without event time means its latest rows, because compaction has
+		// removed earlier ones.
 		if node := inputs.Node(s.Graph, source.Name); err == nil && s.Until != End && fills[source.Topic] == nil &&
 			(!node.Shape.Table || node.Time.IsEventTime()) {
 			err = cut(ctx, client, t, s.Until)
@@ -124,6 +127,7 @@ func cut(ctx context.Context, client *scan.Client, t *scan.Topic, until string) 
 		return err
 	}
 	for p, from := range indexed {
+		// No record of the partition is that late, so its span stays whole.
 		if from < 0 {
 			continue
 		}
@@ -144,7 +148,8 @@ func cut(ctx context.Context, client *scan.Client, t *scan.Topic, until string) 
 }
 
 // Ends returns the end offsets of each planned source, by its name. A topic that a pattern has
-// matched since the first start has an empty list, and is not read.
+// matched since the first start has an empty list, and is not read. Ends fails if any other source
+// reads a topic that b lacks, or if a topic was recreated.
 func Ends(
 	ctx context.Context, cluster *kafka.Cluster, b *checkpoint.Bound, planned []topology.Source,
 ) (map[string][]int64, error) {
@@ -157,7 +162,9 @@ func Ends(
 		name, matched := subscription.Split(s.Name)
 		sibling := func(o checkpoint.SourceBound) bool { return subscription.SourceOf(o.Source) == name }
 		switch {
+		// A source that reads a file has no offsets.
 		case s.Topic == "":
+		// The topic is a new match of a pattern whose source was already part of the run.
 		case i < 0 && matched != "" && slices.ContainsFunc(b.Sources, sibling):
 			ends[s.Name] = []int64{}
 		case i < 0:

@@ -85,7 +85,8 @@ func Completed(ctx context.Context, s *settings.Settings, catalog *checkpoint.Ca
 	return true, nil
 }
 
-// CheckSavepoint fails if m belongs to a bounded run with event time.
+// CheckSavepoint fails if m belongs to a bounded run with event time. Such a run closes all windows
+// at its end, so a job that continued from a savepoint of m could write them again.
 func CheckSavepoint(m *checkpoint.Manifest) error {
 	if m.Bound == nil || !slices.ContainsFunc(m.Positions, func(p record.Position) bool { return p.Clock.Timed }) {
 		return nil

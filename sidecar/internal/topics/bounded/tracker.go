@@ -12,7 +12,8 @@ import (
 // Progress is what the committed checkpoints of an attempt say about its run.
 type Progress struct {
 	jobstatus.Bounded
-	// Flush is the checkpoint whose results the destinations must flush, or 0 while results are due.
+	// Flush is the checkpoint up to which the destinations must flush the results. It is 0 until
+	// all input is read and processed.
 	Flush record.CheckpointID
 	// Complete is true if the last checkpoint leaves nothing to compute or to deliver.
 	Complete bool
@@ -21,6 +22,7 @@ type Progress struct {
 // Tracker follows the checkpoints of one attempt. Any goroutine may use it. The nil Tracker belongs
 // to a job without a bound, and never completes.
 type Tracker struct {
+	// ends has the end offset of each partition, by source.
 	ends map[string][]int64
 	// total is the sum of ends.
 	total int64
@@ -36,11 +38,15 @@ type Tracker struct {
 
 // summary combines the reports of all subtasks for one checkpoint.
 type summary struct {
+	// subtasks has the subtasks that have reported, so that none counts twice.
 	subtasks map[int]bool
-	settled  bool
-	// reached is the sum of the positions, each limited to its end.
+	// settled is true if no subtask has unfinished work.
+	settled bool
+	// reached is the sum of the positions, each limited to its end. results counts the records that
+	// the subtasks have written in this attempt.
 	reached, results int64
-	flushed          record.CheckpointID
+	// flushed is the latest checkpoint for which all subtasks have reported a flush, or 0.
+	flushed record.CheckpointID
 }
 
 // NewTracker returns the tracker of an attempt that starts at the given positions. It returns nil if
@@ -71,7 +77,8 @@ func (t *Tracker) reached(positions []record.Position) (sum int64) {
 	return sum
 }
 
-// Report takes the report of a subtask, before the coordinator does.
+// Report adds a subtask's acknowledgement of a checkpoint to the summary of that checkpoint. Call
+// it before the coordinator handles the report, because Committed needs the complete summary.
 func (t *Tracker) Report(r *control.Report) {
 	if t == nil || !r.Acknowledges() {
 		return

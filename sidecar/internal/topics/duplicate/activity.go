@@ -51,8 +51,10 @@ func Activity(
 	return watchFrom(ctx, s, txns, before, WatchPeriod(s), stop)
 }
 
-// watchFrom watches for the time during, and describes the first sign of an active instance, or
-// returns "". A sign is a transaction that before does not have, or a pulse.
+// watchFrom polls for as long as the parameter during says, and describes the first sign of an
+// active instance, or returns "". before has the states of the transactions when the watch began. A
+// sign is a transaction that has begun since, or a pulse. Closing stop ends the watch without a
+// sign.
 func watchFrom(
 	ctx context.Context, s *settings.Settings, txns *txsink.Transactions, before []txsink.TransactionState,
 	during time.Duration, stop <-chan struct{},
@@ -85,6 +87,8 @@ func watchFrom(
 func moved(before, now []txsink.TransactionState) string {
 	for _, n := range now {
 		i := slices.IndexFunc(before, func(b txsink.TransactionState) bool { return b.TransactionalID == n.TransactionalID })
+		// The open transaction is new if its ID was unknown, or if its producer or its start time
+		// has changed.
 		began := n.State == "Ongoing" && (i < 0 || before[i].Identity != n.Identity || !before[i].Started.Equal(n.Started))
 		if began {
 			return fmt.Sprintf("a transaction of %s, epoch %d, has just begun", n.TransactionalID, n.Identity.Epoch)

@@ -43,6 +43,9 @@ func (d *Detector) SetAlone(alone bool) { d.alone = alone }
 // CheckTransactions returns a *failure.AnotherInstanceError if another instance is active. hint is
 // the last commit record. If it is nil the newest checkpoint in the store is used, because another
 // instance's first commit may not be visible yet.
+//
+// The check passes at once with --take-over, if the job has no checkpoint, or if this instance or
+// its cluster has written the last one.
 func (d *Detector) CheckTransactions(ctx context.Context, txns *txsink.Transactions, hint *txsink.Witness) error {
 	s := d.opts.Settings
 	if d.alone || s.TakeOver {
@@ -76,10 +79,13 @@ func (d *Detector) CheckTransactions(ctx context.Context, txns *txsink.Transacti
 func (d *Detector) CheckStore(ctx context.Context, txns *txsink.Transactions) error {
 	s := d.opts.Settings
 	before, err := ask(ctx, s, d.opts.Catalog.List)
+	// A job without any checkpoint counts as not running.
 	if err != nil || len(before) == 0 || d.alone {
 		return err
 	}
 	last := slices.MaxFunc(before, func(a, b checkpoint.Ref) int { return checkpoint.CompareRuns(a.Run, b.Run) })
+	// The newest run is that of this instance or its cluster, so no other instance has taken the
+	// job since.
 	if checkpoint.RunInstance(last.Run) == d.opts.Owner() {
 		return nil
 	}
@@ -119,8 +125,11 @@ func (d *Detector) CheckFenced(ctx context.Context, txns *txsink.Transactions, t
 		return err
 	}
 	s := d.opts.Settings
+	// The wait doubles with each fencing. Its random part lets one of two instances that keep
+	// fencing each other get ahead.
 	wait := min(WatchPeriod(s)<<min(times-1, watchDoublings), fencedWaitMax)
 	wait += rand.N(wait)
+	// TookBack means that this attempt may have fenced the other instance, its successor, in turn.
 	if taken == txsink.TookBack {
 		wait += restartSilence(s) // the successor's attempt may have failed
 	}
@@ -138,8 +147,9 @@ func (d *Detector) CheckFenced(ctx context.Context, txns *txsink.Transactions, t
 	return d.anotherInstance(m, what, true)
 }
 
-// awaitTakeover gives a takeover that may be under way watchMin to reach all transactional IDs. No
-// state of the IDs rules one out: see txsink.TookNone.
+// awaitTakeover polls until another process has taken all transactional IDs, for watchMin at most,
+// and returns the last result. It waits even if no ID is taken yet, because a takeover that has
+// just begun does not show in the IDs; see txsink.TookNone. A shutdown ends the wait.
 func (d *Detector) awaitTakeover(ctx context.Context, txns *txsink.Transactions) (
 	txsink.Takeover, []txsink.TransactionState, error,
 ) {

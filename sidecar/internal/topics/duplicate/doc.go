@@ -17,4 +17,8 @@
 // Without transactions nothing is fenced, and two instances would write all results twice. They
 // detect each other by the checkpoints that they store (CheckStore). If both start together, one
 // ends when its checkpoint garbage collection finds the newer run of the other.
+//
+// A takeover here is the fencing of the job's transactional IDs by another process. A run is the
+// name under which an attempt stores its files, and includes the ID of its instance or cluster. The
+// pulse is the sign of life of an idle instance; see pulseWatch.
 package duplicate

@@ -34,7 +34,8 @@ const standbyReason = "another cluster or instance runs the job; " +
 	"waiting until the clusters merge or the other one stops"
 
 // AwaitAlone returns nil when no other instance is active any more. It fences nothing meanwhile, so
-// the other cluster keeps working.
+// the other cluster keeps working. It also returns nil if a request to the brokers fails, and the
+// next attempt then repeats the check.
 func (d *Detector) AwaitAlone(ctx context.Context, txns *txsink.Transactions) error {
 	s := d.opts.Settings
 	s.Logger.Warn(standbyReason)

@@ -4,6 +4,9 @@
 // is the name of the topic. A writer first takes over that ID, which ends the transaction of any
 // earlier writer. It then looks for a committed record up to the high watermark, and writes only if
 // there is none. A later writer fences it in the same way, so at most one of them commits.
+//
+// A source with fill reads a finite input: constant rows, files or a database table. Weir copies
+// that input to a topic once, and the job then reads the topic like any other.
 package filling
 
 import (
@@ -59,6 +62,8 @@ type brokenScanError struct{ error }
 
 // Copier fills the topics of a job over its attempts. The zero value is ready.
 type Copier struct {
+	// done is true once all topics are filled. brokenScans counts the copies that the database has
+	// interrupted; see maxBrokenScans.
 	done        bool
 	brokenScans int
 }
@@ -84,6 +89,7 @@ func (c *Copier) Run(ctx context.Context, s *settings.Settings, report func(stri
 		"fix the cause in the database, and start the job again", err, c.brokenScans)}
 }
 
+// fillAll fills the topics one after the other, and stops at the first error.
 func fillAll(ctx context.Context, s *settings.Settings, report func(string)) error {
 	fills := s.Graph.Fills()
 	if len(fills) == 0 {
@@ -116,6 +122,9 @@ type filler struct {
 	rows     *fill.Input
 }
 
+// run fences earlier writers, and then copies the rows unless the topic has them already. If
+// another instance fences this copy, run waits until that one has stopped writing before it returns
+// the error. The next attempt would otherwise abort the other copy in turn.
 func (f *filler) run(ctx context.Context) error {
 	log := f.settings.Logger.With("input", f.rows.String(), "topic", f.topic)
 	began := time.Now()

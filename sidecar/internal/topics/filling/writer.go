@@ -35,7 +35,9 @@ type writer struct {
 	firstRow time.Time
 }
 
-// openWriter fences earlier writers.
+// openWriter returns the writer of a topic, and so fences earlier writers. All rows must fit into
+// one transaction, so it asks for a long timeout. If the brokers refuse that, it falls back on the
+// job's kafka.transaction_timeout.
 func openWriter(ctx context.Context, s *settings.Settings, topic string) (*writer, error) {
 	w, err := takeOver(ctx, s, topic, max(longestTransaction, s.Timeouts.Transaction))
 	if errors.Is(err, kerr.InvalidTransactionTimeout) {
@@ -44,6 +46,9 @@ func openWriter(ctx context.Context, s *settings.Settings, topic string) (*write
 	return w, explainDenial(err)
 }
 
+// takeOver creates a producer whose transactional ID is the name of the topic, and whose
+// transactions have the given timeout. Asking for the producer ID is what fences the earlier
+// writers.
 func takeOver(ctx context.Context, s *settings.Settings, topic string, timeout time.Duration) (*writer, error) {
 	const requestBytes = kafka.DefaultMaxRequestBytes // a row of maxRow bytes fits
 	client, err := kgo.NewClient(append(s.Kafka.Franz(),
@@ -101,10 +106,13 @@ func (w *writer) produce(ctx context.Context, rows *fill.Input) (count int, _ er
 		switch {
 		case ctx.Err() != nil:
 			return 0, context.Cause(ctx)
+		// The database has failed halfway, which leaves aborted rows in the topic. Copier limits
+		// such retries.
 		case err != nil && rows.Table != nil && count > 0:
 			return 0, brokenScanError{err}
 		case err != nil && rows.Table != nil: // the database may come back
 			return 0, err
+		// An error in files or constant rows would recur in the next attempt.
 		case err != nil:
 			return 0, finalError{err}
 		case len(r.Key)+len(r.Value) > maxRow:

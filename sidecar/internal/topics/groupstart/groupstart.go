@@ -57,8 +57,9 @@ func (s *Source) Partitions() (all []kafka.TopicPartition) {
 	return all
 }
 
-// Positions waits until the group of s has stopped, and returns its offsets. A partition that starts
-// at its beginning gets no position.
+// Positions waits until the group of s has stopped, and returns its offsets. For a partition in
+// which the group has no offset, Start.Otherwise decides. With "latest" it starts at its end, with
+// "earliest" it gets no position, and without the setting Positions fails.
 func (r *Reader) Positions(ctx context.Context, s *Source) ([]record.Position, error) {
 	group, err := r.awaitStopped(ctx, s)
 	if err != nil {
@@ -106,8 +107,9 @@ func (r *Reader) Offsets(ctx context.Context, s *Source) (map[kafka.TopicPartiti
 	return group.Offsets, r.checkRange(ctx, s, group.Offsets)
 }
 
-// withoutOffsets decides where s starts if its group has no offsets for it. others are the topics
-// in which the group has some.
+// withoutOffsets decides where s starts if its group has no offsets for it at all. That is usually
+// a wrong group name, so it fails unless the start is optional. others are the topics in which the
+// group has offsets.
 func (r *Reader) withoutOffsets(ctx context.Context, s *Source, others []string) ([]record.Position, error) {
 	if !s.Start.Optional {
 		return nil, noOffsetsError(s, others)
@@ -143,6 +145,7 @@ func (r *Reader) PositionsFrom(ctx context.Context, s *Source, at int64) ([]reco
 // The second read catches a member that joined during the first, and a consumer that commits
 // frequently without joining.
 func (r *Reader) awaitStopped(ctx context.Context, s *Source) (kafka.Group, error) {
+	// stopped is the previous read, if that found neither members nor an open transaction.
 	var stopped *kafka.Group
 	for reported := ""; ; {
 		group, err := r.read(ctx, s)
@@ -198,7 +201,8 @@ func activity(group, before *kafka.Group) string {
 	return ""
 }
 
-// checkRange fails if a log does not contain the offset of the group.
+// checkRange fails if an offset of the group is before the first offset of its partition or after
+// its end, unless the loss is accepted.
 func (r *Reader) checkRange(ctx context.Context, s *Source, offsets map[kafka.TopicPartition]int64) error {
 	if s.AcceptLoss {
 		return nil
@@ -242,8 +246,10 @@ func (r *Reader) checkUnread(ctx context.Context, s *Source, offsets, ends map[k
 	return nil
 }
 
-// positionsAt ignores the leader epochs of the group. Some clients commit an epoch other than that
-// of the last record, which would look like a truncated log.
+// positionsAt turns offsets into positions, with the present IDs of their topics. A partition
+// without an offset gets no position. The leader epoch is -1, for unknown, even if the group has
+// one. Some clients commit an epoch other than that of the last record, which would look like a
+// truncated log.
 func (r *Reader) positionsAt(
 	ctx context.Context, s *Source, offsets map[kafka.TopicPartition]int64,
 ) (all []record.Position, _ error) {

@@ -11,6 +11,9 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
+// This file checks an edit of the sources when only the two pipelines are at hand, without brokers
+// or a checkpoint. It makes up the positions that the deployed pipeline would have stored.
+
 // placeholder stands for the unknown topics of a pattern. It is not a valid topic name.
 func placeholder(pattern string) string { return "/" + pattern + "/" }
 

@@ -21,7 +21,8 @@ const firstSample, sampleGrowth, lastSample = 1000, 16, 256_000
 
 // Part is a source of a plan, with the part of its topic that the job reads.
 type Part struct {
-	Plan   *topology.Plan
+	Plan *topology.Plan
+	// Source is an index into Plan.Sources.
 	Source int
 	// Starts are the first positions of the job. A partition without one starts at its beginning.
 	Starts []record.Position
@@ -32,6 +33,9 @@ type Part struct {
 // Cutoff returns the event times at which the input is incomplete. It samples the last records
 // before the start and the first ones after the end. If a partition has lost its earlier records,
 // or they tell no time, it samples the first records from the start on.
+//
+// In the result, Skipped is the latest time of a record before the start, and windows up to that
+// time are not written. Windows up to Missed, and from Beyond on, are only reported as incomplete.
 func Cutoff(ctx context.Context, client *scan.Client, in Part) (cutoff.Cutoff, error) {
 	ctx, cancel := context.WithTimeout(ctx, scan.Patience)
 	defer cancel()
@@ -56,6 +60,7 @@ func Cutoff(ctx context.Context, client *scan.Client, in Part) (cutoff.Cutoff, e
 		if t > present {
 			c.Missed = max(c.Missed, t)
 		}
+		// This partition has told a time, so it needs no second sample.
 		within[partition] = scan.Span{}
 	})
 	if err != nil {
@@ -83,6 +88,7 @@ func Cutoff(ctx context.Context, client *scan.Client, in Part) (cutoff.Cutoff, e
 func (in Part) split(topic *scan.Topic) (before, within, after []scan.Span) {
 	starts := map[int]int64{}
 	for _, p := range in.Starts {
+		// A position in an earlier topic of the same name does not count.
 		if p.Source == in.Plan.Sources[in.Source].Name && p.Topic == topic.Name && !topic.ID.Replaces(p.TopicID) {
 			starts[int(p.Partition)] = p.Offset
 		}
@@ -121,7 +127,9 @@ func (s *sampler) sample(ctx context.Context, spans []scan.Span, at edge, visit 
 	return s.sampleRecords(ctx, spans, at, func(r *scan.Record, t int64) { visit(r.Partition, t) })
 }
 
-// sampleRecords calls visit with the records at one edge of each span, and their event times.
+// sampleRecords calls visit with the records at one edge of each span, and their event times. It
+// leaves out records without a time. A partition whose sample has no time at all is read again with
+// a larger sample, up to lastSample offsets.
 func (s *sampler) sampleRecords(
 	ctx context.Context, spans []scan.Span, at edge, visit func(r *scan.Record, t int64),
 ) error {

@@ -31,7 +31,9 @@ type Deletion struct {
 	Ends map[int32]int64 `json:"ends"`
 }
 
-// ReadBy reports whether positions have reached the end of every partition. d may be nil.
+// ReadBy reports whether positions have reached the end of every partition of the deleted topic. It
+// returns false if d is nil, or if d and the positions differ in their partitions or their topic
+// ID.
 func (d *Deletion) ReadBy(positions []record.Position) bool {
 	if d == nil {
 		return false
@@ -62,7 +64,8 @@ func WithoutDeleted(g *topology.Graph, planned []topology.Source, positions []re
 }
 
 // ConfirmAfter returns how long a topic that the job has read must be gone before the job believes
-// that. It is shorter than missing, after which the consumer would fail the attempt.
+// that. The parameter missing is the time after which the consumer would fail the attempt for a
+// missing topic, so the result is shorter.
 func ConfirmAfter(missing time.Duration) time.Duration { return missing / 2 }
 
 // Deletions holds a Deletion in the checkpoint store until no checkpoint has its topic any more.
@@ -71,8 +74,9 @@ type Deletions struct{ notes mutablenotes.Notes }
 // DeletionsOf returns the deletions of a job.
 func DeletionsOf(c *checkpoint.Catalog) Deletions { return Deletions{mutablenotes.Of(c, "deletions")} }
 
-// Put stores d in place of any other deletion of its source. No end of the same topic becomes
-// lower, because d may come from a replaced coordinator.
+// Put stores d in place of any other deletion of its source. If that one is for the same topic,
+// each partition keeps the higher of the two ends. d may come from a coordinator that has been
+// replaced, and its lower ends could make unread records look read.
 func (all Deletions) Put(ctx context.Context, d Deletion) error {
 	before, err := all.Get(ctx, d.Source)
 	if err != nil {
@@ -115,7 +119,8 @@ func (all Deletions) KeepOnly(ctx context.Context, sources []string) error {
 	return err
 }
 
-// parseDeletion returns nil for a text that it does not understand. The job then stops at the topic.
+// parseDeletion returns nil for a text that it does not understand. The topic then counts as having
+// had unread records, so the job stops unless that loss is accepted.
 func parseDeletion(text string) *Deletion {
 	var d Deletion
 	if json.Unmarshal([]byte(text), &d) != nil || d.Version != deletionVersion {

@@ -27,8 +27,8 @@ func Discover(ctx context.Context, cluster *kafka.Cluster, g *topology.Graph, le
 	return g.Inputs(existing), err
 }
 
-// check refuses a pattern without a match because a source without partitions has an infinite
-// watermark, which would close all windows.
+// check returns a *PatternError if the pattern of s matches the ledger, too many topics, or none. A
+// source without partitions would have an infinite watermark, which would close all windows.
 func check(s *topology.SourceNode, matches int, ledger string) error {
 	e := &PatternError{source: s}
 	switch {

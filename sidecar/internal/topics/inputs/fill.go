@@ -20,6 +20,7 @@ func checkFillNames(s *settings.Settings, resuming map[string]bool, positions []
 	fills := s.Graph.Fills()
 	for _, node := range s.Graph.Sources {
 		in := fills[node.Topic]
+		// Only a new source with fill is checked, unless --accept-loss names it.
 		if in == nil || resuming[node.Name] || settings.AcceptsLoss(s, node.Name) {
 			continue
 		}

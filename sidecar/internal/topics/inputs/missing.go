@@ -31,7 +31,10 @@ type Missing struct {
 // punctual is how far a live record may be behind its Kafka timestamp, beyond the disorder.
 const punctual = time.Minute
 
-// MissingBefore returns an entry for each partition of a source. starts has an offset for each.
+// MissingBefore returns an entry for each partition of plan.Sources[source]. starts has the offset
+// at which reading begins in each partition. It estimates the times of deleted records from the
+// first records that remain, and reads the last records before each start. If no remaining record
+// tells a time, the deleted ones may be as late as the present.
 func MissingBefore(
 	ctx context.Context, client *scan.Client, plan *topology.Plan, source int, starts []int64,
 ) ([]Missing, error) {
@@ -47,6 +50,8 @@ func MissingBefore(
 		}
 	}
 
+	// No estimate goes beyond the present, so that a record with a wrong clock cannot put it in the
+	// future.
 	present := time.Now().Add(timing.ClockTolerance()).UnixMilli()
 	list := make([]Missing, min(len(starts), len(topic.Spans)))
 	trimmed, skipped := make([]scan.Span, len(topic.Spans)), make([]scan.Span, len(topic.Spans))

@@ -42,7 +42,9 @@ func Resuming(g *topology.Graph, positions []record.Position) map[string]bool {
 	return resuming
 }
 
-// ForConsumer converts the sources of a plan that starts at the given positions.
+// ForConsumer converts the sources of a plan that starts at the given positions. A source that
+// resumes loses its configured start, so that a partition without a position is read from its
+// beginning.
 func ForConsumer(
 	s *settings.Settings, planned []topology.Source, positions []record.Position,
 ) (list []consumer.Source) {
@@ -61,8 +63,9 @@ func ForConsumer(
 	return list
 }
 
-// StartOf returns the earliest offset for a group and for a relative start, whose offsets arrive
-// as positions.
+// StartOf converts a start to the consumer's form: StartEarliest, StartLatest, or a time. A start
+// at a consumer group or at a relative time gives StartEarliest, because the coordinator finds
+// those offsets and sends them as positions.
 func StartOf(s topology.Start) int64 {
 	switch {
 	case s.Latest:
@@ -84,6 +87,7 @@ func CheckNames(s *settings.Settings, planned []topology.Source, positions []rec
 func checkNames(s *settings.Settings, planned []topology.Source, positions []record.Position) error {
 	resuming := Resuming(s.Graph, positions)
 	for _, p := range positions {
+		// The source of p still exists and reads from Kafka, but from none of its earlier topics.
 		if node := Node(s.Graph, p.Source); node != nil && node.File == nil && !resuming[node.Name] &&
 			!settings.AcceptsLoss(s, node.Name) {
 			return &consumer.RenamedError{Source: node.Name, Old: p.Topic, New: cmp.Or(node.Topic, node.TopicPattern)}

@@ -14,8 +14,9 @@ import (
 type timeReader struct {
 	source int32
 	steps  []topology.Operator
-	waker  task.Waker
-	batch  record.Batch
+	// waker is signaled when a step that waits for a schema may continue.
+	waker task.Waker
+	batch record.Batch
 	// found is the event time of the current record, or record.NoTime.
 	found int64
 }
@@ -29,6 +30,8 @@ func newTimeReader(plan *topology.Plan, source int) (*timeReader, error) {
 		Reject:    func(*record.Record, error) error { return nil }, // the record would be in no window
 	}
 
+	// The steps before the one that assigns event times form a single line, so follow the first
+	// output.
 	for out := plan.Sources[source].Out; ; {
 		step := &plan.Steps[out[0].Index]
 		operator, err := step.New(ctx)
@@ -44,6 +47,7 @@ func newTimeReader(plan *topology.Plan, source int) (*timeReader, error) {
 	}
 }
 
+// stamp is called by the step that assigns event times, and notes the time of the current record.
 func (t *timeReader) stamp(r *record.Record, hasTime bool) {
 	if hasTime && r.Value != nil { // windows ignore tombstones
 		t.found = r.Timestamp

@@ -1,4 +1,5 @@
-// Package outputs finds the topics that the patterns of sinks match.
+// Package outputs finds the topics that the patterns of sinks match, and decides how many
+// partitions of each output topic a job writes.
 package outputs
 
 import (
@@ -9,9 +10,9 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
-// Discover returns the matching topics that this user may write, and the number of all topics. It
-// asks the brokers only if a sink has a pattern. A topic without the Write ACL is left out, because
-// no transaction could begin with it.
+// Discover returns the topics that match a sink's pattern and that this user may write. listed is
+// the number of all topics that the brokers list. It asks the brokers only if a sink has a pattern.
+// A topic without the Write ACL is left out, because no transaction could begin with it.
 func Discover(ctx context.Context, cluster *kafka.Cluster, g *topology.Graph) (topics []string, listed int, err error) {
 	if !g.HasSinkPatterns() {
 		return nil, 0, nil

@@ -7,16 +7,22 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
-// Widths returns the number of partitions that a job goes on writing in each output that has grown
-// since checkpoint m. A key that moved to another partition would lose its order, and its tombstone
-// would not delete its earlier records. now describes the current topics.
+// Widths returns, for each output topic that has gained partitions since checkpoint m, the number
+// of partitions that the job goes on writing. A key that moved to another partition would lose its
+// order, and its tombstone would not delete its earlier records. A topic without an entry is
+// written in all its partitions. The parameter now describes the current topics.
 func Widths(g *topology.Graph, m *checkpoint.Manifest, now []checkpoint.Topic) topology.Partitions {
 	widths := topology.Partitions{}
 	for _, was := range m.Outputs {
 		i := slices.IndexFunc(now, func(t checkpoint.Topic) bool { return t.Topic == was.Topic })
 		switch {
+		// The topic is no output any more, has not grown, or was recreated and has no earlier
+		// records.
 		case i < 0, now[i].Partitions <= was.Partitions, now[i].ID.Replaces(was.ID):
+		// A job writes only to a number of partitions that divides its number of key groups.
 		case was.Partitions < 1, m.Groups%was.Partitions != 0: // topic_from could not write to the topic
+		// No sink keeps a key in one partition, and the key groups fit the new count, so all can be
+		// used.
 		case ignoresKeys(g, was.Topic) && m.Groups%now[i].Partitions == 0:
 		default:
 			widths[was.Topic] = was.Partitions

@@ -17,10 +17,10 @@ import (
 // Error means that a deferred check has failed.
 type Error struct{ Cause error }
 
-// Error returns the faults.
+// Error returns the text of the cause.
 func (e *Error) Error() string { return e.Cause.Error() }
 
-// Unwrap returns the faults.
+// Unwrap returns the cause.
 func (e *Error) Unwrap() error { return e.Cause }
 
 // Deferred is a check that failed at the start of an instance, and must pass before the instance
@@ -44,6 +44,8 @@ func Check(
 	if err := filling.CreateTopics(ctx, cluster, s); err != nil {
 		return nil, err
 	}
+	// Once the check may be deferred, it stays so, and awaitReady does not wait for a missing
+	// topic.
 	defers := false
 	mayDefer := func() bool {
 		defers = defers || s.Cluster != nil && lacksAddedTopic(ctx, cluster, catalog, s)

@@ -33,6 +33,8 @@ type wait struct {
 	again func(error) bool
 }
 
+// until calls try until it succeeds, fails with an error that w.again rejects, or ctx ends. It
+// pauses between the calls, reports each failure, and logs one every remindEvery.
 func (w wait) until(ctx context.Context, try func() error) error {
 	var last error
 	var logged time.Time
@@ -56,6 +58,8 @@ func (w wait) until(ctx context.Context, try func() error) error {
 	}
 }
 
+// ended returns the error for a wait whose context has ended. last is the error of the last
+// complete try.
 func (w wait) ended(ctx context.Context, last error) error {
 	cause := context.Cause(ctx)
 	if errors.Is(cause, failure.ErrStartTimeout) && errors.Is(last, kafka.ErrTopicMissing) {
@@ -98,6 +102,8 @@ func awaitReady(
 		return err
 	}
 	_, outputs := s.Graph.Topics()
+	// A topic that the job both writes and reads is checked as an output, and is listed in
+	// ReadBack.
 	read = slices.DeleteFunc(read, func(topic string) bool { return slices.Contains(outputs, topic) })
 	o := txsink.PreflightOptions{
 		Inputs: read, Outputs: outputs, Ledger: s.Ledger, TransactionTimeout: s.Timeouts.Transaction,
@@ -117,6 +123,7 @@ func awaitReady(
 	}}
 	return w.until(ctx, func() error {
 		warnings, err := txsink.Preflight(ctx, cluster, o)
+		// An unready cluster is checked again, so logging its warnings would repeat them.
 		if !unready(err) {
 			for _, warning := range warnings {
 				s.Logger.Warn(warning)

@@ -39,7 +39,9 @@ func (h History) LeftTopicSince(earlier History) bool {
 	return slices.ContainsFunc(h.Without(earlier), func(s checkpoint.Seek) bool { return s.Replaced > 0 })
 }
 
-// Pending returns the values of --seek that were not applied yet, each once.
+// Pending parses the values of --seek, and returns those that were not applied yet. A value that is
+// given twice counts once, and is forced if either is. Pending refuses an invalid value, and one
+// that would exceed maxHistory.
 func (h History) Pending(values []string) (pending []Request, _ error) {
 	for _, text := range values {
 		r, err := Parse(text)
@@ -87,7 +89,9 @@ func (h History) Skipped(p record.Position) (offsets []int64) {
 	return offsets
 }
 
-// CheckRollback fails if a move since the savepoint has led to another topic of the same name.
+// CheckRollback fails if --seek has moved a source, since the savepoint, to a topic of the same
+// name with another ID, as in another Kafka cluster. The offsets of the savepoint mean nothing in
+// that topic.
 func CheckRollback(saved *checkpoint.Savepoint, last *checkpoint.Manifest) error {
 	then, _ := checkpoint.SeeksIn(saved.Plan) // the restore reports an unreadable plan
 	now, _ := checkpoint.SeeksIn([]byte(last.Plan))

@@ -15,7 +15,9 @@ func partitionOf(p record.Position) kafka.TopicPartition {
 	return kafka.TopicPartition{Topic: p.Topic, Partition: p.Partition}
 }
 
-// move replaces all positions of a source.
+// move replaces the positions that r covers by those at its target time or group. The watermarks
+// carry over. It refuses a source without stored positions, a run with --until, and a second move
+// of the same source in one attempt. It refuses a risky move unless r is forced.
 func (s *Seeker) move(ctx context.Context, r Request, source *groupstart.Source) (Result, error) {
 	before := s.stored(r)
 	switch {
@@ -97,6 +99,8 @@ func (s *Seeker) atGroup(
 			missing = append(missing, tp)
 		}
 	}
+	// A group without any offset is acceptable only for a move to a copy of the topic (Replaced is
+	// above 0) in which no partition needs one.
 	if len(offsets) == 0 && (len(missing) > 0 || describeMove(before, after).Replaced == 0) {
 		return nil, r.Refuse("the group has no offsets in topic %s; correct its name, or wait until the mirror has "+
 			"translated them", source.Topics[0].Topic)
@@ -114,6 +118,9 @@ func (s *Seeker) logsOf(ctx context.Context, source *groupstart.Source) (map[kaf
 	return s.Reader.Kafka.Extents(ctx, source.Partitions())
 }
 
+// describeMove compares the positions before and after a move. It counts the offsets that are
+// skipped and repeated, and describes each partition that has moved. Replaced counts the partitions
+// that had no position in their present topic, and whose offsets therefore cannot be compared.
 func describeMove(before, after stored) (result Result) {
 	note := func(p record.Position, format string, args ...any) {
 		result.Details = append(result.Details, partitionOf(p).String()+" "+fmt.Sprintf(format, args...))

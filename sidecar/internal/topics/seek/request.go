@@ -39,9 +39,12 @@ const maxRequest = 1024
 type Request struct {
 	// Source is SOURCE, or SOURCE/TOPIC for one topic of a pattern.
 	Source string
-	// Round tells a request from an earlier one with the same source and target. It is 0 for the first.
+	// Round is the N in SOURCE@N. A job applies each request only once, so a repetition needs a new
+	// number. It is 0 for the first request, which has no number, and at least 2 for a repetition.
 	Round uint64
-	// Force accepts the risks of a move, or skips a processed record in replays. It is not part of the canonical form.
+	// Force is set by SOURCE+force. In a move it accepts the risks that checkRisks names. In a skip
+	// of a record that the job has already read, it makes a replay drop the record even if it does
+	// not fail. Force is not part of the canonical form, which String returns.
 	Force bool
 	Kind  Kind
 	// Partition and Offset belong to Skip, Time to ToTime, and Group to ToGroup.
@@ -71,6 +74,7 @@ func (r *Request) readSource(text string) (ok bool) {
 	r.Source = source
 	n, err := strconv.ParseUint(round, 10, 32)
 	r.Round = n
+	// The first request has no number, so @0 and @1 are invalid.
 	return source != "" && (!numbered || err == nil && n > 1)
 }
 
@@ -81,6 +85,7 @@ func (r *Request) readTarget(text string) (ok bool) {
 	switch r.Kind {
 	case Skip:
 		first, second, _ := strings.Cut(value, ":")
+		// With 31 and 63 bits, the values fit an int32 and an int64, and are not negative.
 		partition, badPartition := strconv.ParseUint(first, 10, 31)
 		offset, badOffset := strconv.ParseUint(second, 10, 63)
 		r.Partition, r.Offset = int32(partition), int64(offset)
@@ -88,6 +93,8 @@ func (r *Request) readTarget(text string) (ok bool) {
 	case ToTime:
 		at, err := time.Parse(time.RFC3339, value)
 		r.Time = at.UTC()
+		// Kafka has no timestamps before 1970. The canonical form is in UTC, and can be parsed
+		// again only if its year has four digits.
 		return err == nil && at.UnixMilli() >= 0 && r.Time.Year() <= 9999
 	case ToGroup:
 		r.Group = value

@@ -58,6 +58,8 @@ func gaps(before, after stored, logs map[kafka.TopicPartition]kafka.Extent) []st
 	for _, p := range after {
 		was, sameLog := before.inLogOf(p)
 		hasRead := sameLog && was.Offset == p.Offset
+		// The new position is the first remaining offset of a partition whose earlier records were
+		// deleted.
 		if p.Offset > 0 && p.Offset <= logs[partitionOf(p)].First && !(forward && hasRead) {
 			trimmed = append(trimmed, partitionOf(p))
 		}
@@ -82,6 +84,7 @@ func reorderings(before, after stored, users []string) (risks []string) {
 		return nil
 	}
 
+	// Timed and Measured together mark a table with event time.
 	if slices.ContainsFunc(before, func(p record.Position) bool { return p.Clock.Timed && p.Clock.Measured }) {
 		risks = append(risks, "the new offsets are lower, so the table ignores a change within the watermark delay "+
 			"of a stored row, unless the producers have paused for twice that delay")

@@ -25,7 +25,8 @@ type Seeker struct {
 	Sources []topology.Source
 	// Positions are the stored ones at first. Apply replaces the slice.
 	Positions []record.Position
-	// Translated collects the new positions that come from the job's own group.
+	// Translated collects the new positions that come from the job's own consumer group, whose
+	// offsets a mirror has usually translated for a copy of the topic.
 	Translated []record.Position
 
 	// moved has the names of the Sources that a request has moved.
@@ -60,6 +61,8 @@ func (s *Seeker) Apply(ctx context.Context, r Request) (Result, error) {
 	return result, err
 }
 
+// sourceOf returns the topics of the plan that r covers, as a source that starts at the group of r.
+// It refuses a request that covers none, such as one for a source that reads a file.
 func (s *Seeker) sourceOf(r Request) (*groupstart.Source, error) {
 	source := &groupstart.Source{
 		Name: r.Source, Start: topology.Start{Group: r.Group}, AcceptLoss: settings.AcceptsLoss(s.Settings, r.Source),

@@ -17,8 +17,8 @@ func (s *Seeker) stored(r Request) stored {
 	})
 }
 
-// of returns the old position of the partition of p. That position is in another topic if the
-// source moves to a mirrored copy.
+// of returns the old position of the partition of p. It matches the source's name or the topic,
+// because the old position is in another topic if the source moves to a mirrored copy.
 func (all stored) of(p record.Position) (was record.Position, found bool) {
 	for _, was := range all {
 		if was.Partition == p.Partition && (was.Source == p.Source || was.Topic == p.Topic) {

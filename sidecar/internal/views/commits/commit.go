@@ -1,4 +1,7 @@
 // Package commits follows the committed checkpoints of a job, and keeps what views need of them.
+//
+// A view serves the rows of an upsert topic as of a committed checkpoint. It needs the offsets up
+// to which that topic belongs to the checkpoint, which are called its cut.
 package commits
 
 import (
@@ -19,7 +22,8 @@ import (
 type Commit struct {
 	// Manifest lacks the state handles.
 	checkpoint.Manifest
-	// Epoch names the ledger. Checkpoints of one epoch never go back.
+	// Epoch is a digest of the job's name and the ID of its ledger topic. Within one epoch,
+	// checkpoint IDs never go back.
 	Epoch string
 	// Learned is when the instance read the manifest.
 	Learned time.Time
@@ -47,12 +51,16 @@ func newCommit(m *checkpoint.Manifest, ledger string, previous *Commit) (*Commit
 	switch {
 	case plan.Backfill != nil:
 		c.recomputed = plan.Backfill.Sinks
+	// The plan has no recomputation, but this checkpoint has in-flight records, and knows of no
+	// settled checkpoint that would prove the earlier work finished.
 	case previous != nil && len(m.InFlight) > 0 && m.LastSettled().Checkpoint == 0:
 		c.recomputed = previous.recomputed // the last rows may be in flight
 	}
 	return c, nil
 }
 
+// confirm notes that the job had no newer results at the given time. The noted time never goes
+// back.
 func (c *Commit) confirm(at time.Time) { c.confirmed.Store(max(c.confirmed.Load(), at.UnixMilli())) }
 
 // Age returns the time since the checkpoint was last known to have all results of the job.
@@ -77,12 +85,15 @@ func (c *Commit) topicID(topic string) record.TopicID {
 type Cut struct {
 	*Commit
 	TopicID record.TopicID
-	// Ends is empty if the checkpoint does not know the topic.
+	// Ends has the end offset of each partition. It is empty if the checkpoint does not know the
+	// topic.
 	Ends []int64
-	// Rekeyed is true if the topic can have several records for one row after compaction.
+	// Rekeyed is true if the encoding or the partitioning of the keys has changed. The topic can
+	// then have several records for one row after compaction.
 	Rekeyed bool
-	// Replaying is true if a repair has stopped the results. Mixed is true if the job has replaced
-	// only some of the former rows.
+	// Replaying is true during the replay of a rollback or a rebuild, which holds back the results.
+	// Mixed is true while the job corrects or recomputes the rows of the view, and has replaced
+	// only some of them.
 	Replaying, Mixed bool
 }
 

@@ -113,12 +113,17 @@ func (w *Watcher) refresh(ctx context.Context, detached bool) error {
 	}
 	since, c := time.Since(w.ledgerAt), w.State().Commit
 	stale := c == nil || c.Age() > staleAfter
+	// A stale commit may mean that the instance is cut off from its coordinator. The ledger is then
+	// asked at most once per ledgerPoll. After an error it is asked at once.
 	if stale && since >= ledgerPoll || err != nil {
 		return w.pollLedger(ctx)
 	}
 	return nil
 }
 
+// pollStatus advances to the commit in the job's status. If that is the current commit, the status
+// also tells until when the job had nothing newer, so that the commit of an idle job does not grow
+// stale.
 func (w *Watcher) pollStatus(ctx context.Context) error {
 	w.reportedAt = time.Now()
 	ref, currentAt := w.job.Reported()
@@ -129,6 +134,8 @@ func (w *Watcher) pollStatus(ctx context.Context) error {
 	return err
 }
 
+// pollLedger advances to the last commit in the ledger. Success also clears the error of the State,
+// even if there is no later commit.
 func (w *Watcher) pollLedger(ctx context.Context) error {
 	limited, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
@@ -146,7 +153,9 @@ func (w *Watcher) pollLedger(ctx context.Context) error {
 	return nil
 }
 
-// advance publishes ref if it is later than the current commit.
+// advance reads and publishes the commit that ref names, unless ref is zero or not later than the
+// current commit. It marks the current commit as superseded first, so that the mark is set even if
+// the manifest cannot be read.
 func (w *Watcher) advance(ctx context.Context, ref checkpoint.Ref) error {
 	current := w.State().Commit
 	if ref.Location == "" || current != nil && ref.Checkpoint <= current.Checkpoint {
