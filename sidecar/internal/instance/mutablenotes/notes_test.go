@@ -21,14 +21,16 @@ type dyingStore struct {
 }
 
 func (s *dyingStore) Create(ctx context.Context, name string, content []byte) (record.Blob, error) {
-	if s.writesLeft--; s.writesLeft < 0 {
+	s.writesLeft--
+	if s.writesLeft < 0 {
 		return record.Blob{}, errKilled
 	}
 	return s.Store.Create(ctx, name, content)
 }
 
 func (s *dyingStore) Remove(ctx context.Context, name string) error {
-	if s.writesLeft--; s.writesLeft < 0 {
+	s.writesLeft--
+	if s.writesLeft < 0 {
 		return errKilled
 	}
 	return s.Store.Remove(ctx, name)
@@ -67,7 +69,8 @@ func TestAKilledChangeLeavesTheOldTextOrTheNewOne(t *testing.T) {
 			if got != text && (err == nil || got != model[key]) {
 				rt.Fatalf("the change from %q to %q (error: %v) has left %q", model[key], text, err, got)
 			}
-			if model[key] = got; got == "" {
+			model[key] = got
+			if got == "" {
 				delete(model, key)
 			}
 
