@@ -60,7 +60,7 @@ type ClusterServer struct {
 	Incarnation string `json:"incarnation"`
 	// Address is where the other instances reach it.
 	Address string `json:"address"`
-	// Voter is true if the member counts towards the Raft majority.
+	// Voter is true if the member counts towards the Raft majority. A non-voter is called a spare.
 	Voter bool `json:"voter"`
 	// LostSeconds is how long the server has been unresponsive, or 0. Only the leader reports it.
 	LostSeconds *float64 `json:"lost_seconds,omitempty"`

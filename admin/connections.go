@@ -18,7 +18,6 @@ type connections struct {
 	extra int64
 }
 
-// exceed reports whether more connections are open than limit plus extra.
 func (c *connections) exceed(limit int64) bool { return c.open.Load() > limit+c.extra }
 
 // note keeps the count up to date. It is the ConnState hook of the http.Server.

@@ -17,8 +17,8 @@ import (
 
 const viewsPath = "/api/v1/views"
 
-// maxViewConnections is the number of open connections above which requests for views are refused.
-// It leaves 32 connections for probes and the other routes.
+// maxViewConnections, plus connections.extra, is the number of open connections above which
+// requests for views are refused. That leaves 32 connections for probes and the other routes.
 const maxViewConnections = maxConnections - 32
 
 // ViewServer answers the authorized requests below /api/v1/views. Any goroutine may call it.

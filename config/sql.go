@@ -218,7 +218,8 @@ func (d *document) indentOf(block *yaml.Node) int {
 
 // mergeScript adds the keys of the mapping lowered, from the script, to the mapping file. path
 // leads to both. Sections are merged key by key. If both set a value, that of the file wins, with a
-// warning if they differ. A source, an operator or a sink with the same name in both is an error.
+// warning if they differ. The entries of two lists are not compared. A source, an operator or a
+// sink with the same name in both is an error.
 func (d *document) mergeScript(file, lowered *yaml.Node, path string) {
 	// pair[0] is a key of the script, and pair[1] its value.
 	for pair := range slices.Chunk(lowered.Content, 2) {

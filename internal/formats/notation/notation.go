@@ -15,8 +15,8 @@ import (
 // maxNotations limits a Set, which then takes no further notation.
 const maxNotations = 64
 
-// Set has the notations of some keys, as checksums. A rebuild stores it, so the checksums must not
-// change.
+// Set has the notations of some keys, as checksums. A repair (a rebuild or a rollback) stores it,
+// so the checksums must not change.
 type Set []uint32
 
 // Add adds the notation of a key.
