@@ -26,7 +26,7 @@ func NewReader(r io.Reader) (io.Reader, error) {
 	}
 	// Skip all leading byte order marks. An error of Peek is left for the caller's Read to meet.
 	for {
-		if mark, _ := in.Peek(len(byteOrderMark)); string(mark) != byteOrderMark { // Read meets an error again
+		if mark, _ := in.Peek(len(byteOrderMark)); string(mark) != byteOrderMark {
 			return &lineEnds{in: in}, nil
 		}
 		_, _ = in.Discard(len(byteOrderMark)) // the bytes are buffered

@@ -121,7 +121,8 @@ func (c *Client) attempt(ctx context.Context, call *Call, enc *encoding, reply *
 
 // exchange sends a call and decodes the response into reply. With a nil reply any 2xx status is a
 // success, and otherwise only 200 is. A service that answers Protobuf with 415 gets the call again
-// in JSON. The secrets of the request are hidden in errors and in the texts of rejections.
+// in JSON. The secrets of the request are hidden in errors, and in the reasons of rejections and
+// retries.
 func (c *Client) exchange(ctx context.Context, call *Call, traceparent []byte, enc *encoding, reply *Reply) *Error {
 	req, failure := c.newRequest(call, traceparent, enc)
 	if failure != nil {

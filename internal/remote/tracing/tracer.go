@@ -22,7 +22,6 @@ const (
 
 // Tracer samples, queues and sends spans. Any goroutine may use it. A nil Tracer samples nothing.
 type Tracer struct {
-	// sample is Options.Sample.
 	sample            float64
 	exporter          *exporter
 	logger            *slog.Logger

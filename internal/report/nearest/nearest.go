@@ -73,7 +73,7 @@ func distance(a, b string) int {
 				cost = 0
 			}
 			row[j] = min(last[j]+1, row[j-1]+1, last[j-1]+cost)
-			// The last two bytes are swapped, as in "form" and "from", which counts as one edit.
+			// The last two bytes of a[:i] and b[:j] are swapped, as in "for" and "fro". That is one edit.
 			if i > 1 && j > 1 && a[i-1] == b[j-2] && a[i-2] == b[j-1] {
 				row[j] = min(row[j], before[j-2]+1)
 			}

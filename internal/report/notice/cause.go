@@ -105,8 +105,9 @@ const (
 	TableBehind
 	// DeletionForgotten counts the deleted rows that a lookup has forgotten early, at one of its limits.
 	DeletionForgotten
-	// A sink with net changes holds its rows until a settled checkpoint. UnsettledHeld counts the
-	// held rows at each checkpoint that was not settled. UnsettledWritten counts the rows that
+	// A sink with net changes holds its rows until a settled checkpoint. One unsettled checkpoint
+	// is normal. UnsettledHeld counts the held rows if the previous checkpoint has left rows there
+	// too, or if the coordinator had asked for a settled one. UnsettledWritten counts the rows that
 	// could not be held, and may be intermediate results.
 	UnsettledHeld
 	UnsettledWritten

@@ -52,7 +52,7 @@ func (n *Names) Locate(step string, cause error) Location {
 	computed, isComputed := errors.AsType[*columnerror.Error](cause)
 	// If the read error wraps the column error, the latter names a member of the ROW that was being
 	// read, and not a column that the step computes.
-	if !isComputed || isRead && errors.Is(read, computed) { // the latter is a member of a ROW
+	if !isComputed || isRead && errors.Is(read, computed) {
 		return at
 	}
 	if origin, known := item.Fields[computed.Column]; known {

@@ -99,7 +99,7 @@ func (l aggregateCall) filtered(names Resolver, item *expr.Expr) *expr.Expr {
 }
 
 // item returns the ROW that the list stores for one input row. Its field v is the value, and k1, k2
-// and so on are the terms of ORDER BY.
+// and so on are the terms of ORDER BY. SORTED_VALUES takes the last fields of the ROW as the terms.
 func (l aggregateCall) item(value *expr.Expr, terms []*expr.Expr) *expr.Expr {
 	pairs := []*expr.Expr{expr.StringLiteral("v"), value}
 	for i, term := range terms {

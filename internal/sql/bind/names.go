@@ -47,8 +47,8 @@ func withoutDerived(names []string) []string {
 	})
 }
 
-// DerivedMark starts the alias of a subquery that a rewrite in package check generates. A script
-// cannot name its columns.
+// DerivedMark starts the aliases that the rewrites in package check generate: those of subqueries,
+// and those of the columns that are added for ORDER BY. A script cannot use these names.
 const DerivedMark = "$derived"
 
 // QualifyAlias names a ROW_NUMBER that is written in QUALIFY.

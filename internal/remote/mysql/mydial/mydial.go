@@ -30,7 +30,7 @@ type Conn struct {
 	// MaxPacket is the server's limit for one message, in bytes.
 	MaxPacket int
 	// ExactCollation names a collation that compares bytes and counts trailing spaces. It is empty
-	// before MySQL 8.0.17, which has none.
+	// for a MySQL before 8.0.17, because those versions have none.
 	ExactCollation string
 	// ClockZone is the time zone in which a DATETIME, which has no zone of its own, is read and
 	// written. It is the zone of the URL's settings, or the server's if the URL asks for that.

@@ -25,8 +25,9 @@ const (
 )
 
 // Connect opens a connection. timeout is the time that the caller has for its work, of which each
-// host gets a third to answer. If the URL has a loginTimeout, the hosts share that instead, and a
-// connect_timeout overrides either share. adjust may change the settings before they are used.
+// host gets a third to answer. If the URL has a loginTimeout, the hosts share that or timeout,
+// whichever is shorter. A connect_timeout overrides either share. adjust may change the settings
+// before they are used.
 //
 // Connect parses the URL each time, so that a changed password file or certificate applies. Its
 // errors have no secret.
