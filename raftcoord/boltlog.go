@@ -64,7 +64,8 @@ func (l *boltLog) FirstIndex() (uint64, error) { return l.end((*bbolt.Cursor).Fi
 // LastIndex implements raft.LogStore.
 func (l *boltLog) LastIndex() (uint64, error) { return l.end((*bbolt.Cursor).Last) }
 
-// end returns the index of the entry to which the cursor method of moves, or 0 for an empty log.
+// end returns the index of the first or the last entry, or 0 for an empty log. The argument is the
+// cursor's method First or Last.
 func (l *boltLog) end(of func(*bbolt.Cursor) (key, value []byte)) (index uint64, err error) {
 	err = l.db.View(func(tx *bbolt.Tx) error {
 		if k, _ := of(tx.Bucket(entriesBucket).Cursor()); k != nil {

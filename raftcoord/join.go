@@ -119,7 +119,8 @@ func (n *Node) answer(conn *peer.Conn) {
 }
 
 // replyTo returns this server's cluster and leader, and carries out the request in q: a promise, a
-// removal or an admission. It refuses a sender that belongs to another cluster.
+// removal or an admission. If this server has a leader, it refuses a sender that belongs to another
+// cluster.
 func (n *Node) replyTo(q question) reply {
 	self := n.self()
 	_, leader := n.Leader()

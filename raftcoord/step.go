@@ -85,8 +85,8 @@ func (s State) restored(c Restored) (State, error) {
 }
 
 // prepare appends a checkpoint to s.Prepared. The attempt must be the newest and restored, and the
-// checkpoint must directly follow the last one. A repeated command changes nothing, so the
-// coordinator may retry.
+// checkpoint must directly follow the last one. At most maxPrepared checkpoints may wait. A repeated
+// command changes nothing, so the coordinator may retry.
 func (s State) prepare(c Prepared) (State, error) {
 	switch {
 	case c.Attempt != s.Attempt:

@@ -185,9 +185,9 @@ func (o *enclosing) replace(e *syntax.Expr) *syntax.Expr {
 }
 
 // warnOfRewrites warns of a query such as SELECT price / (SELECT SUM(price) FROM bids) FROM bids.
-// The subquery s, which has just been joined, is an aggregate without GROUP BY that stands outside
-// WHERE. All rows share its value, and their number grows with a stream, so each change of the
-// value rewrites ever more results. A query that runs once gets no warning.
+// s is the subquery that has just been joined. The warning is due if s is an aggregate without
+// GROUP BY outside WHERE, all rows share its value, and their number grows with a stream. Each
+// change of the value then rewrites ever more results. A query that runs once gets no warning.
 func (o *enclosing) warnOfRewrites(s *subquery) {
 	if o.failed() || o.c.RunsOnce || !o.filtered || s.present == nil {
 		return

@@ -60,8 +60,8 @@ func (t *lookupTrial) apply(def *syntax.Join, left, right *clause.Input) (_ *syn
 // left join of a stream with a table, and not a lookup already.
 func couldLookUp(j *syntax.Join, stream, table *clause.Input) bool {
 	switch asOf := j.Right.AsOf; {
-	// Only a declared table, or one that consists of topics with a PRIMARY KEY and no WATERMARK
-	// (Loadable), is suggested for a lookup.
+	// Only a declared table, or one that is computed only from topics with a PRIMARY KEY and no
+	// WATERMARK (Loadable), is suggested for a lookup.
 	case stream.Updating, !table.Updating, !table.Loadable && table.Table == nil:
 		return false
 	// This is a valid temporal join, or a lookup already.

@@ -9,7 +9,8 @@ type Timing struct {
 	Known bool
 	// Lag holds the event time minus the column. For window_end after GROUP BY it is [-1, -1].
 	Lag Span
-	// Nullable is true if the column may be null because it comes from a side of an outer join.
+	// Nullable is true if the column may be null, as on a side of an outer join that may be absent,
+	// in a grouping set that lacks the column, or in a measure of MATCH_RECOGNIZE.
 	Nullable bool
 	// Absent is set if the column is null only where a full join lacks its side.
 	Absent Absence

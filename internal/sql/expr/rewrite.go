@@ -15,8 +15,6 @@ func (e *Expr) Renamed(rename func(field string) string) *Expr {
 		args[i] = arg.Renamed(rename)
 	}
 
-	// Give up if e reads the key, the whole value or metadata, if this field has no new name, or if
-	// an argument has given up.
 	if e.Op == Part || e.Op == Field && name == "" || slices.Contains(args, nil) {
 		return nil
 	}
@@ -41,8 +39,8 @@ func (e *Expr) ReplaceReads(field func(read *Expr) string) *Expr {
 	return New(e.Op, e.Name, e.Type, args...)
 }
 
-// Replace returns a copy of e with some subexpressions replaced. It calls the function with for
-// each one, from the outside in. A result other than nil replaces that subexpression, whose
+// Replace returns a copy of e with some subexpressions replaced. It passes each one to the
+// callback, from the outside in. A result other than nil replaces that subexpression, whose
 // arguments are then not visited.
 func (e *Expr) Replace(with func(part *Expr) *Expr) *Expr {
 	if replacement := with(e); replacement != nil {

@@ -62,7 +62,7 @@ func (d demand) columnsFor(r *relation.Relation, results needed.Columns) []relat
 	return slices.DeleteFunc(all, func(c relation.Column) bool { return !results.Has(c.Field) })
 }
 
-// reads returns the fields that r needs of an input, given the fields results that are needed of r.
+// reads returns the fields that r needs of an input. results has the fields that are needed of r.
 func (d demand) reads(r *relation.Relation, _ int, results needed.Columns) needed.Columns {
 	if d.mayStoreInput(r) {
 		return needed.All()
@@ -86,7 +86,7 @@ func (d demand) mayStoreInput(r *relation.Relation) bool {
 	}
 }
 
-// overInput returns the expressions of the query r that read its input, given the fields results
+// overInput returns the expressions of the query r that read its input. results has the fields
 // that are needed of r. With a group, HAVING and the SELECT list read the group's results instead,
 // and so are left out. Some elements may be nil.
 func (d demand) overInput(r *relation.Relation, results needed.Columns) []*expr.Expr {

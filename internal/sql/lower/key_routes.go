@@ -25,7 +25,8 @@ type keyRoute struct {
 	regrouping *relation.Relation
 }
 
-// routes returns the ways by which the records of tables reach u, except those that follow drops.
+// routes returns the ways by which the records of tables reach u. keyRoute.follow tells which ways
+// are left out.
 func (u *arrivalUse) routes() []keyRoute { return keyRoute{}.follow(u.input, copiedBy(u.key)) }
 
 // follow continues a route upstream from r, in which the expressions parts hold the key. It returns

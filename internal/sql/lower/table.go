@@ -122,8 +122,9 @@ func (l *lowering) refuseNestedCSV(t *tabledef.Table) {
 }
 
 // decoding sets the format of a source, and for JSON and CSV its fields. The fields stay untyped,
-// because the expressions convert them to their SQL types. A table with an input file (t.File) is
-// read as plain JSON, whatever format it declares.
+// because the expressions convert them to their SQL types. Only a decimal in Debezium's JSON is
+// declared as such. A table with an input file (t.File) is read as plain JSON, whatever format it
+// declares.
 func (l *lowering) decoding(s section, t *tabledef.Table) {
 	debezium := t.Format == connector.Debezium && t.File == ""
 	switch {

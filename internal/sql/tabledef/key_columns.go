@@ -80,7 +80,6 @@ func (t *Table) TypeOfKey() string {
 
 // CheckKeyFormat reports the columns that the key of a topic cannot hold.
 func (t *Table) CheckKeyFormat(report *syntax.Report) {
-	// The sum is not empty if the table has a key encoding or a key prefix.
 	if t.Format == connector.Debezium && t.KeyEncoding()+t.KeyPrefix != "" {
 		report.Errorf(t.Pos, "debezium-json has its own keys; use 'connector' = 'kafka' without the options for keys")
 	}

@@ -8,8 +8,8 @@ import (
 	"testing"
 )
 
-// Number returns the value of an environment variable such as SEED or ROUNDS. If the variable is
-// not set, it returns the parameter otherwise. A value that is not a number fails the test.
+// Number returns the value of an environment variable such as SEED or ROUNDS. The last argument is
+// the default for a variable that is not set. A value that is not a number fails the test.
 func Number(t testing.TB, name string, otherwise uint64) uint64 {
 	t.Helper()
 	text := os.Getenv(name)

@@ -86,8 +86,8 @@ func (g *Generator) view() View {
 	return v
 }
 
-// user picks the user of the next view. While every third user is quiet, the next user takes its
-// views.
+// user picks the user of the next view. A view that is not Hot and falls to a quiet user (see
+// Workload.QuietFor) goes to the user with the next number.
 func (g *Generator) user() int {
 	if g.random.Float64() < g.w.Hot {
 		return g.random.IntN(max(1, g.w.Users/100))

@@ -85,9 +85,9 @@ func ByKeys(b *clause.Builder, r *relation.Relation, in *clause.Input, keys []*e
 	if hasBothBounds(in.Window, keys) {
 		group.Window, available = in.Window, g.windowColumns(in.Window)
 		g.enterWindow(r.Query, in, keys, &group)
+	} else if key := findClosingKey(in, keys, group.Sets); key != nil && (key.overTable() || b.Forms.Take()) {
 		// A closing key is used only in the second form of a statement (see clause.StreamForms), unless
 		// it is a bound of a window over changing rows.
-	} else if key := findClosingKey(in, keys, group.Sets); key != nil && (key.overTable() || b.Forms.Take()) {
 		closing = key
 		closing.close(&group)
 	}

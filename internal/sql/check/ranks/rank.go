@@ -155,9 +155,9 @@ func closeWith(r *relation.Relation, bound eventtime.Timing) {
 	}
 }
 
-// deduplicate makes r keep one row for each key: the first by the time in the column by, or with
-// last the last one. A first row never changes, so that result is a stream. The last rows by event
-// time are a versioned table, which a temporal join can read.
+// deduplicate makes r keep one row for each key: the earliest, or the latest if last is true. The
+// column by has the time. A first row never changes, so that result is a stream. The last rows by
+// event time are a versioned table, which a temporal join can read.
 func deduplicate(b *clause.Builder, r *relation.Relation, by relation.Column, last bool) {
 	k := r.Rank
 	k.Deduplicates, k.OnArrival = true, by.IsProcTime
@@ -212,10 +212,10 @@ func readFromList(r *relation.Relation) {
 	}
 }
 
-// Regroup returns the top-N in under another key, which consists of columns of its rows. A row that
-// moves to another position is deleted under its old position, and inserted under the new one. Both
-// changes have the same new key, and may arrive in either order, so a plain delete could come last
-// and remove the row. An aggregate counts both changes instead.
+// Regroup returns the rows of a top-N under another key, which consists of their own columns. A row
+// that moves to another position is deleted under its old position, and inserted under the new one.
+// Both changes have the same new key, and may arrive in either order, so a plain delete could come
+// last and remove the row. An aggregate counts both changes instead.
 func Regroup(b *clause.Builder, in *relation.Relation, key []relation.Column) *relation.Relation {
 	var parts []*expr.Expr
 	for _, column := range key {
