@@ -64,7 +64,7 @@ func newSellers(e *Events, emit emitter) {
 }
 
 // sessions is q11: the number of bids in each session of a bidder. A session ends ten seconds after
-// its last bid. That bid is the last one of the bidder, or the next one comes after that end.
+// a bid, unless the bidder has made another one by then.
 func sessions(e *Events, emit emitter) {
 	for bidder, bids := range groupBy(e.Bids, func(b Bid) int64 { return b.Bidder }) {
 		first := 0

@@ -75,8 +75,8 @@ func UnnestColumns(e *expr.Expr) (columns []row.Column) {
 	return append(columns, row.Column{Name: expr.PositionField, Type: row.Int}, element)
 }
 
-// unnestCode returns the fast path for each argument of a call of UNNEST_ROWS. It returns nil for
-// any other expression, or if the argument outer is not a literal.
+// unnestCode returns the fast path for the list and the copied columns of a call of UNNEST_ROWS. It
+// returns nil for any other expression, or if the second argument, the flag outer, is not a literal.
 func (s *Scope) unnestCode(e *expr.Expr, columns map[*expr.Expr]scalar.Column) *typed.Unnest {
 	if unnestArguments(e) == nil || e.Args[1].Op != expr.Literal {
 		return nil

@@ -31,7 +31,7 @@ func ForbidMergingBefore(p *Plan, steps map[int]bool) {
 
 // Merges reports whether step i merges in this attempt. aligned is true if no barrier can become
 // unaligned. Such a barrier would overtake the results that it releases. No step merges during a
-// backfill, or while the job looks for the input record behind an error (Plan.Unmerged).
+// backfill, or with Plan.Unmerged, as in weir test or in a search for the record behind an error.
 //
 // An output topic may have rows that the state does not know, as after the restore of a savepoint
 // (OutputsAhead) or after state is dropped (OutputsInherited). An intermediate row may be the only
