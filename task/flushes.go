@@ -22,8 +22,9 @@ type flushes struct {
 	unflushed int
 }
 
-// note is called with each checkpoint whose barrier has passed all chains. It makes that barrier
-// f.passed, unless the barrier has left results behind.
+// note is called with each checkpoint whose barrier has passed all chains. That barrier becomes
+// f.passed, if the writes of the previous f.passed are acknowledged. A barrier that has left
+// results behind is skipped, but at most maxUnflushed of them in a row.
 func (f *flushes) note(cp *checkpoint) {
 	if (cp.leavesResults || len(cp.overtaken) > 0) && f.unflushed < maxUnflushed {
 		f.unflushed++

@@ -74,7 +74,8 @@ func (in *intake) leastRoom() int {
 }
 
 // admit reports whether the source may be polled, which it may unless a service has no room. It
-// limits the next batch by that room, and to no more records than the parameter most.
+// limits the next batch to that room or to in.stride, whichever is greater, and to no more records
+// than the parameter most.
 func (in *intake) admit(most int) bool {
 	if in == nil {
 		return true

@@ -43,9 +43,9 @@ type restorer struct {
 // handle and all its key groups are owned, as after a restart, its chain continues.
 //
 // If entries had to be copied, or the databases were changed, the restored files do not describe
-// the state any more. All entries are then flushed, and the first snapshot is a base. A state that
-// is smaller than a tail is the exception: it stays in memory, and the first snapshot is a delta
-// compaction.
+// the state any more. All entries are then flushed, and the first snapshot is a base. The
+// exception is a store without a database whose state is smaller than Config.TailBytes. That state
+// stays in memory, and the first snapshot is a delta compaction.
 func (b *Backend) Restore(ctx context.Context, handles []record.StateHandle, reader *handlescan.Reader) error {
 	r := &restorer{Backend: b, reader: reader}
 	// The largest come first: if there are too many databases, the smallest are copied.

@@ -127,7 +127,7 @@ func (f *Frozen) Scope() Scope { return f.scope }
 
 // freeze captures the shard and starts a new dirty list. It reports whether the snapshot needs the
 // shard. Changes needs a shard that this generation has changed. Unflushed and Flush need one that
-// has changed since the generation flushed. Everything also needs any shard with a live key.
+// has changes which the cold tier lacks. Everything needs one that has changed or has a live key.
 func (s *shard) freeze(generation uint32, scope Scope, flushed uint32) (p frozenShard, needed bool) {
 	p = frozenShard{chunks: s.arena.chunks, next: s.arena.next, refs: s.dirty, freed: s.freed.list, hasCold: s.hasCold}
 	needed = len(s.dirty) > 0

@@ -66,8 +66,7 @@ func (c *Clock) ReplayTo(ends []record.Position) {
 // while it was undecided, that time now advances the clock.
 func (c *Clock) review(p *partition, records []record.Record) {
 	h := p.future.hindsight
-	// The last term holds if an earlier call has reviewed this batch, as records that followed its
-	// own.
+	// A batch that ends before h.next was already reviewed together with an earlier batch.
 	if h == nil || len(records) == 0 || records[len(records)-1].Offset < h.next {
 		return
 	}

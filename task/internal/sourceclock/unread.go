@@ -79,8 +79,8 @@ func (p *partition) isTableWithOldTimes() bool {
 // the partition, the partition counts as read up to one quiet period before the last fetch. The
 // watermark stays, so no state expires that the records of the transaction could renew.
 func (c *Clock) passOpenTransaction(p *partition, now instant) {
-	// Nothing is to do if no step uses the front. If the job writes the topic itself, the open
-	// transaction is its own, and the relay waits for it (relay.go).
+	// There is nothing to do if no step uses the front. If the job writes the topic itself, the open
+	// transaction is its own, and the relay of a stream waits for it (relay.go).
 	if c.opts.Transactions == nil || p.source.backlogGroup == nil || p.source.writers != nil {
 		return
 	}
