@@ -42,8 +42,8 @@ import (
 func ownKey(g *graph, o *dag.OperatorNode) []offer {
 	traits, reader := &o.Compiled.Traits, g.onlyReader(o)
 	// OnlyRekeys marks a top that passes each row unchanged, unless another row has the same key.
-	// The rule is for such a top whose table only a join reads. It leaves out the verb last_row
-	// (LatestWins), which keeps the row of each key that has changed last.
+	// The rule is for such a top whose table only a join reads. It leaves out a top with the
+	// option latest (LatestWins), which keeps the row of each key that has changed last.
 	if !traits.Ranked.OnlyRekeys || traits.LatestWins || !o.Out.Table || reader == nil || reader.Op != dag.Join {
 		return nil
 	}

@@ -143,7 +143,7 @@ func arithmetic(operator string, a, b digits) digits {
 }
 
 // rounded returns the bound after rounding to the optional number of places. 9.99 may become 10.0.
-// The result is no bound unless the number of places is a literal that is not negative.
+// If the number of places is given, it must be a literal that is not negative, or there is no bound.
 func rounded(d digits, places []Node) digits {
 	d.whole, d.scale = d.whole+1, 0
 	if len(places) == 0 {

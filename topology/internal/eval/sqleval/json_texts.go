@@ -139,7 +139,8 @@ func unquoteJSON(v []row.Value) (row.Value, error) {
 // JSON_EXISTS with clauses such as ON ERROR. The arguments are the text, the path, the form of the
 // result, the fallbacks for ON EMPTY and ON ERROR, and the events that are errors. It computes a
 // fallback only when that is needed. A path that selects nothing of the wanted form counts as the
-// event EMPTY if it starts with "lax", and otherwise as the event ERROR.
+// event EMPTY if it starts with "lax" and the document is not the text null. Otherwise it counts as
+// the event ERROR.
 func pathWithClauses(e *expr.Expr, args []Eval) (Eval, error) {
 	source, wanted := e.Args[1].Name, e.Args[2].Name
 	fallback := func(event string, value Eval) Eval {

@@ -52,8 +52,8 @@ var shortcuts = map[string]shortcut{
 }
 
 // shortcutOf returns the shortcut for a call or a cast, or nil if it has none. The casts with one
-// are those between timestamps that end with milliseconds, from an integer or a decimal to DECIMAL,
-// and from a string to an integer or a decimal.
+// are those from any timestamp to a timestamp with milliseconds, from an integer or a decimal to
+// DECIMAL, and from a string to an integer or a decimal.
 func shortcutOf(e *expr.Expr) shortcut {
 	if e.Op != expr.Cast {
 		return shortcuts[e.Name]
@@ -135,7 +135,7 @@ func compareAs(holds ...bool) shortcut {
 }
 
 // orderOf returns -1, 0 or 1 as x is less than, equal to or greater than y. It handles two strings,
-// two ints, a float with any number, and small decimals or ints. ok is false for other values.
+// two ints, a float x with any number y, and small decimals or ints. ok is false for other values.
 func orderOf(x, y *fast.Register) (order int, ok bool) {
 	switch {
 	case bothAre(row.IsInt, x, y):

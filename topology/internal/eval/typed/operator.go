@@ -141,8 +141,8 @@ func (o *binary) calculate() bool {
 }
 
 // among compiles x in least..most, and x in a short list of string and int literals. The virtual
-// machine of the library expr has a set for a long list of strings. It returns nil for a list of
-// more than maxElements, and for any other set. A General only ever has the range.
+// machine of the library expr has a set for a long list of strings. So among returns nil for a list
+// of more than maxElements, as it does for any other set. A General only ever has the range.
 func (c *compiler) among(value, set scalar.Node) *Register {
 	ends, isRange := callOf(set, "..")
 	if c.general != nil {

@@ -114,8 +114,8 @@ func (t *table) isOnKey(index uniqueIndex) bool {
 
 // noteLooseKeys adds to t.conflicts the collations and prefix indexes under which different keys
 // are equal. In such a table, if the key Ann becomes ann, the new row is parked until the old one
-// is deleted. An enum or a set is exempt from the former, because the sink writes only its exact
-// labels. indexParts has the rows of myIndexesQuery; see indexesOf.
+// is deleted. The collation of an enum or a set does not count, because the sink writes only its
+// exact labels. indexParts has the rows of myIndexesQuery; see indexesOf.
 func (c *mySession) noteLooseKeys(t *table, indexParts [][]string) {
 	note := func(cause, fix string) {
 		t.refusesSpellings = true
