@@ -122,7 +122,7 @@ func (t TTL) LastLive(last int64, found bool) int64 {
 }
 
 // Pace returns what a verb with this TTL needs of the order of its records; see package pace. With
-// final_at it needs nothing, because the end of a key does not depend on the gaps between records.
+// final_at, a record can be late. The result is then zero, so the verb follows only the watermark.
 func (t TTL) Pace(order pace.Order) pace.Needs {
 	if t.at != nil {
 		return pace.Needs{}

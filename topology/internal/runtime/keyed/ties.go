@@ -36,8 +36,8 @@ func (t *ties) continuesAt(time int64, outBytes int) bool {
 }
 
 // note adds the results out[from:] of an item that has just left the queue to the run. A record
-// with another time finishes the run and starts a new one. A timer or a record at record.Beginning
-// finishes it, and belongs to no run.
+// with another time finishes the run and starts a new one. Any timer finishes it too, and so does a
+// record at record.Beginning. These belong to no run.
 func (t *ties) note(it *queue.Item, out []record.Record, from int) {
 	_, order := it.Parts()
 	ofRecord := isRecord(order) && it.Time != record.Beginning

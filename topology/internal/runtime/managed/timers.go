@@ -23,7 +23,8 @@ const exactWakeups = 4
 
 // changeTimers sets and cancels timers as the invocation for e demands. It applies all changes, or
 // none after an error. A change replaces the timer of the same name. A time in the past is raised
-// to the present, and a timer that is thereby raised beyond record.MaxTime is dropped.
+// to the present. If e is itself a timer, the least time is instead the millisecond after that
+// timer. A timer that is thereby raised beyond record.MaxTime is dropped.
 func (s *Store) changeTimers(e *invoke.Event, changes []invoke.Timer) error {
 	if len(changes) == 0 {
 		return nil

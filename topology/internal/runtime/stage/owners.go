@@ -73,8 +73,9 @@ func (o *owners) read(stored []byte) error {
 func (o *owners) isEmpty() bool { return o.openMoves == 0 && len(o.live)+len(o.replaced) == 0 }
 
 // apply replaces the last update of an owner by u, or removes the owner if u ends it. It adds the
-// move of u to openMoves, and queues the results that become final. An update with Final has no
-// row, and keeps the owner's last one.
+// move of u to openMoves if u ends its owner, and otherwise subtracts it, so that the two halves of
+// a move cancel out. It also queues the results that become final. An update with Final has no row,
+// and keeps the owner's last one.
 func (o *owners) apply(u Update) {
 	sameOwner := func(other Update) bool { return bytes.Equal(other.Owner, u.Owner) }
 	if slices.ContainsFunc(o.replaced, sameOwner) {

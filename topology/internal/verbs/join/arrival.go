@@ -137,12 +137,13 @@ func (h *regularJoin) loadBefore(c *keyed.Call, name treeName, id []byte) (found
 }
 
 // datePair sets the times of result, the pair of the new row and the stored row other, both of
-// streams. It returns a time before which the pair is not due. That is the later of the times of
-// the rows, unless the join never sorts its records, in which case it is the time of the call.
+// streams. It returns a time before which the pair is not due. That is normally the later of the
+// times of the rows; see storedRow.pairTime. A join that never sorts its records leaves result as
+// it is, and returns the time of the call.
 //
-// If sinks see Kafka timestamps in place of event times, the event time of the pair is at most the
-// later Kafka timestamp of the rows. A pair of records that were behind the watermark thus keeps
-// their own time.
+// In any other join, if sinks see Kafka timestamps in place of event times, the event time of the
+// pair is at most the later Kafka timestamp of the rows. A pair of records that were behind the
+// watermark thus keeps their own time.
 func (o *results) datePair(c *keyed.Call, result *record.Record, row, other *storedRow) (due int64) {
 	due = row.pairTime(other)
 	switch {

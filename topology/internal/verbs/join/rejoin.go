@@ -42,7 +42,8 @@ func (s *State) keepsWholeStream() bool {
 func (s *State) streamSide() int { return slices.Index(s.OfTable[:], false) }
 
 // treeNode reports whether a stored entry is a node in a tree of rows, and whether it is the root.
-// The key of a node has the treeName and then the node's number, which is 0 for the root.
+// The key of a node has the treeName and then the node's number, which is 0 for the root. In a lane
+// (lanes.go), the lookup key lies between the two, so the result root has no meaning there.
 func treeNode(e verb.Entry) (name treeName, found, root bool) {
 	_, node, _ := verb.SplitKey(e.Key)
 	if e.Table != storedTable || len(node) < 2 {

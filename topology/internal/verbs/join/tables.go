@@ -34,7 +34,7 @@ func (h *primaryKeyJoin) Record(c *keyed.Call, r *record.Record) error {
 	}
 	// With final rows, each change needs its result. The last change of the step may be a final
 	// one, which finalTables does not pass to this method.
-	if last, err := c.LastOfStep(); err != nil || !last && !h.FinalRows { // a final change may end the step
+	if last, err := c.LastOfStep(); err != nil || !last && !h.FinalRows {
 		return err
 	}
 	var pair [2]half
