@@ -101,8 +101,8 @@ type appendix struct {
 	Ahead map[int]int64 `json:"ahead,omitempty"`
 }
 
-// isAhead reports whether p has Clock.Ahead: the event time of last records that lie ahead of the
-// others in their partition, and have yet to raise the watermark.
+// isAhead reports whether p has Clock.Ahead. That is an event time which is too far ahead of the
+// Kafka timestamps or of the wall clock to have raised the watermark yet.
 func isAhead(p record.Position) bool { return p.Clock.Ahead != 0 }
 
 // cutAhead returns a copy of positions without the field Clock.Ahead, which earlier releases do not

@@ -113,9 +113,9 @@ func (o *operator) timeOf(r *record.Record) (int64, error) {
 	return t, err
 }
 
-// Advance implements verb.Timed. It moves the watermark back by retime.earlier. Three values are
-// markers and stay: record.Beginning, Beginning+1, at which a recomputation holds the watermark,
-// and record.EndOfTime.
+// Advance implements verb.Timed. It moves the watermark back by retime.earlier. The special
+// watermarks stay: those up to record.Beginning+1, which precede all event times, and
+// record.EndOfTime.
 func (o *operator) Advance(w record.Watermark, _ *record.Batch) (verb.Progress, error) {
 	if w.Time > record.Beginning+1 && w.Time < record.EndOfTime {
 		w.Time -= o.earlier

@@ -40,8 +40,8 @@ func compileWithLatest(c *verb.Compiler) verb.Compiled {
 
 	s := compileSettings(c)
 	unique := own.Get(latestKey).Text == latest.Unique
-	// The description leaves top.latest out, so that it equals the one in the checkpoints of those
-	// jobs.
+	// The description leaves top.latest out, so that it equals the one in the checkpoints of the
+	// SQL jobs that the comment at the top of this file describes.
 	own.Items = slices.DeleteFunc(slices.Clone(own.Items), func(a verb.Arg) bool { return a.Name == latestKey })
 	// isOther finds an option of top besides n, by and output: rows. The operator must not have any
 	// option beside top either, such as ttl or window.

@@ -15,10 +15,10 @@ import (
 // An edit may change n, the length of the lists. A smaller n is harmless. With a larger one, the
 // stored lists lack the rows that they have discarded, so this file warns of that.
 
-// CompareArgument reports whether the state continues when the argument at path changes from the
-// text was to the text is, and how. Only n may change. It must not over a table, where a key
-// without further changes would keep its result of the old length. Nor may it with top.output:
-// changes or rows, whose readers would keep the old positions.
+// CompareArgument reports whether the state continues when the argument at path changes from its
+// old text (was) to a new one (is), and how. Only n may change. Over a table that is refused,
+// because a key without further changes would keep its result of the old length. It is also refused
+// with top.output: changes or rows, whose readers would keep the old positions.
 func (s *State) CompareArgument(path, was, is string, terms scriptnames.Terms) (c verb.Comparison, ok bool) {
 	before, badBefore := strconv.Atoi(was)
 	now, badNow := strconv.Atoi(is)

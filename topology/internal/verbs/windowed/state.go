@@ -130,8 +130,8 @@ func compareFields(before, now accumulate.Fields, mayCheck bool) (sources []int,
 	return accumulate.Edit{Where: "in the open windows", Fate: fate}.Compare(before, now)
 }
 
-// fit tells whether the stored values of the field was fit the type of the field is. The rules are
-// those of an aggregate without a window.
+// fit tells whether the values of a stored field (was) fit the type of the new field (is). The
+// rules are those of an aggregate without a window.
 func fit(was, is accumulate.Field) aggregate.Fit {
 	return aggregate.Field(was).Fits(aggregate.Field(is))
 }
