@@ -13,7 +13,8 @@ import (
 
 // This file words the alternatives that weir rebuild and weir rollback offer if they would lose
 // data. A remedy is a rebuild with other flags that corrects outputs which the requested command
-// leaves wrong. Its horizon is the first time for which the input that Kafka still has is complete.
+// leaves wrong. If Kafka has deleted old input, a remedy may have a horizon: the time before which
+// it leaves the rows alone, because they may depend on that input.
 
 // safeWays describes the alternatives to a rebuild that would lose history or be refused: a rebuild
 // with other flags, such as from a savepoint, or an ordinary edit. r may be nil.

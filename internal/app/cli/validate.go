@@ -12,8 +12,6 @@ import (
 	"github.com/weirstream/weir/internal/app/cli/render"
 )
 
-// This file is weir validate.
-
 func newValidate() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "validate FILE...",

@@ -209,8 +209,9 @@ func (f *flow) failsAlike(node topology.Target) (other topology.Target, found bo
 
 // stops reports whether a record that node has rejected has left no trace there. An output has not
 // written a record that it rejects. After an error in a step, that depends on whether the step is
-// atomic. A late record is set aside before it has an effect, provided that the step has a policy
-// for late records (Lates). For any other reason, stops assumes a trace.
+// atomic. A step with a policy for late records (Lates) sets a late record aside before it has an
+// effect. In a step without one, a late record counts like an error. For any other reason, stops
+// assumes a trace.
 func (f *flow) stops(node topology.Target, reason deadletter.Reason) bool {
 	if node.Kind == topology.ToOutput {
 		return true

@@ -221,7 +221,7 @@ func (s *session) compile(local *lower.Local) (*lower.Pipeline, *config.Config, 
 		for _, f := range invalid.Faults {
 			// A limit that could not be read stays 0, and ends the query. A limit that is only too
 			// small for a job is fine for a query.
-			if f.Key == "memory.limit" && c.Memory.Limit == 0 { // a size that a job finds too small is fine
+			if f.Key == "memory.limit" && c.Memory.Limit == 0 {
 				return nil, nil, &config.InvalidError{Faults: []config.Fault{f}}
 			}
 			s.reportFault(p, f, local != nil)
@@ -233,10 +233,11 @@ func (s *session) compile(local *lower.Local) (*lower.Pipeline, *config.Config, 
 // reportFault reports a fault of the lowered file at the place in the script that caused it. strict
 // is true if the query is about to run, and false for EXPLAIN.
 //
-// A fault of an operator, or of the file as a whole, is an error. Without strict, the database of a
-// lookup is exempt, because its settings may need another environment. With strict, a fault in any
-// other part of the pipeline is an error too. The remaining faults are warnings if the script has
-// set their key. Otherwise they come from the environment, and are ignored.
+// A fault of an operator, or of the file as a whole, is an error. Without strict, a fault in the
+// database of a lookup is only a warning, because its settings may need another environment. With
+// strict, a fault in any other part of the pipeline is an error too. The remaining faults are
+// warnings if the script has set their key. Otherwise they come from the environment, and are
+// ignored.
 func (s *session) reportFault(p *lower.Pipeline, f config.Fault, strict bool) {
 	at, found := p.Locate(f.Key)
 	switch message, _, _ := strings.Cut(f.Message, " (at character "); {
