@@ -90,7 +90,8 @@ func (i *idleness) isIdle() bool { return i.interval > 0 && i.quiet > i.awoke }
 
 // skips reports whether the checkpoint that is due now can be left out. That requires an idle job,
 // a successful last pulse, and a last barrier that is younger than the idle interval. skips also
-// keeps the pulses going, and adds the skipped time to the idle time of the open transactions.
+// keeps the pulses going. While no checkpoint is under way, it adds the skipped time to the idle
+// time of the open transactions.
 func (c *Coordinator) skips(ctx context.Context) bool {
 	if !c.idle.isIdle() || c.idle.interval <= c.opts.Interval {
 		return false

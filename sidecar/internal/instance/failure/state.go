@@ -20,7 +20,8 @@ type StateLossError struct {
 	// reason.
 	Operators []string
 	Changes   []topology.Change
-	// keys names the operators whose key expression has changed, as --same-keys takes them.
+	// keys names those of Operators that only have another key expression, as --same-keys takes
+	// them.
 	keys []string
 	// resuming names the sources and operators that continue upstream of a table among Operators,
 	// and so will not send its rows again.

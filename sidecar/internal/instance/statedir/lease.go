@@ -33,8 +33,8 @@ type Lease struct {
 	content leaseContent
 	// noted is a copy of content.Committed that can be read without the lock.
 	noted atomic.Bool
-	// died has the start times of the earlier processes that ended without a graceful shutdown,
-	// oldest first.
+	// died has the start times of the latest processes that ended without a graceful shutdown,
+	// oldest first. It has at most loopDeaths of them.
 	died []time.Time
 }
 

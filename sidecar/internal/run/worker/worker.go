@@ -19,9 +19,9 @@ type Worker interface {
 	// Deploy restores the subtasks and returns when they are ready to begin. Their reports go to report
 	// from then on.
 	Deploy(ctx context.Context, d control.Deploy, report Reporter) error
-	// Begin starts the subtasks, which write to the transaction first. Resume lets paused subtasks
-	// read input. Trigger injects a barrier, and Committed announces the commit of checkpoint n. None
-	// of the four blocks.
+	// Begin starts the subtasks; first is the transaction to which they write until the first
+	// barrier. Resume lets paused subtasks read input. Trigger injects a barrier, and Committed
+	// announces the commit of checkpoint n. None of the four blocks.
 	Begin(first record.Identity)
 	Resume()
 	Trigger(b record.Barrier)
