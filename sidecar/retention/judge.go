@@ -130,8 +130,9 @@ func (g *Guard) pace(l *look, at place, offset int64) pace {
 	now.slow = offset < before.end && now.end-offset >= before.end-before.offset
 	for i, older := range l.older[at.TopicPartition] {
 		left := share(l.retention[at.Topic].Age, 100-ages[i])
-		// The records below older have reached this age, so the need has at most the time left to
-		// read them. Compare their number with what it would read in that time at its current rate.
+		// The records below the offset older have reached this age, so they expire within the
+		// duration left. Compare the number of unread ones with what the need would read in that
+		// time at its current rate.
 		if offset < before.end && float64(older-offset) > float64(offset-before.offset)/took.Seconds()*left.Seconds() {
 			now.slow = true
 		}

@@ -19,9 +19,10 @@
 // A release is a revision together with a version of the binary. An edit is a change of the
 // pipeline that continues from the existing state. The way back from a change is the savepoint
 // from before it. A request is a record in the checkpoint store that asks the job for a repair. It
-// is pending until it expires or the job has acted on it. Before some rebuilds the job pauses: it
-// stops reading, and writes all results that are due. The horizon of a topic is the time before
-// which a rebuild changes none of its rows.
+// is pending until it expires or is removed. A rollback request also stops being pending once the
+// job has restored a savepoint. Before some rebuilds the job pauses: it stops reading, and writes
+// all results that are due. The horizon of a topic is the time before which a rebuild changes none
+// of its rows.
 //
 // In this package, a parameter named last is a committed checkpoint, normally the job's latest.
 package upgrade

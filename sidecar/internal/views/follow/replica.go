@@ -44,8 +44,8 @@ type replica struct {
 	anchors []snapshots.Anchor
 	// restored is the snapshot with which the replica began, or nil.
 	restored *snapshots.Info
-	// checked is when the anchors were last compared with the topic. run is the job's run (one
-	// attempt in one process) in the checkpoint of that comparison.
+	// checked is when the anchors were last compared with the topic. run is the Run of the
+	// checkpoint of that comparison. It names the job's attempt, and so changes with each restart.
 	checked time.Time
 	run     string
 	expiry  expiry

@@ -237,7 +237,8 @@ func (h *Home) apply(v *version) (row []byte, ok bool, err error) {
 		return nil, true, nil
 	}
 
-	// A new fact asks every join. A version that has not is an update of a fact that home lacks.
+	// A new fact asks every join. So a version that has asked fewer is an update, and home must
+	// already have its fact.
 	if e.wide == nil && len(h.claims) < len(h.joins) {
 		return nil, false, errUnknownFact
 	}
