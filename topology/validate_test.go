@@ -157,6 +157,10 @@ func TestUnseenFields(t *testing.T) {
 				`operators.op0: no record of 2 has had the field amout; it reads as null, did you mean "amount"?`,
 			},
 		},
+		{
+			OperatorSpec{Filter: "(amount ?? amount_cents) == 1"}, []string{`{"amount_cents":1}`},
+			[]string{`the job also reads "amount_cents"; if the field was renamed, keep both`},
+		},
 		{OperatorSpec{Filter: "amount == 1"}, []string{"{}", `{"amount":null}`}, nil},
 		{
 			OperatorSpec{Filter: "amount > 0 || true"}, []string{`{"schema":{},"payload":{"amount":1}}`},

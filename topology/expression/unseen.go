@@ -60,9 +60,13 @@ func (s *Scope) Expect(name string) {
 }
 
 func (s *Scope) watchMember(name string) {
-	if !slices.ContainsFunc(s.watched.fields, func(w *watchedField) bool { return w.name == name }) {
+	if !s.watchesMember(name) {
 		s.watched.fields = append(s.watched.fields, &watchedField{name: name, member: s.member(name)})
 	}
+}
+
+func (s *Scope) watchesMember(name string) bool {
+	return slices.ContainsFunc(s.watched.fields, func(w *watchedField) bool { return w.name == name })
 }
 
 // observe notes the fields of the record that was just scanned. The frame stops calling it once it
@@ -126,22 +130,30 @@ func (s *Scope) UnseenFields() []UnseenField {
 	var unseen []UnseenField
 	for _, w := range s.watched.fields {
 		if !w.seen.Load() {
-			unseen = append(unseen, UnseenField{w.name, records, advice(w.name, *sample)})
+			unseen = append(unseen, UnseenField{w.name, records, advice(w.name, *sample, s.watchesMember)})
 		}
 	}
 	return slices.Concat(unseen, s.unseenPaths(), s.unseenMembers())
 }
 
 // advice returns the likely reason why no record has had the field name. members are the names in a
-// record that lacked it.
-func advice(name string, members []string) string {
+// record that lacked it, and isRead reports whether the job reads one of those too.
+func advice(name string, members []string, isRead func(member string) bool) string {
 	if slices.Contains(members, "schema") && slices.Contains(members, "payload") {
 		return fmt.Sprintf("the records have schema and payload, like a Kafka Connect envelope: read payload.%s, "+
 			"or set value.converter.schemas.enable=false on the connector; "+
 			"in SQL, set 'weir.envelope' = 'flattened'", name)
 	}
-	if match := nearest.Match(name, members); match != "" {
+
+	switch match := nearest.Match(name, members); {
+	case match == "":
+		return "it reads as null, check its spelling and whether it is nested in another field"
+	case isRead(match):
+		// After a producer has renamed a field, a correct job reads both names. Without the old name,
+		// a rebuild would leave out the values of the older records.
+		return fmt.Sprintf("it reads as null, and the job also reads %q; "+
+			"if the field was renamed, keep both names for the older records, and otherwise check its spelling", match)
+	default:
 		return fmt.Sprintf("it reads as null, did you mean %q?", match)
 	}
-	return "it reads as null, check its spelling and whether it is nested in another field"
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -218,10 +219,18 @@ func withParts(watches []*valueWatch) (all []*valueWatch) {
 }
 
 func (s *Scope) unseenMembers() (unseen []UnseenField) {
-	for _, w := range withParts(s.watched.values) {
-		if siblings := w.siblings.Load(); siblings != nil && !w.seen.Load() {
-			unseen = append(unseen, UnseenField{w.path, w.lacking.Load(), advice(w.name, *siblings)})
+	all := withParts(s.watched.values)
+	for _, w := range all {
+		siblings := w.siblings.Load()
+		if siblings == nil || w.seen.Load() {
+			continue
 		}
+
+		isRead := func(sibling string) bool {
+			path := strings.TrimSuffix(w.path, w.name) + sibling
+			return slices.ContainsFunc(all, func(other *valueWatch) bool { return other.path == path })
+		}
+		unseen = append(unseen, UnseenField{w.path, w.lacking.Load(), advice(w.name, *siblings, isRead)})
 	}
 	return unseen
 }

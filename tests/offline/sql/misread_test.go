@@ -19,6 +19,7 @@ func TestAMisreadFieldGetsAWarning(t *testing.T) {
 		{"ROW<amuont INT>", "x.amuont FROM a", `{"amount":5}`, typo},
 		{"ROW<amuont INT>", "x AS y FROM a", `null {"amount":5}`, typo},
 		{"ARRAY<ROW<amuont INT, n INT>>", "amuont FROM a, UNNEST(x) AS u (amuont, n)", `[{"amount":5,"n":1}]`, typo},
+		{"ROW<amount INT, amounts INT>", "COALESCE(x.amount, x.amounts) AS y FROM a", `{"amounts":5}`, "keep both"},
 		{"ROW<amuont INT, n INT>", "x.n FROM a", `{"n":5}`, ""},
 		{"ROW<amount INT>", "x.amount FROM a", `{} {"amount":null}`, ""},
 	} {
