@@ -78,7 +78,11 @@ func measuredSubtasks(s *Status) int {
 func quoted(cause string) string { return quotedUpTo(cause, maxCauseBytes) }
 
 func quotedUpTo(cause string, limit int) string {
-	return strings.TrimSuffix(clip.Middle(strings.Join(strings.Fields(cause), " "), limit), ".") + "."
+	line := clip.Middle(strings.Join(strings.Fields(cause), " "), limit)
+	if strings.HasSuffix(line, "?") { // as in: did you mean "amount"?
+		return line
+	}
+	return strings.TrimSuffix(line, ".") + "."
 }
 
 func notRunning(s *Status) *Diagnosis {

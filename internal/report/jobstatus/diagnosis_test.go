@@ -215,3 +215,11 @@ func TestWorkerOfAnEarlierCoordinatorShowsItsOwnLoad(t *testing.T) {
 		t.Errorf("graph %v, diagnosis %+v", job.Graph, *job.Diagnosis)
 	}
 }
+
+func TestAQuotedCauseEndsWithOneMark(t *testing.T) {
+	for cause, want := range map[string]string{"gone": "gone.", "gone.": "gone.", `is it "a"?`: `is it "a"?`} {
+		if got := quoted(cause); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
