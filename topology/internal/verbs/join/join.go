@@ -178,7 +178,8 @@ func compile(vc *verb.Compiler) verb.Compiled {
 	if two.AwaitsTable {
 		traits.Nondeterminism = &verb.Nondeterminism{
 			Kind: "latest_join", Cause: args.Get("at"),
-			Text: "Each record is joined with the row that the table has at that moment. at: as_of joins by event time instead.",
+			Text: "Each record is joined with the table's current row, so a replay gives old records today's rows. " +
+				"A temporal join (at: as_of in a pipeline file) goes by event time instead.",
 		}
 	}
 	if j.File && two.AwaitsTable {
