@@ -154,8 +154,10 @@ func createSavepoint(
 func newSavepointList() *cobra.Command {
 	var s savepointCommand
 	cmd := &cobra.Command{
-		Use:     "list FILE",
-		Short:   "List the savepoints of a job, newest first",
+		Use:   "list FILE",
+		Short: "List the savepoints of a job, newest first",
+		Long: `Lists the savepoints of a job, newest first. The column WEIR has the version of the binary that saved each one.
+A savepoint keeps the formats of its checkpoint, so the release that wrote that checkpoint can restore it too.`,
 		Example: "  weir savepoint list job.sql",
 		Args:    arguments(cobra.MaximumNArgs(1)),
 	}
