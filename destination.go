@@ -13,15 +13,18 @@ import (
 // Calls for one partition never overlap on one instance, and calls for different partitions do. Each
 // call must return when its context ends, which is after a minute at the latest.
 type Destination interface {
-	// Resume returns the position that the last Write has stored for the topic and the partition of
-	// first. If there is none, it returns first, which is the beginning of the partition.
+	// Resume returns the position that the last Write has stored for a partition. The argument
+	// first names the topic and the partition, and is the beginning of that partition. If no
+	// position is stored, Resume returns first.
 	Resume(ctx context.Context, first record.Position) (record.Position, error)
 
-	// Write applies the records and stores next, in one atomic step. If the destination has a position
-	// other than stored, Write must change nothing and return an error. That fences an old instance.
+	// Write applies the records and saves the position next, in one atomic step. The argument
+	// stored is the position that Weir expects the destination to have. If it has a different one,
+	// Write must change nothing and return an error. That fences an old instance.
 	//
-	// records is empty if only the position advances. It is valid during the call. After an error, Weir
-	// calls Resume and continues at its result, so an error may leave the outcome unknown.
+	// records is empty if only the position advances. The slice is valid only during the call.
+	// Write may return an error without knowing whether the step took effect, because after an
+	// error Weir calls Resume and continues at the position that it returns.
 	Write(ctx context.Context, records []record.Record, stored, next record.Position) error
 
 	// Close releases the connections. No call is in progress.
@@ -35,6 +38,7 @@ func WithDestination(
 	name string, open func(ctx context.Context, options map[string]string) (Destination, error),
 ) Option {
 	kind := custom.Kind{Name: name}
+	// A nil open stays nil, so that Main reports it. A wrapper would hide it until the first call.
 	if open != nil {
 		kind.Open = func(ctx context.Context, options map[string]string) (custom.Destination, error) {
 			return open(ctx, options)

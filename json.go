@@ -7,7 +7,8 @@ import (
 	"github.com/weirstream/weir/topology/invoke"
 )
 
-// encoder holds the JSON values of one invocation, and remembers the first error.
+// encoder holds the JSON of the state and the results that a user's function (see WithFunc)
+// produces in one invocation, which is its call for one event. It remembers the first error.
 type encoder struct {
 	// buf holds the values so far. They stay valid when it grows, because append leaves the old array.
 	buf []byte
@@ -15,7 +16,8 @@ type encoder struct {
 }
 
 // maxEncoderBuffer is the size from which an encoder starts a new buffer, so that it does not keep
-// the memory of a large invocation or of states that were replaced.
+// the memory of one large invocation, or pile up the JSON of each state if the function calls
+// SetState many times.
 const maxEncoderBuffer = invoke.MaxStateBytes
 
 // reset prepares e for the next invocation of a function. It invalidates the values so far.

@@ -9,10 +9,10 @@ import (
 	"github.com/weirstream/weir/internal/formats/typedjson"
 )
 
-// WithScalarFunc registers the function that a SQL script declares with
-// "CREATE FUNCTION name(...) RETURNS type LANGUAGE GO". A is a struct with a field for each parameter.
-// encoding/json converts the arguments and the result, so NULL needs a pointer. A time.Time also takes
-// a DATE or a TIMESTAMP, in UTC.
+// WithScalarFunc registers the function that a SQL script declares with "CREATE FUNCTION name(...)
+// RETURNS type LANGUAGE GO". The type A is a struct with a field for each SQL parameter.
+// encoding/json converts the arguments and the result, so NULL needs a pointer. A field of type
+// time.Time also accepts a DATE or a TIMESTAMP, which has no zone and is read as UTC.
 //
 // Weir calls fn concurrently, and may repeat a call. After a panic, or an error other than [Retry],
 // the row goes to on_error. Main exits with status 2 if fn is nil, or if the name is invalid or taken.
@@ -63,7 +63,9 @@ func readingTimes[A, R any](fn func(args A) ([]R, error)) func(json.RawMessage) 
 // each returned row becomes a result.
 func withRows[A, R any](name string, fn func(args A) ([]R, error)) Option {
 	return WithFunc(name, func(c *Context[struct{}, R], e Event[A]) error {
-		if e.Value == nil { // only the verb process sends such an event
+		// A SQL call always has arguments. An event without a value arrives only if a YAML pipeline
+		// runs this function with the verb "process".
+		if e.Value == nil {
 			return errors.New("the function needs arguments, and got a tombstone")
 		}
 

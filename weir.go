@@ -29,23 +29,25 @@ type program struct {
 	destinations []custom.Kind
 }
 
-// WithVerb adds a verb to the built-in ones, for every command. Main exits with status 2 if the
-// definition is incomplete or one of its keys is taken.
+// WithVerb adds a verb (a kind of operator in a pipeline file) to the built-in ones, for every
+// command. Main exits with status 2 if the definition is incomplete or if the verb's name or one of
+// its options already has another meaning in a pipeline file.
 func WithVerb(v verb.Verb) Option {
 	return Option{func(p *program) { p.verbs = append(p.verbs, v) }}
 }
 
-// WithVersion sets what "weir version", the status and savepoints report. An empty version stands
-// for Weir's own number and the commit, as in 1.2.3+0123456. An empty commit is taken from the build
-// information of the Go tool. "weir upgrade" tells two binaries apart by their versions.
+// WithVersion sets the version that "weir version", the status and savepoints report. If version is
+// empty, they report Weir's release number and the commit, as in 1.2.3+0123456. An empty commit is
+// taken from the build information of the Go tool. "weir upgrade" tells two binaries apart by their
+// versions.
 func WithVersion(version, commit string) Option {
 	return Option{func(p *program) { p.Version, p.Commit = version, commit }}
 }
 
 // Main runs the command line of the process and exits with its status.
 //
-// Call it from the main function, without other work that has side effects: "weir demo" starts
-// the same executable again.
+// Call it from the main function, and do nothing else there that has side effects: "weir demo"
+// starts the same executable again, which would repeat them.
 func Main(options ...Option) {
 	//nolint:revive // Main stands in for main
 	os.Exit(Run(context.Background(), os.Args[1:], os.Stdout, os.Stderr, options...))
@@ -54,8 +56,8 @@ func Main(options ...Option) {
 // exitUsage is the exit status for a wrong command line or configuration.
 const exitUsage = 2
 
-// Run runs one command of the command line within a Go test, such as "test" with a file, and
-// returns the exit status. The command "demo" needs [Main].
+// Run is like [Main], but returns the exit status instead of exiting, so that a Go test can run a
+// command such as "weir test FILE". args omits the program's name. The command "demo" needs [Main].
 func Run(ctx context.Context, args []string, out, errOut io.Writer, options ...Option) int {
 	p, err := newProgram(options)
 	if err != nil {

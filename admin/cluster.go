@@ -6,7 +6,8 @@ import (
 	"time"
 )
 
-// ClusterSchemaVersion is the version of the Cluster document. It goes up when a reader of the old one would be misled.
+// ClusterSchemaVersion is the version of the Cluster document. It is raised only for a change that
+// would mislead a client written for the previous version.
 const ClusterSchemaVersion = 1
 
 // Group is the server's access to the cluster of a job with several instances. Any goroutine may
@@ -60,7 +61,9 @@ type ClusterServer struct {
 	Incarnation string `json:"incarnation"`
 	// Address is where the other instances reach it.
 	Address string `json:"address"`
-	// Voter is true if the member counts towards the Raft majority. A non-voter is called a spare.
+	// Voter is true if the member counts towards the Raft majority. The table of members that the
+	// CLI prints shows a non-voter as "spare". That is unrelated to the spares of a roll, which are
+	// instances with another revision.
 	Voter bool `json:"voter"`
 	// LostSeconds is how long the server has been unresponsive, or 0. Only the leader reports it.
 	LostSeconds *float64 `json:"lost_seconds,omitempty"`
@@ -96,7 +99,7 @@ const (
 	NotReady Reason = "not_ready"
 	// NotAllowed: the caller may not change anything.
 	NotAllowed Reason = "not_allowed"
-	// Unauthorized: the server has a token, and the request has none or another.
+	// Unauthorized: the server has a token, and the request has no token or a wrong one.
 	Unauthorized Reason = "unauthorized"
 	// OneInstance: the job has no cluster.
 	OneInstance Reason = "one_instance"

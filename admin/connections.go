@@ -6,15 +6,16 @@ import (
 	"sync/atomic"
 )
 
-// maxKeptConnections is the number of open connections above which none is kept alive. The
-// connection pools of services thus leave room for probes and scrapers.
+// maxKeptConnections is the number of open connections above which the server closes each
+// connection after its response. Otherwise the idle connections that client applications keep in
+// their pools could reach maxConnections, and lock out health probes and metrics scrapers.
 const maxKeptConnections = maxConnections / 2
 
 // connections counts the open connections of a server.
 type connections struct {
 	open atomic.Int64
-	// extra is added to each limit. It is the number of connections that clients of views may hold
-	// for long, to follow changes or to wait for a checkpoint.
+	// extra raises each limit on the number of connections. It is the number of connections that
+	// clients of views may hold for long, to follow changes or to wait for a checkpoint.
 	extra int64
 }
 

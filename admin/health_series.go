@@ -80,8 +80,8 @@ func noticeSeries() []series {
 			}
 		}
 	}
-	// Delays have their own metric below. The causes of join progress only serve to detect a join
-	// that never matches, and have no metric.
+	// Delays have their own metric below. Some causes (IsJoinProgress) are counted only so that
+	// Weir can detect a join that never matches. They have no metric.
 	ofOperator := func(c notice.Cause) bool { return !c.IsDelay() && !c.IsJoinProgress() }
 	return []series{
 		{name: "weir_operator_notices_total", counter: true, labels: []string{"operator", "cause"}, read: each(ofOperator),

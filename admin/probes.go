@@ -10,9 +10,10 @@ import (
 	"github.com/weirstream/weir/internal/report/jobstatus"
 )
 
-// commitGrace is how long a new instance that knows no committed checkpoint fails a probe with
-// views=1. It cannot load its views without a checkpoint. A longer wait would keep the service that
-// reads the views out of its load balancer while Kafka is down.
+// A health probe with the query views=1 fails until the instance has loaded its views, and that
+// needs a committed checkpoint. commitGrace is how long the probe fails on a new instance that
+// knows of no checkpoint. Without a limit, a service that reads the views and relies on this probe
+// would stay out of its load balancer for as long as Kafka is down.
 const commitGrace = 30 * time.Second
 
 // probe returns the handler of /healthz or /readyz, which fails if check does.

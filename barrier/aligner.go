@@ -56,10 +56,10 @@ func (a *Aligner) Held(channel int) bool {
 	return a.mode == Aligned && a.last[channel] != a.passed
 }
 
-// Owes reports whether channel has a barrier outstanding: one that has already passed the chain
-// unaligned (see Overtake). The caller must take that barrier out ahead of the records before it.
-// Those records are in flight at the checkpoint: the state does not include them, and their source
-// will not replay them.
+// Owes reports whether channel has yet to deliver a barrier that has already passed the chain
+// unaligned (see Overtake). The caller must then take that barrier out of the channel without first
+// processing the records before it. The checkpoint must store those records as in-flight data: the
+// state does not include them, and their source will not replay them.
 func (a *Aligner) Owes(channel int) bool { return a.last[channel] < a.passed }
 
 // Next is the barrier that channel delivers next.

@@ -40,6 +40,6 @@
 //     has: see Coordinator.opened.
 //   - Barrier N carries the identity of the transaction after it. A trigger needs that transaction
 //     to be open already.
-//   - An attempt ends with exactly one action. Later events are ignored, so a driver may let
-//     running work finish and report its result.
+//   - The Coordinator ends an attempt with exactly one action, EndAttempt or Finished. It ignores
+//     later events, so a driver may let running work finish and report its result.
 package barrier

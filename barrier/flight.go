@@ -21,7 +21,8 @@ const (
 // flight is a checkpoint between its trigger and its commit.
 type flight struct {
 	checkpoint record.CheckpointID
-	// slot holds the transaction with the results of the checkpoint, or is noSlot.
+	// slot is the index of the slot whose transaction has the results of the checkpoint. It is
+	// noSlot for a checkpoint without a transaction.
 	slot  int
 	phase phase
 	// acked tells for each subtask whether it has acknowledged. missing counts those that have not.

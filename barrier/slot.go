@@ -50,7 +50,8 @@ func (c *Coordinator) abort(i int) {
 	c.emit(AbortSlot{i, c.slots[i].identity})
 }
 
-// opened takes a fresh transaction, which waits for a barrier to name it. The sources begin once every slot has one.
+// opened notes that slot i has a new open transaction. It waits in c.ready until a barrier tells
+// the sinks to write to it. The sources begin once every slot has an open transaction.
 //
 // Why every slot: an attempt fences all transactional ids and then opens each on the condition that
 // nobody fenced it since. Of two attempts that recover at the same time, one may win the first id

@@ -23,11 +23,12 @@ const (
 	// fetchOver and sinkOver are the factors by which a buffer's memory may exceed its limit. A
 	// response is read and decompressed before it is counted.
 	fetchOver, sinkOver = 3, 2
-	// deliverOver is the memory of a sink that delivers, in units of kafka.prefetch: the fetches, the
-	// copies that wait for a call, and the calls.
+	// deliverOver is the memory, in units of kafka.prefetch, of a sink that reads its own topic
+	// back to deliver the records to a destination, such as a database or a service. It covers the
+	// fetches, the copies of records that wait for delivery, and the calls to the destination.
 	deliverOver = fetchOver + 4
-	// stateParts is the memory of state in eighths of its cache: eight for the tables, four for the
-	// entries that a snapshot retains, and one for the block cache.
+	// stateParts is the memory of state in eighths of state.cache: eight for the cached entries,
+	// four for the entries that a snapshot retains, and one for Pebble's block cache.
 	stateParts = 8 + 4 + 1
 	// usable is the usable part of a memory limit, in quarters. The rest is headroom for the
 	// garbage collector.
@@ -96,7 +97,9 @@ func (c *Config) sinkTopics() (n int) {
 	return n
 }
 
-// pausesPartitions reports whether the consumer may set the records of paused partitions aside.
+// pausesPartitions reports whether a subtask may pause partitions, which it does to align sources
+// by event time or to load tables first. The consumer then keeps the records that it has already
+// fetched from them in additional memory; see consumer/pause.go.
 func (c *Config) pausesPartitions() bool {
 	return c.Graph != nil &&
 		slices.ContainsFunc(c.Graph.Sources, func(s topology.SourceNode) bool { return s.Time != nil || s.Shape.Table })
@@ -105,8 +108,9 @@ func (c *Config) pausesPartitions() bool {
 // MemoryNeeded is the least limit of memory that the settings fit into.
 func (c *Config) MemoryNeeded() Size { return (c.buffers() + c.State.Cache*stateParts/8) * 4 / usable }
 
-// CacheWithin returns the size of the state cache under a memory limit: state.cache if it is set or
-// limit is 0, and otherwise what the limit leaves. A default grows to the least that the job needs.
+// CacheWithin returns the size of the state cache under a memory limit, which is 0 for none. If the
+// user has set state.cache, that is the size. Otherwise it is what the limit leaves, or the default
+// without a limit, but never less than leastCache.
 func (c *Config) CacheWithin(limit Size) Size {
 	switch {
 	case !c.isDefault("state.cache"):
@@ -117,9 +121,10 @@ func (c *Config) CacheWithin(limit Size) Size {
 	return max(c.leftForCache(limit)-c.viewCache(limit), c.leastCache())
 }
 
-// viewCache returns the cache of the views that the pipeline declares, which are loaded at startup.
-// It is 0 without such views. With their buffers they take as much memory as a state cache of that
-// size, so callers subtract it from the state cache.
+// viewCache returns the size of the cache for the views that the pipeline declares, which are
+// loaded at startup. It is 0 without such views. This cache needs buffers of five eighths of its
+// size, the same overhead as the state cache has (stateParts). Callers can therefore subtract the
+// result directly from the size of the state cache.
 func (c *Config) viewCache(limit Size) Size {
 	if c.Graph == nil {
 		return 0
@@ -138,8 +143,9 @@ func (c *Config) leftForCache(limit Size) Size {
 	return (limit*usable/4 - c.buffers()) * 8 / stateParts
 }
 
-// keyedOperators counts the steps with state, which share the state cache. A step that the compiler
-// runs twice, once on sorted input (Copied), counts twice.
+// keyedOperators counts the steps with state, which share the state cache. A Copied step counts
+// twice: the job runs a second copy of it, with its own state, for readers that need its results
+// sorted by event time. Within saves the count in c.keyed, to avoid computing it repeatedly.
 func (c *Config) keyedOperators() (n int) {
 	if c.keyed != nil {
 		return *c.keyed
@@ -155,8 +161,8 @@ func (c *Config) keyedOperators() (n int) {
 	return n
 }
 
-// leastCache returns the smallest cache that gives cacheEach to every keyed operator in every
-// subtask.
+// leastCache returns the smallest state cache that the job can run with: the minimum of cacheEach
+// bytes for every keyed operator in every subtask.
 func (c *Config) leastCache() Size {
 	if c.Graph == nil {
 		return cacheEach

@@ -25,9 +25,9 @@ type yieldingBuffer struct {
 	least Size
 }
 
-// yieldingBuffers lists the buffers in the order in which they are lowered. Channels come first,
-// because their memory grows with each query. The least sizes still hold a whole fetch, a produced
-// batch, or a few frames.
+// yieldingBuffers lists the buffers in the order in which they are lowered. The channels between
+// subtasks come first, because their memory grows with each query. At its least size, each buffer
+// still holds a few network frames of a channel, a whole fetch, or a produced batch.
 func (c *Config) yieldingBuffers() []yieldingBuffer {
 	return []yieldingBuffer{
 		{"exchange.buffer", &c.Exchange.Buffer, 128 << 10},
@@ -36,8 +36,10 @@ func (c *Config) yieldingBuffers() []yieldingBuffer {
 	}
 }
 
-// Within returns a copy of c with the parallelism and the buffers for a memory limit, which is 0 for
-// none. It changes only values that are not set. It is for Weir's commands.
+// Within returns a copy of c whose parallelism and buffers are fitted to a memory limit, which is 0
+// for none. It changes only values that the user has not set. It never chooses the parallelism in a
+// cluster, where all instances must be configured with the same one. It is exported for Weir's own
+// commands, not for programs that embed Weir.
 func (c *Config) Within(limit Size) *Config {
 	fitted := *c
 	if c.Graph == nil {
@@ -63,7 +65,8 @@ func (c *Config) Within(limit Size) *Config {
 const (
 	// edgeBudget is the default memory of all channels from one subtask over one edge.
 	edgeBudget = 4 << 20
-	// leastChannel keeps the frames between instances efficient.
+	// leastChannel is the smallest buffer that shareExchange gives a channel. Below it, the network
+	// frames between instances would be too small to be efficient.
 	leastChannel = 32 << 10
 )
 
@@ -99,8 +102,8 @@ func (c *Config) parallelismWithin(limit Size) int {
 
 // fits reports whether the memory suffices for c.Parallelism. It may lower the buffers of c.
 //
-// Without a limit, or with a state.cache that the user has set, the cache is fixed. It must give
-// each store its minimum, and fit into any limit.
+// Without a limit, or with a state.cache that the user has set, the size of the cache is fixed. It
+// must then be at least leastCache. If there is a limit, it must also fit beside the buffers.
 //
 // Otherwise the cache gets what the limit leaves. Up to fewSubtasks, the smallest buffers and cache
 // will do. Above that, the cache must be ample and the buffers must take at most half of the usable
@@ -120,12 +123,14 @@ func (c *Config) fits(limit Size) bool {
 	return c.leftForCache(limit) >= needed
 }
 
-// fewSubtasks is the parallelism that costs little, whatever the topics are. Keyed operators and calls
-// can use these subtasks even if a topic has one partition.
+// fewSubtasks is a parallelism that costs so little that a job may get it even if its topics have
+// fewer partitions. Subtasks without a partition can still run keyed operators and calls to
+// services.
 const fewSubtasks = 4
 
 // UsefulSubtasks returns an upper bound for the default parallelism of a job: the partition count
-// of its largest topic, but at least fewSubtasks. It is for Weir's commands.
+// of its largest topic, but at least fewSubtasks. It is exported for Weir's own commands, not for
+// programs that embed Weir.
 func UsefulSubtasks(partitions topology.Partitions) int {
 	useful := fewSubtasks
 	for _, count := range partitions {

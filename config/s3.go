@@ -24,11 +24,13 @@ type S3 struct {
 	RequestTimeout  time.Duration `key:"request_timeout" default:"10s" min:"100ms" max:"10m" doc:"Time without data in either direction after which a request is retried."`
 	UploadRate      Size          `key:"upload_rate" default:"0" min:"0" doc:"Maximum bytes per second that this instance uploads; 0 means no limit. The rate must cover the state that changes in a checkpoint interval."`
 
-	// These follow the keys that end in _file, and are nil without them.
+	// AccessKeyFile and SecretKeyFile read the files that access_key_file and secret_key_file name,
+	// and read them again after a change. Each is nil if its setting is absent.
 	AccessKeyFile, SecretKeyFile *secret.Text
 }
 
-// What Amazon allows in the name of a bucket, and what needs no escaping in the path to a store.
+// bucketName matches the characters that Amazon allows in the name of a bucket. bucketFolder
+// matches a prefix within a bucket whose characters need no escaping in a URL.
 var (
 	bucketName   = regexp.MustCompile(`^[a-z0-9][a-z0-9.-]+[a-z0-9]$`)
 	bucketFolder = regexp.MustCompile(`^([A-Za-z0-9_=-][A-Za-z0-9._=-]*(/|$))*$`)
@@ -50,7 +52,9 @@ func (c *Checkpoint) Bucket() (bucket, prefix string, ok bool) {
 // Dir returns the directory of a store on a file system.
 func (c *Checkpoint) Dir() string { return strings.TrimPrefix(c.Store, "file://") }
 
-// validateLocation checks Store, which is the value of key. It reports whether that names a bucket.
+// validateLocation checks that Store, the value of key, is a file or an S3 URL, and reports whether
+// it is an S3 URL. checkpoint.store may also name a Kafka topic, but validateStore handles that
+// case before it calls this method.
 func (c *Checkpoint) validateLocation(check checker, key string) bool {
 	// In a URL, an @ follows a user name or a password. In a local path it is an ordinary
 	// character.

@@ -55,6 +55,7 @@ func (k *Key) parse(text string, into reflect.Value) error {
 		}
 		into.SetBool(b)
 		return nil
+	// The only floating-point setting is a fraction, tracing.sample, so its bounds are fixed here.
 	case float64:
 		f, err := strconv.ParseFloat(text, 64)
 		if err != nil || !(f >= 0 && f <= 1) { // written so that NaN fails too
@@ -82,7 +83,8 @@ func (k *Key) parseWord(text string, into reflect.Value) error {
 	return nil
 }
 
-// words are the allowed words but for the empty one.
+// words returns the values of k.Enum to show to a user. It omits the empty string, which Enum
+// contains if the key may stay unset.
 func (k *Key) words() []string {
 	return slices.DeleteFunc(slices.Clone(k.Enum), func(w string) bool { return w == "" })
 }

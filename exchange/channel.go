@@ -14,7 +14,8 @@ import (
 type Message struct {
 	Batch   *record.Batch
 	Barrier record.Barrier
-	// Watermark holds after the records of Batch if HasWatermark is set. The batch may be empty then.
+	// If HasWatermark is set, Watermark takes effect after the records of Batch. The batch may be
+	// empty then.
 	Watermark    record.Watermark
 	HasWatermark bool
 	// onlyWatermark marks an empty batch that SendWatermark has made.
@@ -28,9 +29,9 @@ type Channel struct {
 	limit        int
 	wakeSender   func()
 	wakeReceiver func()
-	// window is the number of queued bytes at which the channel is full. The clock in the field now
-	// lets the window follow the receiver's pace. If that field is nil, the window is always limit.
-	// window and full change only under mu; see window.go.
+	// window is the number of queued bytes at which the channel is full. It follows the number of
+	// bytes that the receiver has taken lately, as timed by the clock c.now. If c.now is nil, the
+	// window is always limit. window and full change only under mu; see window.go.
 	now    func() time.Time
 	window atomic.Int64
 	full   atomic.Bool
@@ -45,7 +46,8 @@ type Channel struct {
 	// passed is the checkpoint of the newest barrier that was taken out.
 	passed atomic.Int64
 	// open is the batch that the sender is still filling, with the newest watermark that follows
-	// it. lingering counts its records for other goroutines; see open.go.
+	// it. Only the sender may read it, so lingering has the number of its records, which any
+	// goroutine may read; see open.go.
 	open      Message
 	lingering atomic.Int64
 	// lastFlushed is the number of records that the previous open batch had.
@@ -113,7 +115,8 @@ func (c *Channel) push(m Message) {
 	c.mu.queue.Push(m)
 	c.length.Add(1)
 	c.size.Add(weight(m))
-	c.resize(0) // the window cannot grow here
+	// Update Full. Nothing was taken, so backpressure cannot end, and the result is ignored.
+	c.resize(0)
 	if m.Batch == nil {
 		c.barriers.Add(1)
 	}
@@ -148,7 +151,8 @@ func (c *Channel) pop() (m Message, opened bool) {
 
 // popped notifies the sender, if necessary, that m was removed. The caller must not hold c.mu.
 func (c *Channel) popped(m Message, opened bool) {
-	// Backpressure has ended, or a barrier has left for another instance, which changes Passed.
+	// Wake the sender if backpressure has ended, or if a barrier has left for another instance. The
+	// sender may be waiting for Channel.Passed to report that barrier.
 	if opened || c.leaves && m.Batch == nil {
 		c.wakeSender()
 	}

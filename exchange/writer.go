@@ -25,9 +25,9 @@ const (
 	writePiece = 256 << 10
 )
 
-// SignsOfLife returns the heartbeat interval between instances for the heartbeat timeout silence.
-// There are four heartbeats per timeout. There are also at least four per second, because the peer
-// may already be configured with a shorter timeout.
+// SignsOfLife returns the heartbeat interval between instances for a given heartbeat timeout,
+// silence. There are four heartbeats per timeout. There are also at least four per second, because
+// the peer may already be configured with a shorter timeout.
 func SignsOfLife(silence time.Duration) time.Duration { return min(silence, time.Second) / 4 }
 
 // write sends the pending frames of the link's halves, round-robin. It flushes when no half has
@@ -60,7 +60,9 @@ func (l *Link) write(ctx context.Context) error {
 		case <-l.outbox.filled:
 		case <-life:
 			life = time.After(time.Until(sleep.NextTick(time.Now(), period)))
-			if l.heard.Load() { // a peer may restore for hours without reading, and heartbeats would fill the connection
+			// Repeat heartbeats only once the peer has sent something. Until then it may restore
+			// state for hours without reading, and they would fill the connection.
+			if l.heard.Load() {
 				w.alive()
 			}
 		case <-ctx.Done():
@@ -107,7 +109,8 @@ func (w *linkWriter) serve(h *half) error {
 	return nil
 }
 
-// send writes one frame of the channel's first message, if credit allows. If more remains, the
+// send writes the next piece of the channel's first message, if credit allows. A piece is a
+// barrier, a watermark, or one frame of records that a watermark may follow. If more remains, the
 // channel is served again after the others.
 func (w *linkWriter) send(h *half) error {
 	p, ok := h.channel.piece(h.credit.Load() > 0)
@@ -123,6 +126,7 @@ func (w *linkWriter) send(h *half) error {
 			func(to []byte) []byte { return appendBarrier(to, p.barrier) })
 	}
 	if p.hasWatermark {
+		// Leads tells how far the sources have read. Not every link carries it; see Link.leads.
 		if !w.link.leads {
 			p.watermark.Leads = nil
 		}
@@ -143,7 +147,9 @@ func (w *linkWriter) records(h *half, p piece) error {
 	// An older peer would write Weir's internal headers to topics, so remove them.
 	if p.headers > 0 && !w.link.internal {
 		p.records = record.WithPublicHeaders(p.records)
-		_, p.headers, p.size = cut(p.records) // they have not grown, so all still fit
+		// Recompute the header count and the size. The records have not grown, so cut keeps them
+		// all.
+		_, p.headers, p.size = cut(p.records)
 	}
 	if err := checkSize(p.records, p.size); err != nil {
 		return err

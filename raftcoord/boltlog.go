@@ -13,14 +13,14 @@ import (
 	"go.etcd.io/bbolt"
 )
 
-// boltLog is the log and the votes in one file of bbolt, whose transactions are synced to the disk
-// before they return. See docs/internals/decisions/003-log-of-raft.md for why it is not a library
-// of Raft's authors.
+// boltLog stores Raft's log and votes in one bbolt file. Each transaction is synced to the disk
+// before it returns. docs/internals/decisions/003-log-of-raft.md explains why Weir uses neither
+// hashicorp/raft-wal nor hashicorp/raft-boltdb.
 type boltLog struct{ db *bbolt.DB }
 
 // The buckets of the file.
 var (
-	entriesBucket = []byte("entries") //nolint:gochecknoglobals // a constant that the language cannot write
+	entriesBucket = []byte("entries") //nolint:gochecknoglobals // Go has no []byte constants
 	stableBucket  = []byte("stable")  //nolint:gochecknoglobals // likewise
 )
 
@@ -76,7 +76,8 @@ func (l *boltLog) end(of func(*bbolt.Cursor) (key, value []byte)) (index uint64,
 	return index, err
 }
 
-// GetLog implements raft.LogStore. Raft compares its error with raft.ErrLogNotFound.
+// GetLog implements raft.LogStore. It must return raft.ErrLogNotFound unwrapped, because Raft tests
+// for it with ==.
 func (l *boltLog) GetLog(index uint64, log *raft.Log) error {
 	return l.db.View(func(tx *bbolt.Tx) error {
 		text := tx.Bucket(entriesBucket).Get(position(index))
@@ -119,7 +120,8 @@ func (l *boltLog) DeleteRange(first, last uint64) error {
 	})
 }
 
-// errKeyNotFound has the text by which Raft knows a vote or term that was never set.
+// errKeyNotFound reports a vote or term that was never set. Raft recognizes it by its text, which
+// must not change.
 var errKeyNotFound = errors.New("not found")
 
 // Get implements raft.StableStore.

@@ -23,15 +23,18 @@ type question struct {
 	Fresh   bool   `json:"fresh"`
 	// Applied is the index of the last command that the asker has applied.
 	Applied uint64 `json:"applied"`
-	// Join asks the leader to add the sender. Form asks for a promise not to take part in another
-	// bootstrap for promiseTime.
+	// Join asks the leader to add the sender. Form is sent by an instance that wants to bootstrap a
+	// new cluster: it asks the receiver to promise that it takes part in no other bootstrap for
+	// promiseTime.
 	Join bool `json:"join"`
 	Form bool `json:"form"`
 	// Leave asks the leader to remove the asker. Only ephemeral instances send it.
 	Leave bool `json:"leave,omitempty"`
-	// Stopping announces that the asker stops gracefully. It needs peer.LevelStopping.
+	// Stopping announces that the asker stops gracefully. It is sent only to a peer whose protocol
+	// level is at least peer.LevelStopping.
 	Stopping bool `json:"stopping,omitempty"`
-	// Silent is set if the asker leads an ephemeral cluster. It needs peer.LevelSilence.
+	// Silent tells for how long each unresponsive server has not answered the leader. Only the
+	// leader of an ephemeral cluster sends it, and only to a peer with at least peer.LevelSilence.
 	Silent silence `json:"silent,omitzero"`
 }
 
@@ -50,7 +53,7 @@ type reply struct {
 	Left bool `json:"left,omitempty"`
 	// Refused is the reason why the sender is permanently rejected, or "".
 	Refused string `json:"refused"`
-	// Silent is set if the answerer leads an ephemeral cluster. It needs peer.LevelSilence.
+	// Silent is the same report as question.Silent, for the case that the answerer is the leader.
 	Silent silence `json:"silent,omitzero"`
 }
 
@@ -152,7 +155,8 @@ func (n *Node) replyTo(q question) reply {
 	return r
 }
 
-// admit lets an applicant in, where this server is the leader.
+// admit handles a request to join: it makes the changes of membership that electorate.admit decides
+// on. It fails with ErrNotLeader unless this server is the leader.
 func (n *Node) admit(q question) error {
 	return n.reconfigure(func(e electorate) ([]change, error) {
 		return e.admit(applicant{
@@ -197,11 +201,13 @@ func (n *Node) commitChange(ctx context.Context, c change) error {
 	servers := n.servers()
 	n.moves.keepOnly(servers)
 	moved := func(s raft.Server) bool { return s.ID == c.id && s.Address != c.address }
-	// Only the change of an existing server's address must pass the moveGate.
+	// Changing the address of an existing server triggers a data race in hashicorp/raft, which
+	// n.moves prevents (see moveGate). All other changes are committed directly.
 	if c.address == "" || !slices.ContainsFunc(servers, moved) {
 		return commit()
 	}
-	// Raft accepts a change only when earlier ones are committed, which may need the server that moves.
+	// Raft accepts a change only when earlier ones are committed, and that may need responses from
+	// the server whose address changes. So wait for those commits before n.moves holds them back.
 	if err := n.request(ctx, func() raft.Future { return n.raft.Barrier(askTimeout) }); err != nil {
 		return err
 	}

@@ -16,10 +16,10 @@ import (
 	"github.com/weirstream/weir/internal/report/seldom"
 )
 
-// raftLogger forwards the log of hashicorp/raft at lower levels. Its errors are typically
-// unreachable peers, which it retries several times a second, so they become rate-limited warnings.
-// Everything else is logged at debug level. So is an error if expected reports true for one of its
-// log arguments.
+// raftLogger forwards the log of hashicorp/raft, and lowers the severity of its messages. Its
+// errors are typically about unreachable peers, which it retries several times a second, so they
+// become rate-limited warnings. All other messages are logged at debug level. An error is also
+// logged at debug level if the function expected returns true for one of its log arguments.
 func raftLogger(to *slog.Logger, expected func(arg any) bool) hclog.Logger {
 	from := hclog.NewInterceptLogger(&hclog.LoggerOptions{Name: "raft", Level: hclog.Debug, Output: io.Discard})
 	from.RegisterSink(&slogSink{to: to, expected: expected, told: map[string]*seldom.Log{}})

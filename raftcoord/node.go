@@ -22,7 +22,8 @@ import (
 var (
 	// ErrNotLeader means that another instance coordinates, or none. The command was not applied.
 	ErrNotLeader = errors.New("this instance does not coordinate the job")
-	// ErrUncertain means that leadership was lost under way: the command may be applied, or not.
+	// ErrUncertain means that leadership was lost while the command was being replicated. The
+	// command may or may not be applied.
 	ErrUncertain = errors.New("leadership was lost before the command was known to be applied")
 	// ErrBusy means that another membership change is in progress. Nothing was changed, and the
 	// caller may retry.
@@ -44,13 +45,15 @@ type Node struct {
 	moves     *moveGate
 	promises  promises
 	stops     plannedStops
-	// appliedAt is the address of the leader that discovery last asked to admit this server. Only
-	// discovery writes it.
+	// appliedAt is the address of the leader that this server last asked to be admitted to the
+	// cluster. Only discovery.apply writes it.
 	appliedAt string
-	// answering has one unit taken by each pending Raft request. stopping is true from shutdown on.
+	// answering counts the pending Raft requests, so that settleAnswers can wait for them at
+	// shutdown. stopping is true from shutdown on.
 	answering *semaphore.Weighted
 	stopping  atomic.Bool
-	// admitting is a lock with room for one token. It is held during a change of the membership.
+	// admitting is held during a change of the membership. It is a channel of capacity one and not
+	// a mutex, so that the wait for it can time out.
 	admitting chan struct{}
 	// transferred is when the last transfer of the leadership began, or nil.
 	transferred atomic.Pointer[time.Time]
@@ -159,13 +162,15 @@ func (n *Node) config(server raft.ServerID, logger hclog.Logger) *raft.Config {
 	c.CommitTimeout = max(c.CommitTimeout, min(n.opts.Heartbeat/2, maxCommitTimeout))
 	c.NoLegacyTelemetry = true
 	c.MaxAppendEntries = maxEntries
-	// A commit a second writes some two entries, each well under 1 KiB.
+	// A job that commits one checkpoint per second adds about two log entries per second, each well
+	// under 1 KiB.
 	c.SnapshotThreshold, c.TrailingLogs, c.SnapshotInterval = 2048, 512, 30*time.Second
 	return c
 }
 
-// observe is the filter function of a Raft observer without a channel. Raft calls it synchronously
-// for every observation, so it must be quick.
+// observe is the filter function of a Raft observer. It handles each observation itself, and
+// returns false because the observer has no channel to deliver it to. Raft calls it synchronously,
+// so it must be quick.
 func (n *Node) observe(o *raft.Observation) bool {
 	n.contact.note(o.Data)
 	if _, ok := o.Data.(raft.LeaderObservation); ok {

@@ -11,8 +11,8 @@ import (
 )
 
 // checkQuorum returns ErrRejoin if this server should give up a cluster that has lost its majority.
-// leaderless is true while the server knows no leader, and lonely once that has outlasted an
-// election.
+// leaderless is true while the server knows no leader, and lonely is true once it has known none
+// for longer than an election takes.
 //
 // The missing voters get Options.ReformAfter to return with their logs. The wait ends early if new
 // instances have replaced them, because a replaced instance does not return.
@@ -37,15 +37,16 @@ func (d *discovery) knowsVoters(r roster) bool {
 	return member || !slices.ContainsFunc(r.listings, func(l listing) bool { return l.Cluster == own && d.isOther(l) })
 }
 
-// votersReplaced asks the members of the group that have no vote and the voters that the group
-// lacks. It reports whether their replies show that the voters were replaced. The group's metadata
-// alone proves nothing: it is untrusted, and a voter that has lost only its Kafka connection is
-// missing there too.
+// votersReplaced sends a question to two kinds of instances: the members of the consumer group that
+// are not voters, and the voters that are missing from that group. It reports whether their replies
+// show that the voters were replaced. The group's metadata alone proves nothing: it is untrusted,
+// and a voter that has lost only its Kafka connection is missing there too.
 func (d *discovery) votersReplaced(ctx context.Context, r roster) bool {
 	servers := d.servers()
 	own := reply{Server: string(d.self().server()), Cluster: d.cluster()}
 	addresses := r.addresses(func(l listing) bool { return d.isOther(l) && !isVoter(servers, l.Server) })
-	// No instance waits for a vote, not even this one, so none can have replaced a voter.
+	// All members of the group, including this one, are voters already, so none of them is a
+	// replacement.
 	if len(addresses) == 0 && isVoter(servers, own.Server) {
 		return false
 	}
@@ -64,8 +65,9 @@ func (d *discovery) votersReplaced(ctx context.Context, r roster) bool {
 	return err == nil && leader == "" && replaced(own.Cluster, servers, r, append(replies, own))
 }
 
-// replaced reports whether the voters that are left are no majority, but would be one together with
-// the instances that wait for a vote. A voter is left if the group lists it or if it has replied.
+// replaced reports whether the remaining voters are no majority, but would be one together with the
+// instances that are waiting to become voters. A voter remains if the group lists it or if it has
+// replied.
 //
 // A waiting instance may already belong to the cluster. A leader stays in office for one lease after
 // it has lost its majority, and it adds a replacement that arrives in that time as a non-voter.
@@ -80,7 +82,7 @@ func replaced(cluster string, servers []raft.Server, r roster, replies []reply) 
 
 	for _, a := range replies {
 		if a.Leader != "" {
-			return false // survey joins that leader
+			return false // there is a leader after all, and discovery.survey will join it
 		}
 		if (a.Cluster == "" || a.Cluster == cluster) && !isVoter(servers, a.Server) {
 			waiting++

@@ -30,18 +30,18 @@ type State struct {
 	Prepared []Prepared `json:"prepared,omitempty"`
 }
 
-// Member is an instance as the coordinators know it.
+// Member is the entry of one instance in the replicated state.
 type Member struct {
 	ID string `json:"id"`
-	// Address is where the others reach it.
+	// Address is the address at which other instances reach this one.
 	Address string `json:"address"`
-	// Subtasks is how many it runs.
+	// Subtasks is the number of subtasks that the instance runs.
 	Subtasks int `json:"subtasks"`
 	// Version is its build of Weir.
 	Version string `json:"version,omitempty"`
 }
 
-// clone shares nothing with s that a caller could change.
+// clone returns a deep copy of s, which the caller may change.
 func (s State) clone() State {
 	s.Members, s.Participants, s.Prepared = slices.Clone(s.Members), slices.Clone(s.Participants), slices.Clone(s.Prepared)
 	return s

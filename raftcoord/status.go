@@ -21,7 +21,7 @@ type Status struct {
 	Committed uint64   `json:"committed"`
 	Applied   uint64   `json:"applied"`
 	Servers   []Server `json:"servers"`
-	// MaxVoters is how many of them may have a vote.
+	// MaxVoters is the largest number of servers that may have a vote.
 	MaxVoters int   `json:"max_voters"`
 	State     State `json:"state"`
 }
@@ -29,7 +29,7 @@ type Status struct {
 // Server is one member of the cluster.
 type Server struct {
 	Instance string `json:"instance"`
-	// Incarnation tells the disks of one instance apart.
+	// Incarnation is a random ID that the instance generates whenever it starts with an empty disk.
 	Incarnation string `json:"incarnation"`
 	Address     string `json:"address"`
 	Voter       bool   `json:"voter"`

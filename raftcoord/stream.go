@@ -31,7 +31,7 @@ var errCut = errors.New("the connections of Raft are closed")
 type stream struct {
 	peer   *peer.Node
 	server raft.ServerID
-	// cluster returns the one that this server belongs to, empty where none.
+	// cluster returns the ID of this server's cluster, or "" if it has none.
 	cluster func() string
 	timeout time.Duration
 	// addresses supplies the addresses to dial, and records those of incoming connections.
@@ -41,7 +41,8 @@ type stream struct {
 	// lost is called when an incoming connection ends, with the server that opened it and its
 	// address.
 	lost func(server raft.ServerID, hostPort string)
-	// stops learns of each process that this server connects with.
+	// stops has the graceful shutdowns that peers have announced. It gets the hello of each
+	// connection, which shows when a new process has replaced a stopped one; see stream.meet.
 	stops    *plannedStops
 	incoming chan net.Conn
 	closed   chan struct{}
@@ -71,7 +72,9 @@ func (s *stream) handle(conn *peer.Conn) {
 	s.meet(conn.Peer())
 	c := newAcceptedConn(conn, refuse)
 	c.left = func() bool { return s.stops.hasInstance(conn.Peer().Instance) }
-	s.accepted(c, true) // before the cluster is looked at: drain must not miss it
+	// Register the connection before welcome checks its cluster. Otherwise drain could miss it
+	// while this server leaves that cluster, and its RPCs would still reach Raft afterwards.
+	s.accepted(c, true)
 	defer s.accepted(c, false)
 	from, err := s.welcome(conn)
 	if err != nil {
@@ -198,8 +201,8 @@ func (s *stream) Dial(address raft.ServerAddress, timeout time.Duration) (net.Co
 	return c, nil
 }
 
-// reach dials a server, preferring its advertised address to the configured one. It connects to
-// this server itself in memory.
+// reach dials a server, preferring its advertised address to the configured one. If the target is
+// this server itself, the connection is an in-memory pipe.
 func (s *stream) reach(address raft.ServerAddress, timeout time.Duration) (net.Conn, error) {
 	server, configured := splitAddress(address)
 	if server == s.server {
@@ -260,7 +263,8 @@ type dialledConn struct {
 	net.Conn
 	of *stream
 	// process is the ID of the peer's process. obsolete is true once that process has stopped
-	// gracefully and another has replaced it.
+	// gracefully and another has replaced it. Write then fails with net.ErrClosed, an error that
+	// causes no warning in the log.
 	process  string
 	obsolete atomic.Bool
 }

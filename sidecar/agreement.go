@@ -7,9 +7,11 @@ import (
 	"github.com/weirstream/weir/raftcoord"
 )
 
-// agreement replicates checkpoint progress through Raft. Prepared is replicated before a commit, so
-// that a coordinator without a majority commits nothing. Committed is replicated afterward, in the
-// background, while the next checkpoint proceeds. The coordinator's commits never overlap.
+// agreement replicates checkpoint progress through Raft. The command raftcoord.Prepared is
+// replicated before a commit, so that a coordinator without a majority commits nothing. The command
+// raftcoord.Committed is replicated afterward, in the background, while the next checkpoint
+// proceeds. The coordinator's commits never overlap, so at most one such replication runs at a
+// time.
 type agreement struct {
 	// agree returns once a quorum has the commands. It is membership.Replicate.
 	agree func(context.Context, ...raftcoord.Command) error

@@ -37,7 +37,8 @@ type attempt struct {
 	team worker.Team
 	txns *txsink.Transactions
 	// written collects the last output offsets of each transaction, for its commit.
-	written  written
+	written written
+	// idleness collects how long each input partition has been quiet, for the next attempt.
 	idleness finalIdleness
 	cursors  *deliver.Cursors
 	// tables has the content of the sources that read a file.
@@ -47,21 +48,24 @@ type attempt struct {
 	spans       *phasetrace.Checkpoints
 	coordinator *coordinator.Coordinator
 	began       time.Time
-	// took are the times that the steps up to the first record have taken.
+	// took has the durations of the attempt's start-up steps, for the log.
 	took steps
 	// bound is nil in a job without --until.
 	bound *bounded.Tracker
-	// tracker follows how far the outputs are written, and how far a repair has come. It is nil in
-	// a job without transactions.
+	// tracker derives from the subtasks' reports the offsets that the job has written in its output
+	// topics, and the progress of a repair. It is nil in a job without transactions.
 	tracker *repair.Tracker
-	// databases finds out whether the tombstones of a repair may have deleted other rows in a
-	// database.
+	// databases matters when a repair sends tombstones to a database. A database may treat two keys
+	// as one, such as '070' and '70', so a tombstone can delete a correct row. databases finds out
+	// whether that may have happened.
 	databases *repair.Databases
 	// quiet notes where the event time of a partition leaps, and unsorted where its records are far
-	// out of order. A later repair needs both, when Kafka may have deleted those records.
+	// out of order. A later repair uses these notes to estimate the event times of input records
+	// that Kafka has deleted by then.
 	quiet    repair.QuietPeriods
 	unsorted repair.UnsortedInput
-	// handsOver is true if the attempt is the pause before another revision rebuilds the job; see
+	// handsOver is true if another revision is about to rebuild the job, and this attempt only
+	// prepares that: the old pipeline stops reading and writes all results that are due. See
 	// services.owesPause. It has nothing to do with the handover of an instance in handover.go.
 	handsOver bool
 	// unmerged is true if the attempt repeats one that has failed on a merged row, which is a row
@@ -114,6 +118,8 @@ func (a *attempt) deploy(ctx context.Context) error {
 	d.Members, d.TableFiles = a.team.Members, a.tables.Stored()
 	d.Merges = !a.unmerged
 	d.TailBytes = tailBytes(a.settings, plans.KeyedSteps(a.Plan)*a.Plan.Subtasks)
+	// The quiet times of the partitions belong to the last checkpoint of the previous attempt, and
+	// do not apply to the state of a savepoint.
 	if !a.FromSavepoint {
 		d.Idleness = a.membership.Idleness(d.Manifest)
 	}

@@ -10,9 +10,11 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/deliver"
 )
 
-// DeliverOnce delivers all records in the topics of the sinks that have deliver, without running
-// the pipeline. Each topic has the given number of partitions. It returns a warning for each sink
-// that is stuck. It stores no cursors, so it suits only trial runs such as weir dev.
+// DeliverOnce serves the sinks that send their results to a service, which a pipeline declares with
+// the key deliver. It sends all records in the topics of those sinks, without running the pipeline.
+// Each topic has the given number of partitions. It returns a warning for each sink that is stuck,
+// which means that its deliveries keep failing. It stores no cursors, so it suits only trial runs
+// such as weir dev.
 func DeliverOnce(ctx context.Context, s Settings, partitions int32) (warnings []string, err error) {
 	cluster, err := kafka.Open(ctx, s.Kafka)
 	if err != nil {
@@ -25,8 +27,9 @@ func DeliverOnce(ctx context.Context, s Settings, partitions int32) (warnings []
 			cursors = append(cursors, record.Position{Source: sink.Name, Topic: sink.Topic, Partition: p, LeaderEpoch: -1})
 		}
 	}
-	// Without partition counts, no sink writes to its database. The group is that of a job with one
-	// subtask, so it delivers all partitions.
+	// The partition counts are nil, which makes NewGroup skip all destinations other than services,
+	// such as databases. The last two arguments describe a job whose only subtask runs here, so
+	// this group delivers all partitions.
 	group := deliver.NewGroup(&s, nil, cursors, nil, 1, []int{0})
 	ctx, stop := context.WithCancel(ctx)
 	ended := make(chan error, 1)

@@ -13,8 +13,9 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/state/ops"
 )
 
-// A handover is a graceful shutdown after which Run waits for Stop. The instance has left the
-// cluster by then, so lookups of state learn of later commits from the ledger.
+// A handover is a graceful shutdown after which Run waits for Stop. While it waits, the instance
+// still answers requests to read state (Job.Lookup). It has left the cluster by then, so it reads
+// the ledger to find the latest committed checkpoint.
 
 // departure tracks how an instance leaves its job. begin, markExit and drain close the channels
 // begun, exit and draining, and may be called repeatedly.
@@ -22,12 +23,14 @@ type departure struct {
 	// begun is closed by StartHandover and by Stop. exit is closed by Stop only.
 	begun, exit     chan struct{}
 	begin, markExit func()
-	// draining is closed after begun, once the other instances need no more time to preload.
+	// draining is closed after begun, when the drain may start. In between, this instance keeps
+	// working while the instances that will get its subtasks download their state.
 	draining chan struct{}
 	drain    func()
 	// begunAt is set before begun is closed.
 	begunAt time.Time
-	// done is closed when the instance has left the job. err is set before.
+	// done is closed when the instance has left the job. err, the result of the job, is set before
+	// done is closed.
 	done chan struct{}
 	err  error
 }
@@ -80,11 +83,14 @@ func (j *Job) HandoverTimeout() time.Duration { return j.settings.Timeouts.Shutd
 // result of Run.
 func (j *Job) depart(ctx context.Context, err error) error {
 	d := j.departure
+	// The handover came before the instance had connected to Kafka. There was nothing to drain, so
+	// it counts as a success.
 	if d.isHandover() && errors.Is(err, errStoppedEarly) {
 		err, j.ending = nil, "this instance had not started to process"
 	}
-	// The process stays up after a handover even if the drain did not complete, since nothing is
-	// lost then. Any other error ends Run at once.
+	// The process stays up after a handover even if the drain did not complete, since the next
+	// attempt resumes from the last committed checkpoint and nothing is lost. Any other error ends
+	// Run at once.
 	_, undrained := errors.AsType[*StopError](err)
 	stays := d.isHandover() && (err == nil || undrained)
 	if stays {

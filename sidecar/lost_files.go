@@ -22,9 +22,9 @@ func (a *attempt) watchStoredFiles(ctx context.Context) error {
 	return nil
 }
 
-// replaceLostFiles stores lost tables again. Only the next checkpoint can replace the other files.
-// If any remain, replaceLostFiles therefore wakes the coordinator, which skips checkpoints while
-// the job is idle.
+// replaceLostFiles uploads the lost files of tables again. Any other lost file can be replaced only
+// by a new checkpoint, but the coordinator skips checkpoints while the job is idle. If a file could
+// not be replaced, replaceLostFiles therefore wakes the coordinator.
 func (a *attempt) replaceLostFiles(ctx context.Context) (loss storeio.Loss, _ error) {
 	last := a.coordinator.Status().Last
 	if last.Checkpoint == 0 {
@@ -44,9 +44,10 @@ func (a *attempt) replaceLostFiles(ctx context.Context) (loss storeio.Loss, _ er
 			loss.Note(blob.Name, err)
 			continue
 		}
-		current := a.coordinator.Status().Last.Checkpoint == last.Checkpoint // otherwise it may have been collected
-		// A file that the journal still uses is lost in any case. Any other file is lost only if no
-		// newer checkpoint has been committed meanwhile.
+		current := a.coordinator.Status().Last.Checkpoint == last.Checkpoint
+		// A missing file that the journal still uses is always a loss. Any other file counts only
+		// if no newer checkpoint has been committed meanwhile, because it may then have been
+		// deleted as obsolete.
 		if a.checkpoints.journal.NoteLost(blob) || current {
 			loss.Note(blob.Name, storeio.ErrNoCopy)
 		}

@@ -15,19 +15,24 @@ import (
 // membership is what the coordinator needs from the set of instances. solo and *cluster.Node
 // implement it.
 type membership interface {
-	// Owner returns the ID in the names of runs. All attempts with one owner are numbered in sequence.
+	// Owner returns the ID of this cluster, or of a single instance's state directory. It is part
+	// of the name under which an attempt stores its files (checkpoint.NewRun). All attempts with
+	// one owner are numbered in sequence.
 	Owner() string
-	// LastAttempt returns the last attempt number that was registered, or 0 if none is kept.
+	// LastAttempt returns the number of the last attempt passed to Register, or 0. A single
+	// instance does not record it, and always returns 0.
 	LastAttempt() record.Attempt
 	// SelectWorkers returns the workers of the next attempt. The caller closes them, also after an
 	// error.
 	SelectWorkers(ctx context.Context) (worker.Team, error)
 	// SetCheckpoint names the committed checkpoint to preload from, and the size of its files.
 	SetCheckpoint(manifest string, bytes int64)
-	// KeepIdleness and Idleness carry the idleness of partitions from a drained attempt to the next.
+	// KeepIdleness and Idleness tell the attempt after a drain how long each partition had been
+	// quiet, so that the wait until a partition counts as idle does not start again.
 	KeepIdleness(control.Idleness)
 	Idleness(manifest string) []task.Idleness
-	// Register and Replicate return once a quorum knows of the attempt or of the commit steps.
+	// Register records a new attempt in the Raft log. Replicate records other commands, such as
+	// that a checkpoint is prepared or committed. Both return once a quorum has the entries.
 	Register(context.Context, raftcoord.NewAttempt, raftcoord.Restored) error
 	Replicate(context.Context, ...raftcoord.Command) error
 	// NeedsRebalance returns why the attempt should drain so that the workers can change, or "". The
@@ -41,7 +46,8 @@ type membership interface {
 	// TransferIfOutvoted returns an error if the next attempt belongs to another revision. This
 	// instance is then outvoted: the cluster has chosen a pipeline that it does not have.
 	TransferIfOutvoted(context.Context) error
-	// Outvoted reports whether TransferIfOutvoted would do so.
+	// Outvoted reports whether TransferIfOutvoted would give up the leadership and return its error
+	// now.
 	Outvoted() bool
 	// ShareStatus keeps the other instances informed until done is closed. It does not block.
 	ShareStatus(done <-chan struct{})
@@ -54,12 +60,14 @@ type membership interface {
 // peerView is what the admin API and a stop need from the set of instances. noPeers and *cluster.Node
 // implement it.
 type peerView interface {
-	// JobStatus extends the status that own returns to the whole job.
+	// JobStatus returns the status of the whole job. The function own returns that of this
+	// instance.
 	JobStatus(own func() admin.Status) admin.Status
 	// Peers describes the connections of this instance to the others, or returns nil without a
 	// cluster. coordinates is true during an attempt that this instance coordinates.
 	Peers(coordinates bool) *admin.Peers
-	// FillOwnOutages adds the outages of services that only probes have found.
+	// FillOwnOutages adds to own the outages that this instance's reachability checks have found,
+	// if it has no subtasks. It then makes no calls, so nothing else would report them.
 	FillOwnOutages(own *admin.Status)
 	// PlansMoves reports whether a stop should call AwaitPreloads, which returns when the other
 	// instances have the state of this one.

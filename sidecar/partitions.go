@@ -31,7 +31,8 @@ func Partitions(ctx context.Context, c *config.Config, topics []string) (topolog
 }
 
 // InputTopics returns the topics that the sources of a configuration name, and those that their
-// patterns match on its brokers. It fails if the job could not start with those matches.
+// patterns match on its brokers. Like a start of the job, it fails if a pattern matches no topic,
+// too many topics, or the job's ledger.
 func InputTopics(ctx context.Context, c *config.Config) ([]string, error) {
 	ctx, cancel := context.WithTimeout(ctx, c.Kafka.StartTimeout)
 	defer cancel()

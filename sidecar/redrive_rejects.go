@@ -19,9 +19,10 @@ type (
 	RedriveReport = sqltable.RedriveReport
 )
 
-// RedriveRejects writes the records in the table of rejects of a database sink to the sink's
-// table. The schemas of c must be loaded. The job may be running. The report is valid also beside
-// an error.
+// RedriveRejects tries again to write the records that the target table of a database sink has
+// refused. The sink keeps those in a second table, the table of rejects. The schemas of c must be
+// loaded. The job may be running. With an error, the report still counts the records that were
+// handled before it.
 func RedriveRejects(ctx context.Context, c *config.Config, sink string, o RedriveOptions) (RedriveReport, error) {
 	sinks := c.Graph.ReadingBack()
 	i := slices.IndexFunc(sinks, func(s *topology.SinkNode) bool { return s.Name == sink })

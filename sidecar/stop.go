@@ -23,8 +23,8 @@ func (j *Job) Ending() string { return j.ending }
 type leftovers struct {
 	// checkpoint is the last one that is known to be committed.
 	checkpoint record.CheckpointID
-	// waiting describes the checkpoint that did not commit, and open the outcome of its
-	// transactions. Both are parts of the message of a StopError.
+	// waiting describes the checkpoint that did not commit, and the field open says whether its
+	// transactions were aborted. Both are parts of the message of a StopError.
 	waiting, open string
 }
 
@@ -45,8 +45,9 @@ func (j *Job) drainDeadline() time.Time {
 	return j.departure.begunAt.Add(j.drainTime())
 }
 
-// maxDrainReserve limits the part of drainTime that is kept for the final checkpoint, and that the
-// wait for preloads must not use. A job that calls services keeps half as much again.
+// maxDrainReserve limits the reserve, the last part of drainTime. The reserve is for the final
+// checkpoint, so the wait for preloads must end before it. For a job that calls services, the
+// reserve is then multiplied by 1.5.
 const maxDrainReserve = 20 * time.Second
 
 // beginStop begins a stop. The drain begins at once unless state must be preloaded first.
@@ -57,7 +58,8 @@ func (j *Job) beginStop() {
 	}
 }
 
-// awaitPreloads lets this instance work on while the others download its state.
+// awaitPreloads delays the drain while other instances download the state of this one, which keeps
+// processing records meanwhile.
 func (j *Job) awaitPreloads(ctx context.Context) {
 	peers := j.peers()
 	if !peers.PlansMoves() {
@@ -129,9 +131,10 @@ func (j *Job) unfinished(err error) error {
 // abandonWithin limits the abort of open transactions when a job ends permanently.
 const abandonWithin = 5 * time.Second
 
-// abandon aborts the open transactions of a job that ends permanently, so that readers do not wait
-// for an administrator. If another instance has taken over, it has already ended them, and its own
-// transactions have other identities.
+// abandon aborts the open transactions of a job that ends permanently, so that read_committed
+// consumers are not blocked until an administrator restarts it. That is safe even if another
+// instance has taken over. That instance has already ended these transactions, and its own have
+// other producer IDs or epochs, so the abort cannot affect them.
 func (a *attempt) abandon(ctx context.Context) {
 	// Without a coordinator or without transactions, the attempt has opened none. After the end of
 	// ctx, no request could be sent.
@@ -147,9 +150,10 @@ func (a *attempt) abandon(ctx context.Context) {
 	}
 }
 
-// leave abandons an attempt that cannot be drained. It aborts the open transactions if Kafka
-// responds, so that they do not block consumers until the next start. A commit that Kafka has
-// already decided is unaffected.
+// leave gives up on an attempt that was not drained within the shutdown timeout, and returns the
+// details for the error. Unlike abandon, it works after ctx has ended. It aborts the open
+// transactions if Kafka responds, so that they do not block consumers until the next start. A
+// commit that Kafka has already decided is unaffected.
 func (a *attempt) leave(ctx context.Context) *leftovers {
 	s := a.coordinator.Status()
 	l := &leftovers{checkpoint: max(s.Last.Checkpoint, a.Base.Checkpoint), waiting: "it"}

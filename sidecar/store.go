@@ -11,7 +11,8 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/state/restore"
 )
 
-// CheckpointLocation returns checkpoint.store. A topic is reached with the job's brokers and login.
+// CheckpointLocation returns the location that the setting checkpoint.store names. If that is a
+// Kafka topic, the location has the job's brokers and login.
 func CheckpointLocation(c *config.Config) checkpoint.Location {
 	l := StoreLocation(&c.Checkpoint)
 	if l.Kafka != nil {
@@ -31,7 +32,9 @@ func OpenStore(ctx context.Context, s Settings) (*checkpoint.Catalog, error) {
 	return storeio.Open(ctx, &s)
 }
 
-// openStore opens the checkpoint store. It creates a topic only if the job can start with an empty one.
+// openStore opens the checkpoint store. If the store is a Kafka topic that does not exist,
+// openStore creates it, unless the job has committed before and would refuse to start from an empty
+// store (restore.CheckNewStore).
 func (j *Job) openStore(ctx context.Context) (*checkpoint.Catalog, error) {
 	s := *j.settings
 	if s.Checkpoint.Store.Kafka != nil {

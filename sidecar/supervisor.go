@@ -37,10 +37,12 @@ type supervisor struct {
 	worked *attempt
 	// left describes an attempt that could not be drained in time.
 	left *leftovers
-	// unmerged is true if the last attempt has failed on a merged row, which is a row that stands
-	// for several changes. The next attempt then merges no changes.
+	// unmerged is true if the last attempt has failed on a merged row: a row into which a worker
+	// has combined several changes. Such an error names no input record, so the next attempt
+	// combines no changes, to find that record.
 	unmerged bool
-	// copier writes the rows of the sources with fill to their topics; see fillTopics.
+	// copier serves the sources with the option "fill": it copies their finite input, such as a
+	// file, to the topic that they read (fill.go).
 	copier filling.Copier
 }
 
@@ -60,9 +62,9 @@ func newSupervisor(v services, m membership, lastCommit func() (checkpoint.Ref, 
 // fails during a shutdown.
 //
 // The next attempt starts at once after a drain, after an error for which repeatsAtOnce has a
-// reason, and after the loss of a member in an attempt that had committed. An ephemeral cluster
-// that meets another cluster of the job waits until that one is gone. After any other error there
-// is a pause, which grows until an attempt commits.
+// reason, and after the loss of a member in an attempt that had committed. If a cluster of
+// ephemeral instances finds that another cluster runs the same job, it waits until that one is
+// gone. After any other error there is a pause, which grows until an attempt commits.
 func (s *supervisor) run(ctx context.Context) error {
 	unwatch := inputwatch.Start(ctx, inputwatch.Options{
 		Settings: s.settings, Kafka: s.kafka, Catalog: s.catalog, Lease: s.lease, LastCommit: s.lastCommit,
@@ -88,12 +90,16 @@ func (s *supervisor) run(ctx context.Context) error {
 		if err == nil {
 			_ = s.membership.AttemptEnded(a.team.Members, a.committed(), nil) // only a failure leads to a step-down
 			if s.shutdown.Requested() {
-				return nil // even if ctx has ended: that came after the last commit
+				// The final checkpoint is committed, so the shutdown has succeeded even if ctx has
+				// ended since.
+				return nil
 			}
 			if ctx.Err() != nil {
 				return context.Cause(ctx)
 			}
 			delay.Reset() // drained for a rebalance or for added partitions or topics
+			// This instance has just committed, so the next attempt skips the checks for another
+			// active instance.
 			s.duplicates.SetAlone(true)
 			continue
 		}
@@ -130,7 +136,9 @@ func (s *supervisor) run(ctx context.Context) error {
 		}
 		if a.committed() {
 			delay.Reset()
-			s.duplicates.SetAlone(false) // the ledger shows whether another instance has committed since
+			// Run the checks for another active instance again. The ledger shows whether one has
+			// committed since this attempt did.
+			s.duplicates.SetAlone(false)
 		}
 		if lost := (*LostMemberError)(nil); errors.As(err, &lost) && a.committed() {
 			continue // no backoff: the remaining instances are not to blame
@@ -159,8 +167,9 @@ func (s *supervisor) repeatsAtOnce(err error) string {
 	return ""
 }
 
-// explain adds the likely cause to the error of an attempt: the limit of open files, the copy of an
-// input (fill.go), or another job with the same name. fenced is the result of timesFenced.
+// explain adds the likely cause to the error of an attempt: the limit of open files, a problem with
+// an input that was copied to a topic (fill.go), or another job with the same name. fenced is the
+// result of timesFenced.
 func (s *supervisor) explain(ctx context.Context, a *attempt, err error, fenced int) error {
 	err = s.explainCopy(err)
 	if hint := osprocess.FileLimitHint(err); hint != "" {
@@ -174,8 +183,9 @@ func (s *supervisor) explain(ctx context.Context, a *attempt, err error, fenced 
 	return err
 }
 
-// timesFenced counts the consecutive attempts that may have been fenced. An attempt that committed
-// restarts the count.
+// timesFenced counts the consecutive attempts that may have been fenced. before is the count
+// without the attempt a, which has ended with err. If a has committed a checkpoint, it had
+// recovered from the earlier fencings, so the count restarts at 1.
 func timesFenced(before int, a *attempt, err error) int {
 	switch {
 	case !failure.MayBeFenced(err):
@@ -202,12 +212,14 @@ func (s *supervisor) pause(ctx context.Context, pause time.Duration, cause error
 }
 
 // once runs one attempt, and returns it also after an error. After a drain, it delivers the last
-// results for a shutdown, and stores the completion record of a bounded run that is complete. If a
-// stop has timed out, it aborts the open transactions.
+// results for a shutdown, and if a bounded run has reached its end, it records that in the
+// checkpoint store, so that all instances exit. If a stop has timed out, it aborts the open
+// transactions.
 func (s *supervisor) once(ctx context.Context) (*attempt, error) {
 	s.status.SetState(admin.Recovering, "")
 	s.writes.Reset()
-	// The deferred calls run in reverse, so the watchdog also reports an a.close that hangs.
+	// The watchdog reports a hang if returned is not called in time after the context closing ends.
+	// The deferred calls run as over, a.close, returned, so that also covers a hang in a.close.
 	closing, over := context.WithCancel(ctx)
 	returned := s.watchdog.Watch(closing)
 	defer returned()

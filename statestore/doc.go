@@ -34,7 +34,7 @@
 //
 // The owner goroutine is the subtask's loop. The background goroutine calls Persist for one
 // snapshot after the other. Open reads the handles of any backend and any number of subtasks, so a
-// job can change both through a checkpoint.
+// job can change its backend or its parallelism when it restores a checkpoint.
 //
 // Stored state can also be read without a job. Walk visits every entry of a checkpoint in order,
 // for savepoints and state migration. Find and package lookup read keys of a checkpoint in place,
@@ -48,8 +48,8 @@
 // pending snapshot reads it: the entry is of the current generation, was added after the last
 // freeze, or is of a generation that is persisted. The background publishes the last persisted
 // generation atomically, after its last read. In every other case the owner writes a copy. The
-// documentation of internal/memtable has the full argument, which also covers the index, the dirty
-// list and the reuse of replaced entries.
+// documentation of internal/memtable has the full argument, which also covers the index, the list
+// of changed entries and the reuse of replaced entries.
 //
 // # Packages
 //
@@ -68,14 +68,15 @@
 //
 // # Traps
 //
-//   - A slice from Upsert or Get is valid until the next call on the same table. An operator uses
-//     several tables for one record, so only Tidy moves entries. The subtask calls it between batches.
+//   - A slice from Upsert or Get is valid until the next call on the same table. An operator may
+//     hold slices of several tables at once, so a call on one table never moves the entries of
+//     another. Eviction and compaction wait for Tidy, which the subtask calls between batches.
 //   - Open does not read a restored database. A key is loaded when it is asked for, and Refill loads
 //     the rest when the subtask is idle.
 //   - A restore reads checkpoints only. What a crash left in the directory may be newer, older or
 //     torn, so a local file is used only if it is known to be one of the checkpoint.
 //   - Open waits for no fsync, except that of the marker file in a new directory. It deletes old files
-//     in the background and holds back compactions.
+//     in the background, and Pebble starts no compaction until the store is open.
 //   - A failed fsync makes the store unusable (Err): the kernel may have dropped the pages, and would
 //     report success next time.
 package statestore

@@ -27,7 +27,7 @@ type full struct {
 	) (record.StateHandle, error)
 }
 
-// Restore implements backend. It reads every owned entry of the handles into the cache.
+// Restore implements backend. It reads the entries of this subtask's key groups into the cache.
 func (b *full) Restore(ctx context.Context, handles []record.StateHandle, reader *handlescan.Reader) error {
 	for _, h := range handles {
 		if err := reader.Read(ctx, h, b.cache.Apply); err != nil {

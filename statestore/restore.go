@@ -12,9 +12,10 @@ import (
 	"github.com/weirstream/weir/statestore/internal/storedir"
 )
 
-// open claims the store's directory, creates the backend and fills the tables from the handles. The
-// local copies of earlier processes are discarded only afterwards, because the restore takes files
-// from them.
+// open prepares the store's directory, creates the backend and fills the tables from the handles.
+// owned reports whether a key group belongs to this subtask; other key groups are not restored. The
+// local copies of earlier processes are discarded only after the restore, because it takes files
+// from them. backend.Settle then moves the restored files to their final directory.
 //
 // Without verifyAll, the restore may use a local file without checking its digest. If it then finds
 // corrupt state, the error wraps storedir.ErrUnverified, and Open tries again with verifyAll.
@@ -47,7 +48,8 @@ func (s *Store) open(
 	if err := s.backend.Settle(); err != nil {
 		return err
 	}
-	// Once every file has passed its check, an earlier report of corruption there is void.
+	// After corruption was found, storedir.MarkSuspect makes restores in this directory verify all
+	// digests. Every file has now passed that check, so the mark can go.
 	if verifyAll {
 		if err := storedir.ClearSuspect(o.Dir); err != nil {
 			return err
@@ -57,7 +59,7 @@ func (s *Store) open(
 	return nil
 }
 
-// relevant returns the handles of an operator that have an owned key group.
+// relevant returns the handles of an operator that have at least one key group of this subtask.
 func relevant(handles []record.StateHandle, operator string, owned func(record.KeyGroup) bool) []record.StateHandle {
 	return slices.DeleteFunc(slices.Clone(handles), func(h record.StateHandle) bool {
 		return h.Operator != operator || !slices.ContainsFunc(h.KeyGroups, owned)

@@ -28,8 +28,9 @@ type Snapshot struct {
 	n      record.CheckpointID
 	frozen *memtable.Frozen
 	write  chain.PersistFunc // stores frozen in the way of the backend
-	// began is the time of Freeze. window is the limit, in bytes, that Options.Pace set at that
-	// time.
+	// began is the time of Freeze. window is the dirty limit, in bytes, that Options.Pace had set
+	// at that time. Persist reports both to the Pace, which adapts the limit to the speed of
+	// uploads.
 	began  time.Time
 	window int64
 }
@@ -37,17 +38,21 @@ type Snapshot struct {
 // Checkpoint returns the number that Freeze was given.
 func (s *Snapshot) Checkpoint() record.CheckpointID { return s.n }
 
-// smallChanges is the size up to which the round trips of an upload take longer than its bytes.
+// smallChanges is the size in bytes up to which the time of an upload is mostly latency, not
+// transfer.
 const smallChanges = 1 << 20
 
-// Small reports whether Persist stores only a few changes, and so needs little memory.
+// Small reports whether Persist stores only a few changes, and so needs little memory. The subtask
+// persists such snapshots of several operators concurrently.
 func (s *Snapshot) Small() bool {
 	return s.frozen.Scope() == memtable.Changes && s.frozen.Bytes() <= smallChanges
 }
 
 // Persist stores the snapshot durably and returns its handle. It runs in the background while
 // processing continues. Snapshots must be persisted one at a time, in the order of Freeze. With
-// Options.TailBytes, the handle may carry changes that are durable only with the manifest.
+// Options.TailBytes, small changes are not uploaded but returned inside the handle. The caller must
+// pass it to Journal.Append, and those changes are durable only once the checkpoint's manifest is
+// stored.
 //
 // After an error other than ErrOrder, Persist may be retried if Store.Err is nil. A retry does not
 // repeat completed uploads.

@@ -9,7 +9,9 @@ type activity struct {
 	busy bool
 	// asleep is true from a barrier that found the subtask idle until the next record.
 	asleep bool
-	// awoke carries the last barrier before that record to the snapshot goroutine.
+	// awoke signals the first record after an idle period, so that the coordinator stops skipping
+	// checkpoints. It carries the ID of the subtask's last barrier to reporter.run, which sends the
+	// report.
 	awoke chan record.CheckpointID
 }
 

@@ -34,7 +34,8 @@ func New(o Options) (*Subtask, error) {
 	s.probe.obstacles = make([]atomic.Int32, len(o.Plan.Chains))
 	s.reporter = newReporter(&s.opts)
 	s.activity.awoke = s.reporter.awoke
-	// A paused subtask must report when it has processed its restored in-flight records.
+	// After a restore of in-flight records, no source is read until all subtasks have processed
+	// theirs (Options.Paused). This subtask must therefore report when it has done so.
 	s.pause.untold, s.pause.replayed = o.Paused, s.reporter.replayed
 	s.pause.lasts.Store(o.Paused)
 	s.gate = newGate(o.Source, o.Plan)
@@ -97,7 +98,7 @@ func buildChains(s *Subtask) {
 
 // markSinks gives the sink to each chain that writes to an output, and counts those chains. It also
 // sets up what an output holds until a settled barrier: all rows if it is netted (netted.go), and
-// otherwise the tombstones whose rows may return (tombstones.go).
+// otherwise the tombstones of rows that the query may insert again a moment later (tombstones.go).
 func markSinks(s *Subtask) {
 	p := s.opts.Plan
 	mark := func(chain int, out []topology.Target) {
@@ -135,7 +136,8 @@ func markSinks(s *Subtask) {
 	}
 }
 
-// buildSteps creates all steps, and then finds those that can be fused (fused.go).
+// buildSteps creates all steps, and then finds the sequences of simple steps that can process a
+// batch together (fused.go).
 func buildSteps(s *Subtask) error {
 	s.steps = make([]step, len(s.opts.Plan.Steps))
 	for i, st := range s.opts.Plan.Steps {
@@ -143,7 +145,10 @@ func buildSteps(s *Subtask) error {
 			return fmt.Errorf("operator %s: %w", st.Name, err)
 		}
 		s.steps[i].rest = &s.chains[st.Chain].rest
-		if st.Async || s.steps[i].keyRetries.Enabled.Load() { // they wake the subtask, and set no alarm
+		// An idle chain may skip its watermark pass until a time known in advance (see type rest).
+		// A step that calls a service or retries keys names no such time, and only wakes the
+		// subtask, so its chain must never skip the pass.
+		if st.Async || s.steps[i].keyRetries.Enabled.Load() {
 			s.steps[i].rest.forbidden = true
 		}
 	}

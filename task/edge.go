@@ -27,7 +27,8 @@ type edge struct {
 	// busy is true if the edge has sent records since the subtask was last idle.
 	busy bool
 	// open is true if a channel in out may have an open batch, which is one that still collects
-	// records (linger.go). No such batch began before opened.
+	// records (linger.go). opened is a lower bound of the times at which those batches were
+	// started.
 	open   bool
 	opened time.Time
 }

@@ -17,11 +17,13 @@ import (
 
 // maxFailingBytes is the memory for the held errors of one step. Beyond it, the oldest ones count
 // at once. maxFatalBytes replaces it for errors whose policy is to fail. Those get more memory,
-// because they stop the job and so cannot fill it again at every checkpoint.
+// because the job stops once one of them counts. Other errors could fill their memory again between
+// any two checkpoints.
 const maxFailingBytes, maxFatalBytes = 8 << 20, 64 << 20
 
 // newFailingRows returns the holder for the errors of step i. It counts a notice for each error
-// that a later record cancels, unless the step runs twice and its other copy reports errors.
+// that a later record cancels, unless the plan has two copies of the step and leaves the reporting
+// to the other one (LeftToCopy), so that an error is not counted twice.
 func newFailingRows(s *Subtask, i int) *failing.Rows {
 	planned := &s.opts.Plan.Steps[i]
 	return &failing.Rows{Corrected: func(f *failing.Failure) {
@@ -44,9 +46,9 @@ func holdOrReject(s *Subtask, i int, r *record.Record, cause error) error {
 	}
 
 	// Three kinds of error cannot wait, because their handling needs what is known only during this
-	// call. For a scanned row, that is the route of the backfill. For a partly decoded record, it
-	// is the bytes of the batch. For a function with a policy of its own, it is the type of the
-	// error.
+	// call. For a stored row that a backfill is scanning, that is the route which the backfill
+	// gives it through the plan. For a partly decoded record, it is the bytes of the batch. For a
+	// function with a policy of its own, it is the type of the error.
 	urgent := s.chains[planned.Chain].scanning || planned.Partial || planned.FunctionError != nil
 	if urgent || !st.failing.Hold(r, cause) {
 		st.failing.End()
@@ -62,8 +64,9 @@ func holdOrReject(s *Subtask, i int, r *record.Record, cause error) error {
 	return nil
 }
 
-// blamed returns r with the position of the input record since which its row has been failing. The error tells
-// how to skip that record, and later updates of the row may be harmless.
+// blamed returns r with the position of the input record that first made its row fail. The error
+// that stops the job tells the user how to skip the record at that position. It must not name a
+// later update of the row, which may be harmless in itself.
 func blamed(rows *failing.Rows, planned *topology.Step, r *record.Record) *record.Record {
 	first := rows.Replaced(r)
 	if first == nil || planned.Rejection(first.Source).Policy != topology.Fail {

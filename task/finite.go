@@ -23,8 +23,9 @@ func (s *Subtask) operatorNow() time.Time {
 // settled reports whether c has no work left. The subtask asks when a barrier has passed the steps
 // of c, so the answers of all chains describe one consistent cut of the job.
 //
-// Work is a record in the replay queue, a paused step, a call without a reply, a backfill, a key
-// that waits for a retry, or a timed step that has not finished the end of its input.
+// Work is a record in the replay queue, a paused step, a call without a reply, an unfinished scan
+// of a table's stored rows (backfill.go), or a key that waits for a retry. A timed step also has
+// work until its input has ended and it has fired everything that is due then.
 func (c *chain) settled(steps []step) bool {
 	return len(c.ahead) == 0 && c.paused == 0 && !c.asyncBusy() && !slices.ContainsFunc(c.steps, func(i int) bool {
 		st := &steps[i]

@@ -9,8 +9,10 @@ import (
 // results of earlier input have arrived in it; see relay.go in package sourceclock. This file tells
 // the source clock which barrier has last pushed all such results into Kafka.
 
-// maxUnflushed is the number of barriers in a row that may leave results behind before one counts
-// nevertheless. Under steady load, every unaligned barrier may overtake some record.
+// A barrier leaves results behind if it overtakes records, or passes a step that has not finished
+// its work on earlier records. Such a barrier is normally not reported to the source clock. But
+// under steady load every unaligned barrier may overtake some record, and the watermark would never
+// rise. So after maxUnflushed such barriers in a row, the next one is reported anyway.
 const maxUnflushed = 10
 
 // flushes finds the barriers that have pushed all earlier results of the subtask into Kafka.
@@ -49,7 +51,9 @@ func (w *watermarks) relay(s *Subtask) (moved bool) {
 
 	moved = w.clock.Relay(w.others, sourceclock.Barriers{Triggered: s.seen, Flushed: w.flushes.written})
 	if w.clock.AwaitsBarrier() {
-		s.activity.read(s.seen) // an idle job takes few checkpoints
+		// The coordinator skips checkpoints while the job is idle. Count as busy, so that the
+		// barrier for which the watermark waits comes soon.
+		s.activity.read(s.seen)
 	}
 	return moved
 }

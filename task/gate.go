@@ -10,8 +10,8 @@ import (
 )
 
 // gate is a Source that holds a batch back until the step that reads it is ready, such as one that
-// waits for a schema. The subtask has not seen that batch, so barriers pass and keep the offsets
-// before it.
+// waits for a schema. The subtask has not seen that batch. Barriers therefore pass as usual, and
+// their checkpoints store the offset before the batch, so that a restore reads it again.
 type gate struct {
 	Source
 	plan *topology.Plan
@@ -55,7 +55,8 @@ func (g *gate) behind(source int32) topology.Gated {
 // holds reports whether a batch is waiting. It is false for a nil gate.
 func (g *gate) holds() bool { return g != nil && g.held != nil }
 
-// clocked returns the source behind g for the source clock. It returns source for a nil gate.
+// clocked wraps source, so that the source clock treats a held batch as unread. It returns source
+// unchanged for a nil gate.
 func (g *gate) clocked(source ClockedSource) ClockedSource {
 	if g == nil {
 		return source
@@ -68,8 +69,9 @@ type gatedClock struct {
 	gate *gate
 }
 
-// CaughtUp implements ClockedSource. The partition of a held batch has lag. If it became idle, its
-// watermark would pass the held records.
+// CaughtUp implements ClockedSource. For the partition of a held batch it returns the zero time,
+// which means that the partition is not read to its end. Otherwise the partition could count as
+// idle, and the watermark would pass the held records.
 func (c gatedClock) CaughtUp(at record.SourcePartition) time.Time {
 	if c.gate.holds() && c.gate.held.At == at {
 		return time.Time{}
@@ -77,8 +79,9 @@ func (c gatedClock) CaughtUp(at record.SourcePartition) time.Time {
 	return c.ClockedSource.CaughtUp(at)
 }
 
-// Blocked implements sourceclock.Transactions. As CaughtUp does, it returns the zero time for the
-// partition of a held batch. It also does so if the source does not implement that interface.
+// Blocked implements sourceclock.Transactions. A nonzero time means that all records before an open
+// transaction have been polled. That is not true for the partition of a held batch, so Blocked
+// returns the zero time for it. It also does so if the source does not implement that interface.
 func (c gatedClock) Blocked(at record.SourcePartition) time.Time {
 	source, ok := c.ClockedSource.(sourceclock.Transactions)
 	if !ok || c.gate.holds() && c.gate.held.At == at {

@@ -7,19 +7,20 @@ import (
 
 // limitedSource is a Source whose batches can be made smaller.
 type limitedSource interface {
-	// Limit sets the most records of the following batches.
+	// Limit sets the maximum number of records in each of the following batches.
 	Limit(records int)
 }
 
-// pacedStep is an asynchronous operator that knows the speed of its service.
+// pacedStep is an asynchronous operator that knows the speed of its service. newIntake tests for
+// it. An operator without the method does not slow the sources down.
 type pacedStep interface {
 	// Room returns the number of further records that the service would finish soon.
 	Room() int
 }
 
-// intake keeps the sources from reading further ahead than the services can follow. Even a
-// small channel can be minutes of work for a slow service. Unread records delay no stop, and
-// fit every edit.
+// intake keeps the sources from reading further ahead than the services can follow. Even a small
+// channel can be minutes of work for a slow service. Records that are still in Kafka need no
+// draining at a shutdown, and no migration after a change of the pipeline.
 //
 // Only the sources wait, so the intake cannot hold a barrier back. A nil intake has no limit.
 type intake struct {
@@ -28,8 +29,9 @@ type intake struct {
 	// size is the limit of the last batch, in records. room is how many more records the busiest
 	// service would have finished soon, as of just before that batch.
 	size, room int
-	// stride is the limit of a batch if it is greater than room. It grows while few of the records
-	// that are read reach a service, as when a filter or a window comes before the service.
+	// stride lets a batch exceed room: its limit is the greater of the two. stride grows while few
+	// of the records that are read reach a service, as when a filter or a window comes before the
+	// service.
 	stride int
 }
 
@@ -101,7 +103,8 @@ func (in *intake) processed(records int) {
 	}
 }
 
-// waitsFor reports whether the sources wait for the service of c. With nil, any chain counts.
+// waitsFor reports whether the sources wait for the service of c. If c is nil, it reports whether
+// they wait for any service.
 func (in *intake) waitsFor(c *chain) bool {
 	return in != nil && slices.ContainsFunc(in.queues, func(q callQueue) bool {
 		return (c == nil || c == q.chain) && q.room() <= 0

@@ -7,8 +7,10 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
-// A step can have a merger, which holds its results until the barrier, and keeps only the last one of each
-// key. The merger is no step of the plan, so instances with and without it can run the same attempt.
+// A step can have a merger, which holds its results until the barrier, and keeps only the last one
+// of each key. Such a result is a merged row: it stands for several changes. The merger does not
+// appear in the plan, so instances with and without it have equal plans and can run the same
+// attempt.
 
 // merge replaces the results in b by those that the merger passes on now.
 func (st *step) merge(b *record.Batch) error {
@@ -35,8 +37,10 @@ func (s *Subtask) releaseMerged(i int, n record.CheckpointID) (more bool, err er
 	return more, s.passOwed(i, s.passResults)
 }
 
-// markMerged sets RecordError.Merged in an error of step i. A merged row has the position of its
-// last change, which may be harmless, so the error must not advise skipping that record.
+// markMerged sets RecordError.Merged in an error of step i. It does so only if the step may handle
+// merged rows. Such a row has the Kafka position of its last change, but an earlier change may have
+// caused the error. The position is therefore cleared, so that the error does not advise skipping
+// the wrong record.
 func markMerged(s *Subtask, i int, err error) error {
 	bad, ok := errors.AsType[*RecordError](err)
 	if ok && handlesMerged(s, i) {
@@ -52,7 +56,8 @@ func handlesMerged(s *Subtask, i int) bool {
 
 // refuseToStoreMerged ends the attempt if step i holds the error of a merged row that could stop
 // the job. Once a checkpoint had stored that error, an attempt without merging would restore it,
-// and blame the last change of the row. All sources of such a step have the same policy.
+// and blame the last change of the row. It is enough to check on_error for the oldest held error,
+// because all sources of a step with merged rows have the same policy.
 func refuseToStoreMerged(s *Subtask, i int) error {
 	planned, oldest := &s.opts.Plan.Steps[i], s.steps[i].failing.Oldest()
 	if planned.Rejection(oldest.Record.Source).Policy != topology.Fail || !handlesMerged(s, i) {

@@ -16,7 +16,8 @@ const partBytes = 1 << 20
 // queue. In three cases they cannot wait there, and all are processed:
 //
 //   - They are the pending output of a barrier, so their results belong before it.
-//   - They are the scanned rows of a table, and changes of the same rows follow at once.
+//   - They are stored rows of a table that a recomputation is scanning (backfill.go). Changes of
+//     the same rows follow at once, and must not overtake them.
 //   - They are in chain 0, whose queue nothing replays.
 func (s *Subtask) processParts(i int, b *record.Batch) error {
 	c := s.chains[s.opts.Plan.Steps[i].Chain]
@@ -26,7 +27,7 @@ func (s *Subtask) processParts(i int, b *record.Batch) error {
 			return err
 		}
 		if r := s.steps[i].retrier; r.Paused() {
-			s.stats.Steps[i].RecordsIn.Add(-int64(len(rest))) // they come again
+			s.stats.Steps[i].RecordsIn.Add(-int64(len(rest))) // counted again when they are processed
 			r.hold(rest)
 			return nil
 		}
@@ -35,9 +36,10 @@ func (s *Subtask) processParts(i int, b *record.Batch) error {
 		}
 		clear(b.Records[:cap(b.Records)]) // rest shares this array and would retain all that it refers to
 		mayWait := c.index > 0 && !c.flushing() && !c.scanning
-		// A longer queue means that a later step has had to queue the results of this part.
+		// Stop if the chain has no capacity. Also stop if the replay queue has grown since the call
+		// began, because a later step has then had to queue the results of this part.
 		if mayWait && (len(c.ahead) > waiting || !c.hasCapacity()) {
-			s.stats.Steps[i].RecordsIn.Add(-int64(len(rest))) // they come again
+			s.stats.Steps[i].RecordsIn.Add(-int64(len(rest))) // counted again when they are processed
 			entry := s.replayEntry(i, rest)
 			first, _ := slices.BinarySearchFunc(c.ahead, entry, furtherFirst)
 			c.enqueue(first, entry)
@@ -48,8 +50,9 @@ func (s *Subtask) processParts(i int, b *record.Batch) error {
 }
 
 // queueBehind adds records to the replay queue of c if older ones wait there for the same step, and
-// reports whether it did. A step may emit again before the next replay, as in a self-join or at an
-// unaligned barrier.
+// reports whether it did. Without that, they would overtake the older ones when the step before
+// emits again ahead of the next replay, as in a self-join or at an unaligned barrier. Scanned rows
+// of a table are never queued; see processParts.
 func (s *Subtask) queueBehind(c *chain, t topology.Target, records []record.Record) bool {
 	if t.Kind != topology.ToStep || c.scanning {
 		return false
@@ -64,7 +67,9 @@ func (s *Subtask) queueBehind(c *chain, t topology.Target, records []record.Reco
 
 	entry := s.replayEntry(t.Index, records)
 	c.enqueue(at, entry)
-	if c.flushing() { // the checkpoint has the older ones already
+	// The barrier that is passing has already copied the queue into its checkpoint. These records
+	// belong before that barrier too, so they are added as in-flight records.
+	if c.flushing() {
 		c.passing.overtake(Overtaken{NoEdge, entry.From, s.opts.Index, []topology.Target{t}, slices.Clone(entry.Records)})
 	}
 	return true

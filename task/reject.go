@@ -14,8 +14,9 @@ import (
 // This file applies on_error and on_late to the records that a step or an output rejects.
 
 // reject deals with a record that step i cannot process, by the policy of the source that it comes
-// from. That is on_late for a late record, and on_error for any other. A scanned row that the step
-// has rejected before is ignored (step.repeats).
+// from. That is on_late for a late record, and on_error for any other. If a backfill sends the step
+// a stored row for the second time, the policy was applied the first time, and the error is
+// ignored; see step.repeats.
 func (s *Subtask) reject(i int, r *record.Record, cause error) error {
 	if s.steps[i].repeats {
 		return nil
@@ -26,7 +27,8 @@ func (s *Subtask) reject(i int, r *record.Record, cause error) error {
 		rejection, counter, count = st.Late(r.Source), &s.stats.Steps[i].Late, countLate
 	}
 	rejected := rejectedRecord{s.opts.Plan, st.Name, r, cause}
-	// The plan runs this step twice, and the other copy applies the policy to the record.
+	// The plan has two copies of this step, one for input sorted by event time and one for unsorted
+	// input. Only the other copy applies the policy, so that the record is not reported twice.
 	if rejection.LeftToCopy {
 		countRejected(s.steps[i].notices, notice.FailedInCopy, rejected)
 		return nil
@@ -108,7 +110,8 @@ func (s *Subtask) applyPolicy(
 	return err
 }
 
-// recordError ends the job at a record, and names the input record that it came from.
+// recordError returns the error with which the job fails because of r. The error names the input
+// record that r came from, if there is a single one.
 func recordError(plan *topology.Plan, name string, r *record.Record, cause error) *RecordError {
 	names := topology.PlannedNames(plan)
 	e := &RecordError{Operator: name, Cause: names.Explain(name, cause), Location: names.Locate(name, cause)}

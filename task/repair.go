@@ -20,16 +20,20 @@ type Corrector interface {
 	States() map[string]State
 	// Admit takes results, and returns those that are written now. It does not change records.
 	Admit(output int, records []record.Record) ([]record.Record, error)
-	// Step does a small part of the correction, and reports whether there was any. It calls write at most once.
+	// Step does a small part of the correction, and reports whether there was work to do. It calls
+	// write at most once.
 	Step(write func(output int, records []record.Record) error) (worked bool, err error)
 	// Refused is called during write, with each record that the topic does not take.
 	Refused(output int, r *record.Record)
-	// Barrier completes the states for checkpoint n.
+	// Barrier is called just before the stores of States are frozen for checkpoint n. It must write
+	// to them everything that this checkpoint needs.
 	Barrier(n record.CheckpointID) error
 }
 
-// SharedTables returns the tables for which a join has a watermark that no checkpoint stores, so that a cut
-// is not exact for that join. It is for Weir's own packages.
+// SharedTables returns the tables that several joins read by event time, where a join has a
+// watermark of its own for the table (reader.go in package sourceclock). No checkpoint stores that
+// watermark, so a replay cannot bring such a join to exactly the point where it was at the cut. It
+// is for Weir's own packages.
 func SharedTables(plan *topology.Plan) []string { return sourceclock.SharedTables(plan) }
 
 // correction runs the Corrector of a subtask.
@@ -76,7 +80,9 @@ func (r *correction) advance() (worked bool, err error) {
 	return r.Step(r.write)
 }
 
-// write passes corrections to the sink, with the error policy of a chain that writes their output.
+// write passes corrections to the sink. If the topic refuses a record, the on_error policy of a
+// chain decides what happens to it. A correction comes from no chain, so write uses the first one
+// that writes results to this output (Output.Refusals lists them).
 func (r *correction) write(output int, records []record.Record) error {
 	chain := 0
 	if refusals := r.subtask.opts.Plan.Outputs[output].Refusals; len(refusals) > 0 {
@@ -100,7 +106,8 @@ func (r *correction) freeze(cp *checkpoint) error {
 	return nil
 }
 
-// appliedAtCut reports whether every step and edge of c has had the last watermark that reached c. It is
+// appliedAtCut reports whether the final watermark of the replay has been applied by every step and
+// edge of c. Until then, the chain may still produce results, and the repair is not done. It is
 // true in a job without a cut. w may be nil.
 func (w *watermarks) appliedAtCut(c *chain) bool {
 	if w == nil || !w.hasCut {
@@ -113,7 +120,9 @@ func (w *watermarks) appliedAtCut(c *chain) bool {
 
 	return !slices.ContainsFunc(w.chains[c.index].nodes, func(n *watermarkNode) bool {
 		last, _ := n.input()
-		last.Front.Current = n.applied.Front.Current // it follows the wall clock
+		// Front.Current is a wall-clock time that keeps changing, so leave it out of the
+		// comparison.
+		last.Front.Current = n.applied.Front.Current
 		return last != n.applied
 	})
 }

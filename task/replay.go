@@ -46,8 +46,10 @@ func NewReplay(plan *topology.Plan, runs func(subtask int) bool) *Replay {
 // maxRestored bounds the records that are processed at once.
 const maxRestored = 1000
 
-// Add takes records of channel c of the file h. Their Source must be an index into the sources of
-// r's plan. Records for a destination that the plan lacks are left out.
+// Add takes in-flight records that were read from a checkpoint. h describes the file that has them,
+// and c the channel that they were in. Their Source must be an index into the sources of r's plan.
+// c.Into names their destinations, which here are the steps and topics that are to receive them. A
+// destination that the plan lacks is skipped.
 func (r *Replay) Add(h *record.InFlight, c record.Channel, records []record.Record) {
 	if topology.IsReread(c.Into) {
 		for i := range records {
@@ -71,9 +73,9 @@ func (r *Replay) place(h *record.InFlight, c record.Channel, d *topology.Destina
 	}
 	for i := range records {
 		subtask, sure := d.Subtask(&records[i])
-		// If any subtask may take the record and the parallelism is the same, it stays with its
-		// original receiver. Not so in chain 0: there it must go to the reader of its partition,
-		// which may be another subtask than before.
+		// sure is false if any subtask may take the record. If the parallelism is unchanged, it
+		// then stays with its original receiver. A record for chain 0 is the exception: it must go
+		// to the subtask that now reads its partition, which d.Subtask has returned.
 		if !sure && d.Chain > 0 && h.Subtasks == r.plan.Subtasks {
 			subtask = c.To
 		}

@@ -5,11 +5,13 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
-// Reread holds input records of one partition that were read again, because an edited pipeline cannot
-// use the in-flight records that were made from them. The stamp of each has its former due time.
+// Reread holds input records of one partition that were read from Kafka again, because an edited
+// pipeline cannot use the in-flight records that were made from them. The field Stamp of each
+// record has the due time that the record got when it was first read.
 type Reread struct {
 	Records []record.Record
-	// Skipped has the targets in chain 0 that have had the records already.
+	// Skipped has the targets in chain 0 that must not get the records again, because they
+	// processed them before the checkpoint.
 	Skipped map[topology.Target]bool
 }
 
@@ -42,8 +44,9 @@ func (r *rereads) next(s *Subtask) (worked bool, err error) {
 	return true, s.deliver(0, s.opts.Plan.Sources[at.Source].Out, &record.Batch{Records: first.Records, At: at})
 }
 
-// connectClock gives an operator the clock of the sources. That clock has seen the reread records
-// before, and has moved on since. They bypass it, and keep their due times.
+// connectClock lets an operator pass its records to the source clock, which assigns due times and
+// advances the watermarks. That clock has seen the reread records before, and has moved on since.
+// They are therefore not passed to it, and keep their former due times.
 func connectClock(s *Subtask, ctx *topology.OperatorContext) {
 	clock := s.stats.clock
 	ctx.Stamp, ctx.Early = clock.Stamp, clock.Early
@@ -51,8 +54,9 @@ func connectClock(s *Subtask, ctx *topology.OperatorContext) {
 		return
 	}
 
-	// A reread record needs its stamp only if it has an event time before its former due time.
-	// Otherwise that due time becomes its timestamp.
+	// A record without a Stamp is due at its Timestamp. A reread record therefore keeps its Stamp
+	// only if it has an event time that is earlier than its former due time. Otherwise that due
+	// time becomes its Timestamp.
 	ctx.Stamp = func(r *record.Record, hasTime bool) {
 		if s.rereads.current == nil {
 			clock.Stamp(r, hasTime)

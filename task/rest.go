@@ -21,8 +21,9 @@ func (r *rest) lasts(now time.Time) bool {
 }
 
 // beginPass is called before a pass, and plans a rest until the next tick of the source clock. tick
-// is zero if there is no clock. If the chain was disturbed, it plans no rest, so another pass
-// follows. The chain counts as disturbed until endPass, because the pass may be interrupted.
+// is zero if there is no clock. If the chain was disturbed, no rest is planned, so another pass
+// follows: a chain rests only after a pass before which nothing has happened to it. The chain
+// counts as disturbed until endPass, because the pass may be interrupted.
 func (r *rest) beginPass(tick time.Time) {
 	r.until = tick
 	if r.disturbed {
@@ -31,7 +32,8 @@ func (r *rest) beginPass(tick time.Time) {
 	r.disturbed = true
 }
 
-// endBy ends the planned rest at the alarm of an operator, unless that is zero.
+// endBy shortens the planned rest so that it ends by alarm, the wall-clock time at which an
+// operator wants its next call of Advance. A zero alarm means that the operator has none.
 func (r *rest) endBy(alarm time.Time) {
 	if !alarm.IsZero() && alarm.Before(r.until) {
 		r.until = alarm

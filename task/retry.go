@@ -20,8 +20,9 @@ import (
 // The pause before a step tries again doubles from minRetryPause to maxRetryPause.
 const minRetryPause, maxRetryPause = 100 * time.Millisecond, 5 * time.Second
 
-// maxHeldBytes is the size of the held records at which a chain stops taking records for a barrier.
-// The final barrier is exempt, because the sources have stopped by then.
+// maxHeldBytes limits the records that the paused steps of a chain hold. Such a chain keeps taking
+// records so that a barrier that follows them can reach it, but stops at this limit. The final
+// barrier is exempt, because the sources have stopped by then.
 const maxHeldBytes = 16 << 20
 
 // errAskedForRetry is what the status shows. The function's own error may quote a record.
@@ -34,7 +35,8 @@ type retrier struct {
 	subtask *Subtask
 	chain   *chain
 	step    int
-	// paused is true from Pause until the step gets its records again, which is not before until.
+	// paused is true from Pause until the step gets its records again. The field until is the
+	// earliest time for that retry.
 	paused bool
 	until  time.Time
 	delay  backoff.Delay
@@ -95,7 +97,8 @@ func (r *retrier) hold(records []record.Record) {
 		r.subtask.paused++
 	}
 	r.held.KeepAll(records)
-	// Without held records, the event is a timer or a buffered record in the operator's state.
+	// Report at least one waiting event. If no records are held, the step has paused on a timer, or
+	// on a record that is buffered in the operator's state.
 	r.subtask.stats.Steps[r.step].Waiting.Store(int64(max(len(r.held.Records), 1)))
 }
 
@@ -107,7 +110,8 @@ func (r *retrier) store(cp *checkpoint) {
 	cp.hold(r.subtask.opts.Index, topology.Target{Kind: topology.ToStep, Index: r.step}, slices.Clone(r.held.Records))
 }
 
-// retry gives the paused steps their held records again once the pause is over, the last step first.
+// retry gives the paused steps their held records again once the pause is over. Like the loop, it
+// does the work downstream first.
 func (s *Subtask) retry() (worked bool, err error) {
 	for i := len(s.steps) - 1; i >= 0 && s.paused > 0; i-- {
 		r := s.steps[i].retrier
@@ -133,8 +137,9 @@ func (s *Subtask) retry() (worked bool, err error) {
 	return worked, nil
 }
 
-// awaitsRetry reports whether a paused step keeps c from taking records. While a barrier is on its
-// way to c, the chain takes the records before that barrier, and the step holds them.
+// awaitsRetry reports whether a paused step keeps c from taking records. That is normally so. But a
+// barrier that is on its way to c is queued after records, and would never arrive. The chain
+// therefore takes those records, and the step holds them.
 //
 // No barrier is on its way if the last triggered one has passed c. The chain also stops at
 // maxHeldBytes, unless the barrier is the final one.
@@ -154,8 +159,9 @@ func (c *chain) holdsRecords() bool {
 	return slices.ContainsFunc(c.retriers, func(r *retrier) bool { return len(r.held.Records) > 0 })
 }
 
-// holdRestored moves the restored records of chain 0 to their steps. That chain has no replay queue,
-// because a barrier passes it at once.
+// holdRestored takes the restored in-flight records of chain 0 out of its replay queue, and makes
+// their steps hold them as if they had paused. They cannot stay in the queue, because the loop does
+// not replay the queue of chain 0, which reads only the sources.
 func holdRestored(s *Subtask) {
 	c := s.chains[0]
 	for _, r := range c.ahead {

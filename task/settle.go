@@ -44,9 +44,9 @@ func payloadBytes(records []record.Record) (n int) {
 	return n
 }
 
-// markSettling sets chain.settles in each chain that leads to an output which holds all rows or all
-// tombstones. An edge always leads to a later chain, so one pass from the last chain backward is
-// enough.
+// markSettling sets chain.settles in each chain that leads to an output which holds back all its
+// rows (netted.go) or all its tombstones (tombstones.go) until a settled barrier. An edge always
+// leads to a later chain, so one pass from the last chain backward is enough.
 func markSettling(s *Subtask) {
 	for _, c := range slices.Backward(s.chains) {
 		c.settles = len(c.netted) > 0 || slices.ContainsFunc(c.tombstones, (*heldTombstones).holdsAll)
@@ -56,8 +56,9 @@ func markSettling(s *Subtask) {
 	}
 }
 
-// catchesUpAtStop reports whether the final barrier must wait for the due work of the operator.
-// Such an operator cannot be edited if the checkpoint has due work left.
+// catchesUpAtStop reports whether the final barrier must wait for the due work of the operator. An
+// operator asks for that with the method CatchesUpAtStop, if a change of the pipeline may need a
+// checkpoint in which the operator has no due work left.
 func (st *step) catchesUpAtStop() bool {
 	o, ok := st.timed.(interface{ CatchesUpAtStop() bool })
 	return ok && o.CatchesUpAtStop()
@@ -83,7 +84,9 @@ func awaitsDueWork(s *Subtask, c *chain) bool {
 	return c.index > 0 && (c.settles || cp.settlesAll) && !cp.overdraft.exhausted() && s.opts.Now().Before(cp.settleBy)
 }
 
-// awaitsStore reports whether the due work of c waits until an earlier snapshot is persisted.
+// awaitsStore reports whether the due work of c waits until an earlier snapshot is persisted. It
+// does if the barrier waits for that work, and a state that the barrier has yet to freeze is at its
+// dirty limit during that write (State.Stalls).
 func awaitsStore(s *Subtask, c *chain) bool {
 	return s.time.behind() && !c.caughtUp && awaitsDueWork(s, c) && anyUnfrozen(s, c.passing, State.Stalls)
 }
@@ -98,8 +101,9 @@ func anyUnfrozen(s *Subtask, cp *checkpoint, test func(State) bool) bool {
 // catchUp lets step i do a part of its due work before the barrier passes it. It reports false if the
 // barrier waits for another part.
 //
-// The barrier becomes unsettled if it passes while work may be left. That happens if it does not
-// wait in this chain or has waited long enough, and if it has left records behind.
+// The barrier becomes unsettled if it passes while work may be left. That happens in three cases:
+// it does not wait in this chain, it has waited long enough, or it has overtaken records (see
+// mayCatchUp).
 func catchUp(s *Subtask, c *chain, i int) (done bool, err error) {
 	st, cp := &s.steps[i], c.passing
 	n := s.time.nodeOf(c, i)
@@ -110,8 +114,8 @@ func catchUp(s *Subtask, c *chain, i int) (done bool, err error) {
 	}
 
 	// Even a barrier that does not wait gives the step one call, because the step may turn out to
-	// have no work. It does not if the step is known to have more, or if the call could start calls
-	// of a service.
+	// have no work. That call is skipped if the step is known to have work left (n.more), or if it
+	// is asynchronous and might send new requests to its service.
 	waits := awaitsDueWork(s, c)
 	if !c.mayCatchUp() || !waits && (n.more || s.opts.Plan.Steps[i].Async) {
 		c.unsettled = true
@@ -138,6 +142,7 @@ func catchUpEdges(s *Subtask, c *chain) error {
 	}
 
 	for _, n := range s.time.chains[c.index].nodes {
+		// Only the node of an edge has a negative step. catchUp handles the other nodes.
 		if n.step >= 0 || n.isCurrent() {
 			continue
 		}
@@ -150,13 +155,16 @@ func catchUpEdges(s *Subtask, c *chain) error {
 	return nil
 }
 
-// mayCatchUp reports whether the passing barrier has left no record of c behind. A watermark must not
-// overtake such a record.
+// mayCatchUp reports whether watermarks may advance in c ahead of the passing barrier. They must
+// not if the barrier has overtaken records, because they would overtake those records too. That may
+// be so if the barrier is forced through (hurried), has stopped waiting for a service (parked), or
+// passes a step that holds records for a retry (paused).
 func (c *chain) mayCatchUp() bool {
 	return !c.passing.hurried && (!c.parked || planted.Is(planted.OvertakeParked)) && c.paused == 0
 }
 
-// nodeOf returns the node of step i, or nil. w may be nil.
+// nodeOf returns the watermarkNode that tracks the watermark of step i, or nil if the step gets no
+// watermarks. w may be nil.
 func (w *watermarks) nodeOf(c *chain, i int) *watermarkNode {
 	if w == nil {
 		return nil

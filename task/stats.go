@@ -14,7 +14,8 @@ type Stats struct {
 	RecordsIn, RecordsOut atomic.Int64
 	// Dropped and DeadLetters count records that an operator could not process, by what became of them.
 	Dropped, DeadLetters atomic.Int64
-	// detail is behind a pointer so that Stats stays comparable.
+	// detail is behind a pointer because a slice field would keep Stats from being compared with
+	// ==.
 	*detail
 }
 
@@ -29,7 +30,8 @@ type detail struct {
 // StepStats describes one step in one subtask.
 type StepStats struct {
 	RecordsIn, RecordsOut atomic.Int64
-	// Fused counts the records that took the fast path through the fused steps that start here.
+	// Fused counts the records that took a fast path which starts at this step, and does the work
+	// of several steps at once (package fuse).
 	Fused atomic.Int64
 	// Rejected counts the records that went to on_error.
 	Rejected atomic.Int64
@@ -44,8 +46,9 @@ type StepStats struct {
 	WaitingForTTL atomic.Int64
 	// Waiting is the number of records and timers that an asynchronous or a paused step has not finished.
 	Waiting atomic.Int64
-	// Backfilling is true for a table whose new readers still lack rows. BackfillKeys is the number
-	// of keys that it has yet to scan.
+	// Backfilling is true while the step sends the stored rows of its table again, for operators or
+	// sinks that an edit has added or changed. BackfillKeys is the number of keys that it has yet
+	// to scan.
 	Backfilling  atomic.Bool
 	BackfillKeys atomic.Int64
 	// Service is nil unless the step calls a service.
@@ -70,7 +73,8 @@ func BehindBounds() []int64 {
 	return bounds[:]
 }
 
-// Sources returns a recent picture of the sources with event time and of the tables.
+// Sources returns the status of each source that has event time or is a table. The status may be
+// slightly out of date.
 func (s *Stats) Sources() []SourceStatus {
 	if s.detail == nil || s.clock == nil {
 		return nil

@@ -17,7 +17,8 @@ import (
 // step is the runtime of one operator.
 type step struct {
 	// settled is true if a timed operator has fired all that is due at the end of its input, and
-	// has had no record or reply since. See fire for what counts as the end.
+	// has had no record or reply since. The code in watermark.go that sets it explains what counts
+	// as the end.
 	settled bool
 	// advanced is true if a timed operator has had no record since its last call of Advance.
 	// awaitsTTL and awaitsLoad are true if that call has left records that wait for a TTL or a loading table.
@@ -33,13 +34,14 @@ type step struct {
 	// merge, or if the operator does so itself.
 	merges bool
 	merger topology.Operator
-	// probe is told the index of the step at each call.
+	// probe shows a sampling goroutine which step is running. call stores index in it, which is the
+	// position of this step in the plan.
 	probe *Probe
 	index int
-	// rest belongs to the chain. It tells whether the chain may skip its next watermark pass, which
-	// it may not after a call of the operator.
+	// rest is shared by the steps of a chain. It lets a quiet chain skip the calls of Advance on
+	// its timed operators. Any call of this operator may create due work, so it ends that skipping.
 	rest *rest
-	// notices counts what the operator drops or cuts.
+	// notices counts the operator's events that users should know of, such as dropped records.
 	notices *notice.Counters
 	// parted is the operator if it has chunked output, and nil otherwise.
 	parted topology.Parted
@@ -52,11 +54,13 @@ type step struct {
 	watermark int64
 	// retrier is nil unless the operator can ask for a retry.
 	retrier *retrier
-	// keyRetries tells whether keys wait for a retry in the state.
+	// keyRetries counts the keys whose failed event waits in the operator's state for a later
+	// retry; see package keyretry.
 	keyRetries *keyretry.Monitor
-	// scan is nil unless the step is a table with an unfinished backfill (backfill.go). repeats is
-	// true while the step processes scanned rows that it has had before. It has applied on_error to
-	// those already, so their errors are ignored.
+	// scan is nil unless the step is a table with an unfinished backfill (backfill.go). A backfill
+	// scans the stored rows of the table and sends them downstream again. repeats is true while
+	// this step processes such rows and has processed them once before. It applied on_error the
+	// first time, so their errors are now ignored.
 	scan    *tableScan
 	repeats bool
 	// state is nil for an operator without keyed state.
@@ -132,7 +136,8 @@ func (k keyedSteps) full() bool {
 	return slices.ContainsFunc(k, func(st *step) bool { return st.state.Full() })
 }
 
-// filling reports whether a state has reached its soft limit.
+// filling reports whether a state is close to its dirty limit, so that the next checkpoint should
+// start early.
 func (k keyedSteps) filling() bool {
 	return slices.ContainsFunc(k, func(st *step) bool { return st.state.Filling() })
 }

@@ -17,8 +17,10 @@ type rowPlace struct {
 	key   string
 }
 
-// tombstoneQueue has at most one tombstone for each row, oldest first. Its records must have their key
-// groups. Their memory is never reused, because checkpoints share it.
+// tombstoneQueue holds the tombstones that an output delays because their rows may come back; see
+// tombstones.go. It has at most one for each row, oldest first. Record.Group must be set in each
+// record, since it is part of the row's identity. The bytes of a queued record are never reused,
+// because a checkpoint may still refer to them.
 type tombstoneQueue struct {
 	order list.List
 	byRow map[rowPlace]*list.Element
@@ -35,11 +37,11 @@ func queuedSize(r *record.Record) int {
 	return size
 }
 
-// push adds a copy of r, whose row has no tombstone in the queue.
+// push adds a copy of the tombstone r. The queue must not already have one for the same row.
 func (q *tombstoneQueue) push(r *record.Record) {
 	own := *r
 	own.Key = bytes.Clone(r.Key)
-	own.Stamp = nil // nothing sorts a record at its output
+	own.Stamp = nil // it is only for sorting by due time, which no output does
 	own.Headers = slices.Clone(r.Headers)
 	for i, h := range own.Headers {
 		own.Headers[i] = record.Header{Key: bytes.Clone(h.Key), Value: bytes.Clone(h.Value)}

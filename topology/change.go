@@ -59,11 +59,12 @@ func StoredWatermarks(positions []record.Position) map[string]int64 {
 // continues from those timestamps.
 const AfterKafkaTime = setup.AfterKafkaTime
 
-// StartingWatermarks returns the watermark at which each source of b must start that has none in the
-// stored positions. Such a source may feed an operator that continues with its state, and that
-// operator may have closed windows up to the watermark of any source that fed it before. A source
-// that feeds only new operators is left out: it starts as in a new job. A source that loses its
-// event time and feeds an operator with a TTL starts at record.NoTime. The result is never nil.
+// StartingWatermarks returns the first watermark for each source of b that has no watermark in the
+// stored positions. Such a source may feed an operator that continues with its state. That operator
+// may have closed windows up to the watermark of any source that fed it before, so the source
+// starts at the highest of those. A source that feeds only new operators is left out: it starts as
+// in a new job. A source that loses its event time and feeds an operator with a TTL starts at
+// record.NoTime. The result is never nil.
 func StartingWatermarks(b *Blueprint, transitions []Transition, positions []record.Position) map[string]int64 {
 	return setup.StartingWatermarks(b, migrate.Decisions(transitions), positions)
 }
@@ -104,8 +105,8 @@ func (p *Plan) MatchInFlight(before *Blueprint) func(stored string) (name string
 	return inflight.Match(p.inner(), before)
 }
 
-// KeepKeyForms makes each operator that continues with stored state compute its keys as that state
-// has them. It must be called before any step is built.
+// KeepKeyForms makes each operator that continues with stored state encode its keys in the key form
+// of that state, so that it finds its stored entries. It must be called before any step is built.
 func (p *Plan) KeepKeyForms(transitions []Transition) {
 	setup.KeepKeyForms(p.inner().KeyRules(), migrate.Decisions(transitions))
 }
@@ -127,14 +128,16 @@ func (g *Graph) KeyFormNotes(transitions []Transition) []Change {
 	return explain.KeyFormNotes(g.inner(), migrate.Decisions(transitions))
 }
 
-// RemovedArrivalSteps returns the sorting steps (NAME.order) that the blueprint before has and now
-// lacks, if they passed their records on at once.
+// RemovedArrivalSteps returns the sorting steps (NAME.order) that the edit removes, and that passed
+// their records on as they arrived. Such steps normally store nothing. before is the old blueprint,
+// and now is the new one.
 func RemovedArrivalSteps(before, now *Blueprint) []string {
 	return waiting.RemovedArrivalSteps(before, now)
 }
 
-// LosesQueue reports whether t gives up a sorting step (NAME.order) that is removed or has lost its
-// topic. Such a step stores only waiting records, so the loss needs no consent if it is empty.
+// LosesQueue reports whether t gives up a sorting step (NAME.order) that is removed, or whose
+// waiting records are encoded for a topic that its sink no longer writes. Such a step stores only
+// waiting records, so the loss needs no consent if it is empty.
 func LosesQueue(t *Transition) bool { return waiting.LosesQueue(migrate.Decision(t)) }
 
 // Forwards reports whether records that wait in the stored state of t must be sent on to another
@@ -164,12 +167,13 @@ func (p *Plan) FormerRows(list []Transition) []*FormerRows {
 }
 
 // SetFormerOutputs gives p an output for each topic that only the records of [Plan.FormerRows]
-// still need. written has the partition count of each. The first checkpoint includes all those
-// records.
+// still need. written has the partition count of each. The attempt writes all those records before
+// its first checkpoint.
 func (p *Plan) SetFormerOutputs(written Partitions) { p.inner().SetFormerOutputs(written) }
 
-// ForwardedChannel returns the channel for the records that Forward gives to a target. No subtask has
-// received them, so they follow the stored in-flight records, which are older. Their files must come last.
+// ForwardedChannel returns the channel for the records that Forward gives to a target. No subtask
+// has received them, so they must be processed after the stored in-flight records, which are older.
+// The caller must therefore list their files after those of the stored records.
 func (p *Plan) ForwardedChannel(to Target) record.Channel {
 	return record.Channel{To: -1, Into: p.Destinations([]Target{to})}
 }

@@ -29,7 +29,8 @@ type Exception struct {
 	Text string `json:"text"`
 }
 
-// IsLookup reports whether a replay joins each record with a later row of a table than the job did.
+// IsLookup reports whether e is a lookup of the current row of a table. A replay may then join a
+// record with a newer row than the first run did.
 func (e Exception) IsLookup() bool { return e.Kind == "latest_join" || e.Kind == lookup.Name }
 
 type exceptions []Exception
@@ -104,8 +105,9 @@ func (e *exceptions) source(g *dag.Graph, s *dag.SourceNode) {
 	}
 }
 
-// reachesImmediateStep reports whether a step that could sort takes the records of s, or their
-// results, as they arrive. One pass suffices, because the operators are in topological order.
+// reachesImmediateStep reports whether the table of s, or a step downstream of s, processes records
+// as they arrive instead of sorting them by event time (dag.Pace). One pass suffices, because the
+// operators are in topological order.
 func reachesImmediateStep(g *dag.Graph, s *dag.SourceNode) bool {
 	reached, found := map[string]bool{s.Name: true}, s.Pace.ImmediateRows
 	for i := range g.Operators {
@@ -117,7 +119,7 @@ func reachesImmediateStep(g *dag.Graph, s *dag.SourceNode) bool {
 }
 
 // operator adds the exceptions of an operator: those that come from the order of arrival or the
-// timing of checkpoints, and then those of unrepeatable.
+// timing of checkpoints, and then those that the method unrepeatable adds.
 func (e *exceptions) operator(o *dag.OperatorNode, spec *OperatorSpec) {
 	path := "operators." + o.Name
 	if !o.In.Timed && !o.In.Table {

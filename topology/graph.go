@@ -25,8 +25,9 @@ type Graph struct {
 
 	// compiled is the graph as the compiler made it. It is nil if a program has built the Graph itself.
 	compiled *dag.Graph
-	// wiring has the compiled values of the fields on which the plan depends. They show whether a
-	// program has changed the graph since.
+	// wiring is a copy, as of the compilation, of the exported fields on which the plan depends. If
+	// they differ later, a program has changed the graph, and inner derives the facts about its
+	// streams again.
 	wiring []any
 }
 
@@ -154,7 +155,8 @@ func Policies() []string {
 	return dag.Policies()
 }
 
-// Topics lists the topics of g, inputs first, each once. Inputs adds the topics of patterns.
+// Topics lists the input and the output topics of g, each once. It leaves out the topics that a
+// source selects by a pattern; [Graph.Inputs] includes those.
 func (g *Graph) Topics() (inputs, outputs []string) {
 	return g.inner().Topics()
 }
@@ -165,13 +167,14 @@ func EnsureGroup(r *record.Record, groups int) record.KeyGroup {
 	return dag.EnsureGroup(r, groups)
 }
 
-// TimeProperty describes the key time of a source. SourceSpec.Time holds its value.
+// TimeProperty describes the option "time" of a source in a pipeline file. SourceSpec.Time holds
+// its value.
 func TimeProperty() verb.Property {
 	return dag.TimeProperty()
 }
 
-// Inputs returns the topics that the sources of g name, and those of existing that a pattern
-// matches. Each is listed once.
+// Inputs returns the topics that the sources of g read, each once. existing lists the topics in
+// Kafka, against which the patterns of sources are matched.
 func (g *Graph) Inputs(existing []string) []string {
 	return g.inner().Inputs(existing)
 }
@@ -181,8 +184,8 @@ func (g *Graph) HasPatterns() bool {
 	return slices.ContainsFunc(g.Sources, func(s SourceNode) bool { return s.TopicPattern != "" })
 }
 
-// Delivering returns the sinks with the key deliver, whose records the job also posts to a service.
-// No two of them have the same topic.
+// Delivering returns the sinks with the option "deliver", whose records the job also posts to a
+// service. No two of them have the same topic.
 func (g *Graph) Delivering() (sinks []*SinkNode) {
 	for i := range g.Sinks {
 		if g.Sinks[i].Deliver != nil {

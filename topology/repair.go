@@ -17,22 +17,25 @@ import (
 // This file gives the code for repairs the facts that it needs about a graph: how each topic is
 // written, and which operators may give other results in a replay.
 
-// TopicUse is what a repair must know about the topic of sinks. It is for Weir's own packages.
+// TopicUse is what a repair must know about an output topic. It is for Weir's own packages.
 type TopicUse struct {
-	// Upserts is true if the last record of each key is its row.
+	// Upserts is true if the topic holds a table: each record replaces the previous one with its
+	// key.
 	Upserts bool
 	// TakesStream is true if a sink has an input that is no table.
 	TakesStream bool
-	// Headers and Timestamp are true if a sink computes them, so that they belong to the row.
+	// Headers and Timestamp are true if a sink computes the headers or the timestamp of its
+	// records, which are then part of the row.
 	Headers, Timestamp bool
-	// Keys describes the encoding and the partitioning of the keys. DecodesKeys is true if a reader may
-	// take two encodings for one key.
+	// Keys describes the encoding and the partitioning of the keys. A repair compares it with the
+	// text that the last checkpoint has noted, to detect a change. DecodesKeys is true if the
+	// consumer decodes the keys, so that keys with different bytes may be the same key to it.
 	Keys        string
 	DecodesKeys bool
 	// Values is nil unless the values have a schema, and one sink writes them.
 	Values *serde.Writer
-	// Waits is true if results can wait in state. Timing describes the windows and watermarks that decide
-	// when they are written.
+	// Waits is true if results can wait in state. Timing describes the windows and watermarks that
+	// decide when they are written. It is compared in the same way as Keys.
 	Waits  bool
 	Timing string
 }
@@ -169,9 +172,9 @@ func eventTimeOf(s *dag.SourceNode) string {
 	return s.Extraction.Program.Source() + " " + s.Extraction.Unit
 }
 
-// ReplayExceptions lists the parts of g that can give a key another last row if they get the same
-// input again. Unlike [Graph.Exceptions], it ignores differences in the intermediate rows. It is
-// for Weir's own packages.
+// ReplayExceptions lists the parts of g because of which a replay of the same input can end with a
+// different row for some key. Unlike [Graph.Exceptions], it ignores differences in the intermediate
+// rows. It is for Weir's own packages.
 func ReplayExceptions(g *Graph, spec Spec) []Exception {
 	var list exceptions
 	for i := range spec.Operators {

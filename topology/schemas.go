@@ -18,16 +18,18 @@ import (
 // This file covers the formats of sources and sinks, above all those with schemas, such as Avro. It
 // loads and registers the schemas, and reports the problems that show only while the job runs.
 
-// DecodingProperties describes the keys of a source whose values are in SourceSpec.Decoding.
+// DecodingProperties describes the YAML keys of a source that control decoding. SourceSpec.Decoding
+// holds their values.
 func DecodingProperties() []verb.Property { return decode.Properties() }
 
-// EncodingProperties describes the keys of a sink whose values are in SinkSpec.Encoding.
+// EncodingProperties describes the YAML keys of a sink that control encoding. SinkSpec.Encoding
+// holds their values.
 func EncodingProperties() []verb.Property { return encode.Properties() }
 
 // CompileWithSchemas validates spec and builds its graph with the schemas of sources and sinks,
-// which Compile leaves unknown. Only this graph can run, after RegisterSchemas. An error means that
-// a schema could not be loaded for a reason outside the pipeline. Programs call it through
-// config.Config.LoadSchemas.
+// which Compile leaves unknown. A pipeline with schemas can run only with the graph from this
+// function, and only after RegisterSchemas. An error means that a schema could not be loaded for a
+// reason outside the pipeline. Programs call it through config.Config.LoadSchemas.
 func (r *Registry) CompileWithSchemas(ctx context.Context, spec Spec, catalog *serde.Catalog) (*Graph, []Fault, error) {
 	resolver := &schemas.Resolver{Context: ctx, Catalog: catalog}
 	g, faults := check.Compile(r.inner(), spec, resolver)
@@ -42,14 +44,15 @@ func (g *Graph) UsesSchemas() bool {
 	return g.inner().UsesSchemas()
 }
 
-// RegisterSchemas registers the schemas of the sinks. The results mean the same as those of
-// CompileWithSchemas.
+// RegisterSchemas registers the schemas of the sinks. As with CompileWithSchemas, the faults are
+// mistakes in the pipeline, and an error has a cause outside it.
 func (g *Graph) RegisterSchemas(ctx context.Context) ([]Fault, error) {
 	return check.RegisterSchemas(ctx, g.inner())
 }
 
 // SchemaProblems tells why sources wait for the schema registry, which sinks leave a field out, and
-// which comparisons of timestamps are wrong. Any goroutine may call it.
+// which expressions compare timestamps of different forms. The compiler cannot refuse such a
+// comparison if the schema arrives inside the records. Any goroutine may call it.
 func (g *Graph) SchemaProblems() []string { return schemaProblems(g.inner()) }
 
 func schemaProblems(g *dag.Graph) []string {
@@ -67,9 +70,10 @@ func schemaProblems(g *dag.Graph) []string {
 func (g *Graph) LeftOutFields() (messages []string) { return leftOutFields(g.inner()) }
 
 // leftOutFields collects the messages of LeftOutFields. A script can have several graphs, of which
-// the job runs one; see join_order.go. It asks all of them.
+// the job runs one; see join_order.go. It asks all of them, because g does not tell which one runs.
+// The others have written no records, and so have no messages.
 func leftOutFields(g *dag.Graph) (messages []string) {
-	for _, other := range dag.OtherOrders(g) { // only the graph that runs has written records
+	for _, other := range dag.OtherOrders(g) {
 		messages = append(messages, leftOutFields(other)...)
 	}
 	if g.InMillis != nil {

@@ -29,8 +29,8 @@ func ComparedNames(g *Graph, list []Transition) *scriptnames.Names {
 	return ScriptNames(g).WithFormer(explain.StoredViews(migrate.Decisions(list)))
 }
 
-// DroppedWith returns the other names that the user can pass to --drop-state to accept the state
-// that t loses.
+// DroppedWith returns the names, besides that of the step itself, with which --drop-state accepts
+// the loss of the state of t.
 func DroppedWith(t *Transition) []string { return migrate.Decision(t).DroppedWith }
 
 // AdviseDrops extends some warnings in list, a result of Compare. If an edit removes a sink, the

@@ -8,8 +8,8 @@ import (
 
 // StateFeature is a way to store state that the pipeline file does not determine, and that is
 // chosen when an attempt starts. A join can take a shortcut that stores less, for example, but only
-// if it starts empty or has done so before. An operator therefore keeps the features of its stored
-// state.
+// if it starts empty, or if its stored state was built with that shortcut. An operator therefore
+// keeps the features of its stored state.
 //
 // A new plan has no features. It must get them, from [Plan.ChooseFeatures] or [Plan.SetFeatures],
 // before any step is built.
@@ -17,21 +17,23 @@ type StateFeature string
 
 // The features. Instances exchange these names.
 const (
-	// FeatureSecondForm is in no plan, because each operator has one state form.
+	// FeatureSecondForm is obsolete, and remains for programs that name it. No plan has it, because
+	// each operator has one state form.
 	FeatureSecondForm StateFeature = "second_form"
 	// FeatureKafkaKeys keeps the rows of a source with a primary_key under their Kafka keys. Only
 	// stored state can have it.
 	FeatureKafkaKeys StateFeature = "kafka_keys"
 	// FeatureShortcuts stands for the optimizer's rules that change what is stored.
 	FeatureShortcuts StateFeature = "shortcuts"
-	// FeatureJoinOrder marks a plan whose joins have left the written order. A plan gets it from
-	// its graph; see [GraphFor] and [GraphWith].
+	// FeatureJoinOrder marks a plan whose joins run in another order than they are written in. A
+	// plan gets it from its graph; see [GraphFor] and [GraphWith].
 	FeatureJoinOrder StateFeature = "join_order"
 	// FeatureMillis marks a plan whose timestamps keep only milliseconds. It too comes from the graph.
 	FeatureMillis StateFeature = "millis"
 	// FeatureKeyOrder marks a plan whose lookups keep the order of declared keys. It too comes from the graph.
 	FeatureKeyOrder StateFeature = "key_order"
-	// FeatureExactSums is in no plan, because all sums of floats are exact.
+	// FeatureExactSums is obsolete, and remains for programs that name it. No plan has it, because
+	// all sums of floats are exact.
 	FeatureExactSums StateFeature = "exact_sums"
 )
 
@@ -60,7 +62,8 @@ func PrepareForInFlight(p *Plan, transitions []Transition) {
 	setup.KeepStars(p.inner(), migrate.Decisions(transitions))
 }
 
-// Features returns the features that p uses, each with the names of its uses.
+// Features returns the features that p uses, each with a list of names that tell where or how p
+// uses it, such as the names of operators.
 func (p *Plan) Features() map[StateFeature][]string {
 	features := map[StateFeature][]string{}
 	for _, f := range stateFeatures {

@@ -148,8 +148,9 @@ func (t *Transactions) abortAll(ctx context.Context) (*Witness, error) {
 // first, and aborts the job's other transactions. It returns the witness of the last committed
 // checkpoint, which need not be one of prepared.
 //
-// A prepared checkpoint is newer than the result of Hint and has a durable manifest. No other may
-// be committed, because there would be no state to resume from.
+// The caller must pass only checkpoints that have a durable manifest and are newer than the last
+// visible witness, which Transactions.Hint returns. After the commit of a checkpoint without a
+// manifest, there would be no state to resume from.
 func (t *Transactions) CommitPrepared(ctx context.Context, prepared []Witness) (*Witness, error) {
 	if len(prepared) == 0 {
 		return nil, fmt.Errorf("commit the transactions of %s: no checkpoint is prepared: "+
@@ -162,8 +163,9 @@ func (t *Transactions) CommitPrepared(ctx context.Context, prepared []Witness) (
 	return w, nil
 }
 
-// resolve resolves the in-doubt transactions of an earlier attempt for a caller that does not run
-// the job. Lost results stop the next start instead.
+// resolve commits or aborts the in-doubt transactions of an earlier attempt, for a caller that does
+// not run the job. If an output turns out to lack committed results (LostResultsError), resolve
+// only warns: the transactions have ended, and the next start of the job stops with that error.
 func (t *Transactions) resolve(ctx context.Context, prepared []Witness) (*Witness, error) {
 	last, err := t.Recover(ctx, prepared)
 	if errors.As(err, new(*LostResultsError)) {

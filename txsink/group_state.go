@@ -10,9 +10,9 @@ import (
 )
 
 // Weir commits its input offsets to a consumer group, only so that tools can show its lag. It must
-// not overwrite the offsets of another application with the same group ID. This file reads what
-// tells the two apart: the members, and a mark in the metadata of each offset that Weir has
-// written.
+// not overwrite the offsets of another application with the same group ID. This file reads two
+// signs of such an application: the group has members, which Weir's has not, or an offset lacks the
+// mark that Weir puts into the metadata of each offset that it commits.
 
 // groupState is what the group coordinator reports about a consumer group.
 type groupState struct {
@@ -32,7 +32,8 @@ func (t *Transactions) readGroup(ctx context.Context) (state groupState, err err
 	err = t.group.Do(ctx, kafka.FindCoordinator, "inspect consumer group "+group, t.tried,
 		func(b *sarama.Broker) (sarama.KError, error) {
 			state = groupState{}
-			// Members come first: a member that commits and leaves between the requests is still seen.
+			// Read the members before the offsets. In the other order, a consumer that commits and
+			// leaves between the two requests would appear in neither response.
 			if code, err := state.readMembers(b, group); code != sarama.ErrNoError || err != nil {
 				return code, err
 			}

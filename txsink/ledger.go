@@ -49,7 +49,7 @@ func encodeWitness(w Witness) ([]byte, error) {
 	}
 	w.Positions = slices.Clone(w.Positions)
 	for i := range w.Positions {
-		w.Positions[i].Clock = record.Clock{} // ledgerVersion has no clocks; the manifest has them
+		w.Positions[i].Clock = record.Clock{} // not part of the witness's format; the manifest has it
 	}
 	return json.Marshal(w)
 }
@@ -84,7 +84,8 @@ func decodeWitness(value []byte) (Witness, error) {
 // clock, and a commit must not depend on the local clock.
 const noTimestamp = -1
 
-// ledgerBatch is the record batch of a witness, the only one of transaction id in the ledger.
+// ledgerBatch encodes w as a record batch of the transaction id. A transaction writes no other
+// batch to the ledger.
 func ledgerBatch(id record.Identity, w Witness) ([]byte, error) {
 	value, err := encodeWitness(w)
 	if err != nil {
@@ -150,7 +151,9 @@ func (t *Transactions) onLeader(
 ) error {
 	began := time.Now()
 	return kafka.Repeat(ctx, op, func() error { return t.onceOnLeader(ctx, p, op, request) }, func(err error) bool {
-		// The leader may have changed; see Writer.answered.
+		// A leader that is cut off from its replicas keeps returning retriable errors, unaware that
+		// it was replaced. So look for the leader again once the request has failed for
+		// refusedLong.
 		if kafka.Classify(r, err) == kafka.Retry && time.Since(began) >= refusedLong {
 			_ = t.cluster.Refresh(ctx, p.Topic)
 		}
@@ -162,6 +165,7 @@ func (t *Transactions) onLeader(
 // topic's metadata if that may help.
 func (t *Transactions) again(ctx context.Context, r kafka.Request, err error, topic string) bool {
 	class := kafka.Classify(r, err)
+	// The classes are ordered by severity, and only those below Fenced permit a retry.
 	if class >= kafka.Fenced {
 		return false
 	}
@@ -202,15 +206,18 @@ type ledgerView struct {
 	// committed holds the identities of all committed witnesses read, including earlier ones that
 	// are not compacted yet.
 	committed map[record.Identity]bool
-	// doubtful are the aborted witnesses after last whose abort marker may be that of an interrupted
-	// repair. A fence or a timeout aborts the repair's transaction, and with it the witness that the
-	// repair should have committed.
+	// doubtful are the witnesses after last that the ledger shows as aborted, although their
+	// checkpoint may be committed. That happens if the ledger has missed a commit marker, and a
+	// fence or a timeout interrupts the repair: the abort marker of the repair then also aborts the
+	// witness.
 	doubtful []Witness
-	// intents are those without a tombstone, by key.
+	// intents has the open intents by their record key. An intent is open until a tombstone reports
+	// the end of its repair.
 	intents map[string]intent
 }
 
-// commit notes a committed witness. It also proves the earlier checkpoints of its attempt (rule 15).
+// commit notes a committed witness. A witness is written only after the previous checkpoint has
+// committed (rule 15), so the doubtful earlier witnesses of the same attempt are committed too.
 func (v *ledgerView) commit(w Witness) {
 	for _, earlier := range v.doubtful {
 		if earlier.Attempt == w.Attempt && earlier.Checkpoint < w.Checkpoint {
@@ -249,9 +256,10 @@ func (t *Transactions) lastWitness(ctx context.Context, end int64, advanced func
 		if v.last == nil && err == nil && from == starts[tp] && from > 0 {
 			err = &LedgerError{t.opts.Ledger, ErrEmptied}
 		}
-		// The last witness is not enough. An open intent follows the last witness of its
-		// transactional ID, and the IDs are used in turn. So the search goes back until it has as
-		// many committed transactions as there are IDs, or has reached the start of the ledger.
+		// The search must also find all open intents. Each lies after the last witness of its own
+		// transactional ID, which may be older than the job's last witness. The IDs are used in
+		// turn, so the search goes back until it has as many committed transactions as there are
+		// IDs, or has reached the start of the ledger.
 		if v.last != nil && len(v.committed) >= len(t.all()) || err != nil || from == starts[tp] {
 			v.trustIntents()
 			return v, err

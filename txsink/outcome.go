@@ -12,11 +12,12 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
-// Usually the ledger shows whether a transaction was committed. If the ledger has missed the
-// marker, this file searches the output partitions for theirs.
+// Usually the ledger shows whether a transaction was committed. But a broker can lose the commit or
+// abort marker of the ledger's partition. This file then looks for the markers of the same
+// transaction in the output partitions.
 
-// evidence is what one output partition shows about the end of a transaction. Of several
-// partitions, the highest value counts.
+// evidence is what one output partition shows about the end of a transaction. The values are
+// ordered by strength: if partitions differ, the highest value decides.
 type evidence int
 
 const (
@@ -96,9 +97,10 @@ func (t *Transactions) findMarker(ctx context.Context, log offsetRange, id recor
 // markerSearch looks for the marker of one transaction in consecutive batches of a partition.
 type markerSearch struct {
 	id record.Identity
-	// anchored is true once the search has seen a batch of the producer that precedes the marker.
+	// anchored is true once the search has seen an anchor: a batch of the producer that must
+	// precede the marker, because it has an earlier epoch or holds records of this transaction.
 	anchored bool
-	// hasRecords is true if that batch belongs to the transaction.
+	// hasRecords is true if the last anchor holds records of this transaction.
 	hasRecords bool
 	// next is the offset after the last batch. gap is true if batches are missing since the last
 	// anchor, or else since offset 0.
@@ -111,8 +113,9 @@ type markerSearch struct {
 // add takes the next batch of the partition. aborts is true for an abort marker.
 //
 // Each transaction of a producer has its own epoch. A marker with the epoch of s.id is certainly
-// the one sought. A marker with a later epoch counts only if it is the first marker found, and no
-// batch is missing before it.
+// the one sought. A fence, a timeout or a repair ends the transaction with a marker of a later
+// epoch. But such a marker could also belong to a later transaction, so it counts only if it is the
+// first marker found, and no batch is missing before it.
 func (s *markerSearch) add(b *wire.Batch, aborts bool) {
 	s.gap = s.gap || b.FirstOffset > s.next
 	s.next = b.LastOffset + 1
@@ -135,11 +138,13 @@ func (s *markerSearch) add(b *wire.Batch, aborts bool) {
 	case own:
 		s.marker = max(s.marker, abortMarker)
 	case s.marker != neverUsed || s.gap: // the transaction has ended earlier, or may have
-	case aborts: // a fence, a timeout and a repair end the transaction under a later epoch
+	case aborts: // by a fence, a timeout or a repair
 		s.marker = abortMarker
-	case s.hasRecords:
+	case s.hasRecords: // a repair has committed the records
 		s.marker = commitMarker
-	default: // only records need a repair, so this is the commit of another transaction
+	default:
+		// The transaction has no records here, so no repair would have written a marker for it.
+		// This commit belongs to a later transaction, and tells nothing about s.id.
 		s.marker = unreadable
 	}
 }

@@ -20,7 +20,9 @@ type Pulse struct {
 	slot slot
 }
 
-// pulseTransactionTimeout is a value that every broker accepts. It never runs.
+// pulseTransactionTimeout is sent because InitProducerId needs a transaction timeout. It has no
+// effect, since this ID never opens a transaction, so the value only has to be one that every
+// broker accepts.
 const pulseTransactionTimeout = 10 * time.Second
 
 // Pulse returns a new handle for the pulse of the job.
@@ -33,7 +35,8 @@ func (t *Transactions) Pulse() *Pulse {
 func (p *Pulse) ID() string { return p.slot.id }
 
 // Send raises the epoch. It fails with ErrOtherPulse if another process has done so since the last
-// call, and it fails if the brokers could not show the pulse to other processes.
+// call. The first call also fails if Observe does, because other processes could then not see the
+// pulse.
 func (p *Pulse) Send(ctx context.Context) error {
 	before := p.slot.last
 	// Other processes see a pulse through Observe, so the first call checks that Observe works.
@@ -53,8 +56,9 @@ func (p *Pulse) Send(ctx context.Context) error {
 	return nil
 }
 
-// ErrOtherPulse means that the epoch has grown by more than one. A request that was repeated has the
-// same effect, which only costs a checkpoint.
+// ErrOtherPulse means that the epoch has grown by more than one. This process can cause that itself
+// by retrying a request. Such a false alarm is harmless: after a failed pulse, the idle job just
+// takes a checkpoint instead.
 var ErrOtherPulse = errors.New("another process may have sent a pulse of this job")
 
 // Observe returns the identity of the last pulse that any process has sent, zero if there was none.

@@ -24,8 +24,8 @@ type Message struct {
 	Trigger   *Trigger   `json:"trigger,omitempty"`
 	Committed *Committed `json:"committed,omitempty"`
 	End       *End       `json:"end,omitempty"`
-	// Flush occurs only in a bounded run. It needs no level, because a binary that does not know it
-	// cannot have the revision of such a run.
+	// Flush occurs only in a bounded run. It needs no peer.Level: a release that does not know
+	// Flush cannot have the same revision as a bounded run, and so never takes part in one.
 	Flush *Flush `json:"flush,omitempty"`
 	// The worker sends Ready, Report, Failed and Leave.
 	Ready  *Ready  `json:"ready,omitempty"`
@@ -38,7 +38,8 @@ type Message struct {
 	// The coordinator sends Preload and the worker Preloaded, if both have peer.LevelPreload.
 	Preload   *Preload   `json:"preload,omitempty"`
 	Preloaded *Preloaded `json:"preloaded,omitempty"`
-	// The coordinator sends Idleness after a final checkpoint, at the same level.
+	// The coordinator sends Idleness after a final checkpoint, also only if both have
+	// peer.LevelPreload.
 	Idleness *Idleness `json:"idleness,omitempty"`
 	// View is a status as JSON, which is opaque to this package. A worker sends its own status, and
 	// the coordinator that of the job.
@@ -66,11 +67,12 @@ type Deploy struct {
 	Subtasks   int                 `json:"subtasks"`
 	Groups     int                 `json:"groups"`
 	Plan       string              `json:"plan"`
-	// Checks is not used: every plan has the record checks.
+	// Checks is obsolete, and this release neither sets nor reads it. Every plan now has the record
+	// checks that it used to turn on.
 	Checks bool `json:"checks,omitempty"`
 	// CanonicalKeys names the operators whose state has key form 1; see topology.Plan.CanonicalKeys.
 	CanonicalKeys []string `json:"canonical_keys,omitempty"`
-	// SecondForms is not used: each operator has one state form.
+	// SecondForms is obsolete too, because each operator stores its state in only one form.
 	SecondForms []string `json:"second_forms,omitempty"`
 	// Features has the ways to store state that were chosen for this attempt; see
 	// topology.StateFeature.
@@ -78,8 +80,9 @@ type Deploy struct {
 	// FormerOutputs has the topics that an edit has removed while records were still waiting for
 	// them; see topology.Plan.SetFormerOutputs. The digest in Plan covers it.
 	FormerOutputs topology.Partitions `json:"former_outputs,omitempty"`
-	// StartingWatermarks has, by name, the watermarks at which added sources start. An empty map
-	// differs from none.
+	// StartingWatermarks has, by name, the watermarks at which added sources start. If the map is
+	// nil, they all start at the highest watermark of the restored checkpoint. An empty map does
+	// not mean that, so it must not be omitted from the JSON.
 	StartingWatermarks map[string]int64 `json:"starting_watermarks,omitzero"`
 	// Idleness tells how long each partition had been quiet at the restored checkpoint. An instance
 	// that does not know this field counts from zero.
@@ -100,8 +103,9 @@ type Deploy struct {
 	// "". Restoring is true if no checkpoint has been committed since that restore.
 	Savepoint string `json:"savepoint,omitempty"`
 	Restoring bool   `json:"restoring,omitempty"`
-	// Inherited is true if an upsert topic had records before the job first wrote it, or if an edit
-	// has dropped state.
+	// Inherited is true if the outputs may have rows that the job's state does not know of: an
+	// upsert topic had records before the job first wrote it, or an edit has dropped state. See
+	// topology.Plan.OutputsInherited.
 	Inherited bool `json:"inherited,omitempty"`
 	// Merges allows the worker to merge several changes of a row into one; see
 	// topology.Plan.Unmerged. After a Fault with Merged, the coordinator repeats the attempt with
@@ -112,14 +116,17 @@ type Deploy struct {
 	Seeks []checkpoint.Seek `json:"seeks,omitempty"`
 	// InFlight locates the in-flight records of the checkpoint.
 	InFlight []record.InFlight `json:"in_flight,omitempty"`
-	// Cursors has the next offset to deliver, for each partition of each sink that delivers.
+	// Cursors has the next offset to deliver, for each partition of each sink that delivers its
+	// records to a service or a destination.
 	Cursors []record.Position `json:"cursors,omitempty"`
-	// TableFiles has an entry for each source with a file.
+	// TableFiles locates the stored copy of the file, for each source that reads its table from a
+	// file.
 	TableFiles []checkpoint.TableFile `json:"table_files,omitempty"`
 	// Alignment is the coordinator's setting. Subtasks with different settings could deadlock.
 	Alignment task.Alignment `json:"alignment"`
-	// ReportIdle asks the subtasks to report when they are idle. An instance that does not know this
-	// field never does, and the job then takes every checkpoint.
+	// ReportIdle asks the subtasks to report when they are idle. While all are idle, the
+	// coordinator can skip checkpoints. An instance that does not know this field never reports
+	// that, so no checkpoint is skipped then.
 	ReportIdle bool `json:"report_idle,omitempty"`
 	// TailBytes is the size up to which a state store sends its changes to the coordinator instead
 	// of uploading them. The coordinator stores them together, in its journal. A coordinator
@@ -164,12 +171,13 @@ type Trigger struct {
 	Barrier record.Barrier `json:"barrier"`
 }
 
-// Committed announces a committed checkpoint. Earlier ones may soon be collected.
+// Committed announces a committed checkpoint. The files of earlier checkpoints may soon be deleted.
 type Committed struct {
 	Attempt    record.Attempt      `json:"attempt"`
 	Checkpoint record.CheckpointID `json:"checkpoint"`
-	// Manifest is set if the message only informs views and state reads. Attempt is then 0, so
-	// workers and earlier releases ignore the message.
+	// Manifest is set if the message is only an announcement to all instances, which lets them
+	// serve views and queries of the state from this checkpoint. Attempt is then 0, so the subtasks
+	// do not get the message, and earlier releases ignore it.
 	Manifest string `json:"manifest,omitempty"`
 }
 
@@ -207,14 +215,16 @@ type Ended struct{}
 // connection, and again after each change.
 type Services struct {
 	Outages []Outage `json:"outages,omitempty"`
-	// Probes also has the successes, the brokers and the destinations. An earlier release neither
-	// sends nor reads it.
+	// Probes has more than Outages: it includes the probes that have succeeded, and those of
+	// brokers and destinations. An earlier release neither sends nor reads it.
 	Probes []Probe `json:"probes,omitempty"`
 }
 
 // Outage is a service that an instance cannot reach.
 type Outage struct {
-	// Name is that of the operator, or SINK.deliver. Call is true if barriers wait for the replies.
+	// Name is that of the operator that calls the service, or SINK.deliver for a sink that delivers
+	// to it. Call is true if barriers wait for the service's replies, so that an outage holds up
+	// checkpoints.
 	Name string `json:"name"`
 	Call bool   `json:"call,omitempty"`
 	// Error is that of the last probe.
@@ -236,7 +246,8 @@ type Report struct {
 	// output partition of that transaction.
 	Identity record.Identity
 	Written  []txsink.LastOffset
-	// Cursors are those of the sink partitions that belong to the subtask.
+	// Cursors has the next offset to deliver for each sink partition of the subtask; see
+	// Deploy.Cursors.
 	Cursors []record.Position `json:",omitempty"`
 	// Flushed is the checkpoint of the last Flush that the instance has carried out, or 0.
 	Flushed record.CheckpointID `json:",omitempty"`
@@ -244,8 +255,8 @@ type Report struct {
 	Tallies map[string]checkpoint.Tally `json:",omitempty"`
 	// Lateness counts the subtask's records since its previous acknowledgement.
 	Lateness checkpoint.Lateness `json:",omitzero"`
-	// Redriven is true if a replay has left out a redriven record, which is a dead letter that was
-	// sent to the input again, and the original of that record is in another topic.
+	// A redriven record is a dead letter that was sent to the input again, and a replay leaves such
+	// records out. Redriven is true if it has left out one whose original is in another topic.
 	Redriven bool `json:",omitempty"`
 }
 

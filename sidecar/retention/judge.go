@@ -60,8 +60,9 @@ func (r *Risk) worse(than *Risk) bool {
 // maxSeconds caps an estimate so that it fits in a time.Duration.
 const maxSeconds = 1e9
 
-// risk assesses one partition. Unless records are already gone, only a slow need gets a level above
-// Safe.
+// risk assesses one partition. slow is true if the need is not catching up there; see Guard.pace. A
+// need that is catching up, such as a job that starts at the oldest records, is Safe however old
+// its position is, unless records are already gone.
 func (g *Guard) risk(l *look, at place, p record.Position, slow bool) Risk {
 	e := l.extents[at.TopicPartition]
 	r := Risk{Need: at.need, Position: p, First: e.First}
@@ -84,7 +85,9 @@ func (g *Guard) risk(l *look, at place, p record.Position, slow bool) Risk {
 	}
 	if keep.Bytes > 0 && e.First > 0 { // deletion has begun, so the log may be at its size limit
 		near := levelOf(p.Offset-e.First, e.End-e.First)
-		if keep.Age > 0 { // time-based retention may have deleted, far below the size limit
+		// If the topic also has a time limit, that may be what has deleted records, while the log
+		// is far below its size limit. The position in the log alone then does not justify Urgent.
+		if keep.Age > 0 {
 			near = min(near, Near)
 		}
 		level = max(level, near) // also for an idle topic: new records could cause deletion at any time
@@ -144,7 +147,7 @@ func (g *Guard) pace(l *look, at place, offset int64) pace {
 // resulting level.
 func (l *look) left(p kafka.TopicPartition, offset int64, keep time.Duration) (left time.Duration, level Level) {
 	if offset >= l.extents[p].End {
-		return keep, Safe // it is still to be written
+		return keep, Safe // no record has this offset yet, so the whole retention time is left
 	}
 	// reached is the index of the greatest age that the record has, and next is the percentage that
 	// it has not reached yet.

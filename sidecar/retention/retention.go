@@ -19,15 +19,17 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
-// Cluster is the part of Kafka that a Guard queries. Each method may return partial results
-// together with an error.
+// Cluster is the part of kafka.Cluster that a Guard queries: the start and end offsets of logs, the
+// first offsets at or after a time, and the retention settings of topics. Each method may return
+// partial results together with an error.
 type Cluster interface {
 	ExtentsNow(ctx context.Context, parts []kafka.TopicPartition) (map[kafka.TopicPartition]kafka.Extent, error)
 	Since(ctx context.Context, parts []kafka.TopicPartition, t time.Time) (map[kafka.TopicPartition]int64, error)
 	Retention(ctx context.Context, topics []string) (map[string]kafka.Retention, error)
 }
 
-// Need is the input that one restore would read again.
+// Need is the input that one restore would read again: all records from Positions onward. A need
+// advances when its positions do, as those of the last checkpoint do with each commit.
 type Need struct {
 	// Name identifies the need across calls of Look.
 	Name      string
@@ -113,9 +115,10 @@ const nearAge, urgentAge = 1, 2
 // share returns a percentage of a duration.
 func share(of time.Duration, percent int64) time.Duration { return of / 100 * time.Duration(percent) }
 
-// Look returns one risk for each source of each need, in order. Detecting a stall takes two calls,
-// so the first reports neither Near nor Urgent unless Suspect was called. If a topic's retention is
-// unknown, only Gone is detected. A partition without a response keeps its last level.
+// Look returns one risk for each source of each need, in the order of needs and of their positions.
+// Detecting a stall takes two calls, so the first reports neither Near nor Urgent unless Suspect
+// was called. If a topic's retention is unknown, only Gone is detected. A partition without a
+// response keeps its last level.
 func (g *Guard) Look(ctx context.Context, now time.Time, needs []Need) ([]Risk, error) {
 	l := look{now: now, older: map[kafka.TopicPartition][len(ages)]int64{}}
 	var topics []string
@@ -176,8 +179,9 @@ func (l *look) sees(p kafka.TopicPartition) bool {
 	return ok
 }
 
-// date fills l.older for one topic. It stops at the first age that no needed record has reached.
-// For each age, it asks the brokers for the first offset that is younger.
+// date finds out how old the records of one topic are, and stores that in l.older. For each entry
+// of ages, it asks the brokers for the first offset that is younger. It stops at the first age that
+// no needed record has reached.
 func (l *look) date(ctx context.Context, c Cluster, topic string, needs []Need) error {
 	keep := l.retention[topic].Age
 	if keep == 0 {

@@ -51,7 +51,9 @@ func correctedBy(outcome *checkpoint.Repair) (list []Corrected) {
 	return list
 }
 
-// readRepair reads the rebuild request and then the last checkpoint, which is the order in which they end.
+// readRepair reads the rebuild request and then the last checkpoint. The job commits a checkpoint
+// with the repair before it removes the request. In the opposite order, both reads could therefore
+// miss a repair.
 func (j *Job) readRepair(ctx context.Context) (repair.Orders, *checkpoint.Manifest, error) {
 	orders, err := repair.ReadOrders(ctx, j.Catalog, "")
 	if err != nil {
@@ -104,7 +106,8 @@ func (j *Job) describeRepair(ctx context.Context, id string) (line string, doubt
 	return "", nil
 }
 
-// AwaitCorrections returns when the job has corrected its upsert topics. It follows Await.
+// AwaitCorrections returns when the job has corrected its upsert topics. Call it after Await has
+// returned.
 func (r *Rollback) AwaitCorrections(ctx context.Context, progress Progress) error {
 	outcome, err := r.job.awaitRepair(ctx, checkpoint.RollbackID(r.last.Savepoint.Replayed), progress)
 	r.Corrected = correctedBy(outcome)
@@ -143,7 +146,8 @@ func (r *Rollback) previewCorrections(ctx context.Context) {
 	}
 }
 
-// mayNotRead reports whether the brokers refuse a fetch. Other errors must not keep a rollback from starting.
+// mayNotRead reports whether the brokers deny permission to fetch from the topic. It returns false
+// for all other errors, because those must not keep a rollback from starting.
 func (j *Job) mayNotRead(ctx context.Context, topic string) bool {
 	ctx, cancel := context.WithTimeout(ctx, j.Settings.Timeouts.Start)
 	defer cancel()

@@ -19,15 +19,17 @@ type Decision struct {
 	Treatment checkpoint.Treatment `json:"treatment"`
 	// Horizon is the time before which no row changes, or zero.
 	Horizon time.Time `json:"horizon,omitzero"`
-	// KeepsUnmatched is true if a key without a result keeps its row, even after the horizon.
+	// KeepsUnmatched is true if a key for which the replay computes no result keeps its row in the
+	// topic, even after the horizon. The replay may merely lack the input of that key.
 	KeepsUnmatched bool   `json:"keeps_keys_without_result,omitempty"`
 	Reason         string `json:"reason,omitempty"`
-	// NotKept says why an unchanged query is replayed beside a changed one.
+	// NotKept says why the topic's query is replayed, and not kept, although it has not changed.
 	NotKept string `json:"not_kept_because,omitempty"`
 }
 
 // adoptScope copies the decisions of a plan, which together are its scope, into the report and into
-// the request. The job and the replay beside it then use the same ones.
+// the request. The job and the replay that this command runs ahead of it (ReplayAhead) then use the
+// same decisions.
 func (r *Rebuild) adoptScope(plan *repair.Rebuild) {
 	r.request.Scope, r.Decisions = plan.Scope, nil
 	r.StoredTables = plan.Scope.StoredTables()
@@ -48,8 +50,8 @@ func (r *Rebuild) adoptScope(plan *repair.Rebuild) {
 }
 
 // checkRelease refuses a request that the running job's release of Weir is too old for. That
-// release would take the request for a damaged one, or would stop at it. A job that does not answer
-// passes.
+// release would consider the request damaged, or would stop when it reads it. If the job does not
+// answer, its release is unknown, and checkRelease returns nil.
 func (r *Rebuild) checkRelease(ctx context.Context, plan *repair.Rebuild) error {
 	needed := r.request.RecordVersion()
 	task, effect := "leave some rows unchanged", "would rewrite all of them"

@@ -51,10 +51,11 @@ func (j *Job) lastCommitted(ctx context.Context) (*checkpoint.Manifest, error) {
 	}
 }
 
-// lastForReplay returns the last committed checkpoint for the first round of a replay
-// (head_start.go), which reads the job's stored tables from it. If the job has tables, it pins the
-// checkpoint, so that the job keeps the files until release is called. If the pin fails, as for a
-// user who may only read the store, it returns the checkpoint without one.
+// lastForReplay returns the last committed checkpoint for the start of the replay that this command
+// runs in its own process (head_start.go). That replay reads the job's stored tables from it. If
+// the job has tables, it pins the checkpoint, so that the job keeps the files until release is
+// called. If the pin fails, as for a user who may only read the store, it returns the checkpoint
+// without one.
 func (j *Job) lastForReplay(ctx context.Context) (_ *checkpoint.Manifest, release func(), _ error) {
 	hasTables := slices.ContainsFunc(j.Settings.Graph.Sources, func(s topology.SourceNode) bool { return s.Shape.Table })
 	for try := 1; ; try++ {
@@ -83,7 +84,8 @@ func (j *Job) findUpgrade(ctx context.Context, match func(*checkpoint.Upgrade) b
 	return u, err
 }
 
-// instancesAfter returns the number of instances that complete a roll.
+// instancesAfter returns how many instances must run the new release for a roll to be complete.
+// before is the number of instances before the roll.
 func (j *Job) instancesAfter(before int) int {
 	if j.Instances > 0 {
 		return j.Instances
@@ -122,7 +124,8 @@ func partitionsOf(ctx context.Context, brokers *kafka.Cluster, topic string) (li
 }
 
 // outputPartitions returns the number of partitions that the job writes in each output topic after
-// checkpoint last. It is 0 for a topic that does not exist.
+// checkpoint last. That can be fewer than the topic has now; see outputs.Widths. It is 0 for a
+// topic that does not exist.
 func (j *Job) outputPartitions(ctx context.Context, last *checkpoint.Manifest) (topology.Partitions, error) {
 	counts := topology.Partitions{}
 	_, names := j.Settings.Graph.Topics()

@@ -10,15 +10,17 @@ import (
 	"github.com/weirstream/weir/checkpoint"
 )
 
-// WayBackError means that a savepoint is that of the job's newest upgrade, which may still run.
+// WayBackError refuses to delete the savepoint from before the job's newest upgrade, edit or
+// rebuild. weir rollback could not undo that change without it.
 type WayBackError struct{ RefusedError }
 
 // Option is the flag that deletes the savepoint anyway.
 func (e *WayBackError) Option() string { return "--force" }
 
 // CheckDelete fails if a savepoint of the catalog's job is still needed. It returns a *RefusedError
-// for the savepoint of a pending rollback, and a *WayBackError for that of the newest upgrade. last
-// returns the job's last committed checkpoint. If last fails, a request counts until it expires.
+// for the savepoint of a pending rollback, and a *WayBackError for that of the newest upgrade. The
+// function last loads the job's last committed checkpoint, which shows whether a rollback request
+// has been carried out. If that function fails, an unexpired request is treated as pending.
 func CheckDelete(
 	ctx context.Context, catalog *checkpoint.Catalog, name string, last func() (*checkpoint.Manifest, error),
 ) error {

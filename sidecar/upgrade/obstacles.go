@@ -44,8 +44,9 @@ func (r *Rebuild) obstacle(last *checkpoint.Manifest) string {
 	if topology.LacksSecrets(g) {
 		return "an expression needs a secret, and its value on the job's hosts may differ from that here"
 	}
-	// The job writes the rows of such a topic once before it reads them. Without a position in the
-	// topic, it may not have done so yet.
+	// For a source with the option fill, the job itself writes the rows of the topic once before it
+	// reads them. If the checkpoint has no position in that topic, the job may not have done so
+	// yet.
 	for topic := range g.Fills() {
 		if !slices.ContainsFunc(last.Positions, func(p record.Position) bool { return p.Topic == topic }) {
 			return "only the job can fill topic " + topic
@@ -62,7 +63,8 @@ func (r *Rebuild) obstacle(last *checkpoint.Manifest) string {
 // probeTimeout bounds the check of one service.
 const probeTimeout = 5 * time.Second
 
-// runnable returns the settings of a replay in this process. It contacts services, so it needs consent.
+// runnable returns the settings of a replay in this process. It sends a probe to each service that
+// the pipeline calls, so it must not run before the user has consented to such calls.
 func (r *Rebuild) runnable(ctx context.Context) (s settings.Settings, err error) {
 	s = r.job.Settings
 	if r.options.Compile != nil {

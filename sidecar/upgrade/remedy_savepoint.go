@@ -15,8 +15,11 @@ import (
 )
 
 // If Kafka has deleted old input, a rebuild from an empty state loses history. A rebuild from a
-// savepoint may not, because it needs only the input since. This file searches the job's savepoints
-// for one that would work, so that the command can suggest it; see remedy.go.
+// savepoint can avoid that, because it needs only the input after the savepoint. This file searches
+// the job's savepoints for one that would work, so that the command can suggest it; see remedy.go.
+//
+// Errors during the search go to Rebuild.passes, which reports whether an error is nil. It keeps
+// one that leaves the question open, such as a timeout, to tell the user.
 
 // candidate is a savepoint from which a rebuild might start.
 type candidate struct {
@@ -27,7 +30,7 @@ type candidate struct {
 	outputs    []checkpoint.Topic
 	// saved is the savepoint, or a description of an automatic one that has no files yet.
 	saved *checkpoint.Saved
-	// sameQuery has the topics whose queries are those of the rebuild.
+	// sameQuery has the output topics whose query in the savepoint is the same as in the rebuild.
 	sameQuery map[string]bool
 }
 
@@ -39,9 +42,9 @@ type remedyFinder struct {
 	candidates []candidate
 }
 
-// fromSavepoint returns a rebuild from a savepoint for the outputs that r leaves wrong, or nil. Of
-// the best savepoints for those outputs, it takes the oldest. refused is true if r could not be
-// planned.
+// fromSavepoint returns a rebuild from a savepoint for the outputs that r leaves wrong, or nil. It
+// chooses the best savepoint for each of those outputs, and takes the oldest of them. refused is
+// true if r could not be planned.
 func (r *Rebuild) fromSavepoint(ctx context.Context, last *checkpoint.Manifest, refused bool) *Remedy {
 	topics := r.uncorrected(refused)
 	if len(topics) == 0 {
@@ -79,8 +82,9 @@ func (r *Rebuild) fromSavepoint(ctx context.Context, last *checkpoint.Manifest, 
 // first, and then the later ones, oldest first.
 func (f *remedyFinder) choose(ctx context.Context, topic string) *candidate {
 	history, isUnchanged := f.last.Written.Query(topic), slices.Contains(f.selection.Unchanged, topic)
-	// beforeOther has the savepoints with the rebuild's query after which the job had another
-	// query, and whose following results no repair has replaced.
+	// beforeOther has the preferred savepoints: each has the rebuild's query, and the job changed
+	// to another query right after it. It is left out if a repair has since replaced the results
+	// that followed it.
 	var beforeOther, beforeEdit, later []*candidate
 	for i := range f.candidates {
 		c := &f.candidates[i]
@@ -94,7 +98,7 @@ func (f *remedyFinder) choose(ctx context.Context, topic string) *candidate {
 		switch {
 		case c.sameQuery[topic] && !staysSame && !isRepaired:
 			beforeOther = append(beforeOther, c)
-		case isUnchanged:
+		case isUnchanged: // the other savepoints are tried only if the rebuild changes the query
 		case c.checkpoint <= history.Edited:
 			beforeEdit = slices.Insert(beforeEdit, 0, c)
 		default:

@@ -33,7 +33,7 @@ type consentError struct {
 	kinds []string
 }
 
-// Option is the flag that accepts them.
+// Option returns the command-line flag that accepts the missing kinds of risk.
 func (e *consentError) Option() string { return "--accept=" + strings.Join(e.kinds, ",") }
 
 // Consents returns what a user can accept in a rebuild with g.
@@ -111,7 +111,8 @@ func (r *Rebuild) addRisk(kind, format string, args ...any) {
 // inputRisks returns the risks that come from the input and from the pause. The job checks these
 // again when it begins the rebuild.
 func (r *Rebuild) inputRisks(plan *repair.Rebuild) []Risk {
-	// Due results are not at risk if there are none, if the job will pause to write them, or if the
+	// The last checkpoint may hold results for an append topic that are due but not yet written
+	// (plan.Unfinished). They are not at risk if the job will pause to write them, or if the
 	// pipeline stays the same.
 	if !plan.Unfinished || r.mustPause || plan.Rebuilding.Unchanged {
 		return plan.Risks
@@ -151,7 +152,9 @@ func (r *Rebuild) findRisks(plan *repair.Rebuild) {
 	}
 }
 
-// lastRecordRisks returns a risk if an upsert topic gets a stream without any state in between.
+// lastRecordRisks returns a risk if a sink writes a stream to the upsert topic, and no step before
+// it holds results in state. The row of a key is then whichever record arrives last, and a replay
+// may read the input partitions in another order.
 func lastRecordRisks(g *topology.Graph, topic string) []Risk {
 	if use := topology.UseOf(g, topic); !use.TakesStream || use.Waits {
 		return nil
@@ -174,7 +177,8 @@ func (r *Rebuild) findRisksInTopics(ctx context.Context, plan *repair.Rebuild, l
 	return r.findOtherWriters(ctx, client, plan.Outputs, producersOf(last))
 }
 
-// findOtherWriters reads the upsert topics, which also proves that this user may do so.
+// findOtherWriters reads the upsert topics, and adds a risk for each one with records from a
+// producer ID that is not the job's. It refuses the rebuild if the Kafka user may not read a topic.
 func (r *Rebuild) findOtherWriters(
 	ctx context.Context, client *scan.Client, outputs []checkpoint.Correction, own []int64,
 ) error {
@@ -202,8 +206,9 @@ func producersOf(m *checkpoint.Manifest) []int64 {
 	return m.Written.Producers
 }
 
-// checkWriters returns errOtherWriter for a record that the job has not written. own are the job's
-// producers so far. A running job may add further ones.
+// checkWriters returns errOtherWriter for a record that the job has not written. The argument own
+// lists the producer IDs that the job is known to have used. A running job may add further ones, so
+// an unknown ID is first looked up in the latest checkpoint.
 func (j *Job) checkWriters(ctx context.Context, client *scan.Client, c *checkpoint.Correction, own []int64) error {
 	t, err := client.Describe(ctx, c.Topic)
 	if err != nil {

@@ -24,7 +24,8 @@ type Stage string
 const (
 	// Planned means that no request is pending.
 	Planned Stage = "planned"
-	// Manual means that the old binary does not know requests, or that its revision is not recorded.
+	// Manual means that no request can be used, and the administrator must restore the savepoint.
+	// Either the old binary does not support rollback requests, or its revision is not recorded.
 	Manual Stage = "manual"
 	// Requested means that a request is pending.
 	Requested Stage = "requested"
@@ -42,9 +43,9 @@ type Rollback struct {
 	Savepoint *Savepoint         `json:"savepoint"`
 	// Expires is the end of the pending request.
 	Expires time.Time `json:"expires,omitzero"`
-	// Until is the last checkpoint whose results are written twice. Until and Inputs are final from
-	// the stage Restored on. Before, they grow while the job runs. Inputs is empty if the replay
-	// record is damaged.
+	// Until is the last checkpoint whose results are written twice. Inputs has the offsets that are
+	// read again. Both are final from the stage Restored on. Before, they grow while the job runs.
+	// Inputs is empty if the file with those offsets (checkpoint.Replay) is damaged.
 	Until  int64   `json:"until_checkpoint"`
 	Inputs []Input `json:"inputs"`
 	// InFlight is the number of in-flight records in the savepoint. They precede Inputs, and are
@@ -62,7 +63,8 @@ type Rollback struct {
 	WhyNot string `json:"cannot_continue_because,omitempty"`
 	// Warnings name the records that would be late, missed or repeated if the old pipeline continued.
 	Warnings []topology.Change `json:"continue_warnings,omitempty"`
-	// Names has the words of a SQL job for Warnings. It is for Weir's commands.
+	// Names translates the generated names in Warnings to those in the job's SQL script. Weir's
+	// commands use it to print the warnings.
 	Names *scriptnames.Names `json:"-"`
 	// Uncommitted are the manifests after checkpoint Until, as paths in the store. Only the stage Manual has them.
 	Uncommitted []string `json:"uncommitted_manifests,omitempty"`
@@ -85,9 +87,10 @@ type Rollback struct {
 	pending *checkpoint.Rollback
 }
 
-// PlanRollback finds the newest change from the pipeline in the settings, and what a return to its
-// savepoint writes twice. It verifies that savepoint. If savepoint is not empty, it selects the
-// change. The job need not run.
+// PlanRollback plans a return to the old pipeline, which is the one in j.Settings. It finds the
+// newest change that replaced that pipeline, verifies the savepoint from before the change, and
+// works out which results would be written twice. A savepoint name, unless it is empty, selects the
+// change to undo. The job need not run.
 func (j *Job) PlanRollback(ctx context.Context, savepoint string) (r *Rollback, err error) {
 	return j.PlanRollbackWith(ctx, RollbackOptions{Savepoint: savepoint})
 }
@@ -102,7 +105,8 @@ func (j *Job) PlanRollbackWith(ctx context.Context, o RollbackOptions) (r *Rollb
 		return nil, err
 	}
 	r.To, r.Savepoint, r.InFlight = r.upgrade.From, savepointOf(r.saved), countInFlight(r.saved.InFlight)
-	// If the change was one of the pipeline, any binary with the old pipeline will do.
+	// If the pipeline has changed, its revision identifies the old instances, so the version of
+	// their binary does not matter.
 	switch r.To.Revision {
 	case "":
 		r.Stage = Manual
@@ -131,7 +135,8 @@ func (j *Job) PlanRollbackWith(ctx context.Context, o RollbackOptions) (r *Rollb
 var errConverted = errors.New("the earlier release of Weir cannot read the checkpoints of this one")
 
 // refresh reads how far the rollback is, and sets r.Stage. It reads the request before the
-// checkpoint, because another command removes a request once the job has restored its savepoint.
+// checkpoint, because another command removes a request once the job has restored its savepoint. In
+// the opposite order it could see neither the request nor the restore.
 func (r *Rollback) refresh(ctx context.Context) error {
 	request, err := r.job.Catalog.Rollback(ctx)
 	if err != nil && !errors.Is(err, checkpoint.ErrUnreadable) {
@@ -161,7 +166,8 @@ func (r *Rollback) refresh(ctx context.Context) error {
 		return nil // weir run --from-savepoint has restored it, perhaps into the new pipeline
 	}
 	switch {
-	case errors.Is(err, checkpoint.ErrUnreadable): // that the record exists is the proof of the rollback
+	// Even a damaged checkpoint.Replay file proves that the rollback has happened.
+	case errors.Is(err, checkpoint.ErrUnreadable):
 		r.job.Settings.Logger.Warn("the repeated offsets are unknown; keep the damaged file, "+
 			"or weir rollback would offer to rewind again", "error", err)
 		r.Inputs = []Input{}
@@ -226,6 +232,8 @@ func (r *Rollback) preview(ctx context.Context) (err error) {
 	if err == nil && len(forward.Refusals) > 0 {
 		err = forward.Refusals[0]
 	}
+	// The savepoint has an earlier plan version, and the last checkpoint has the current one. The
+	// old binary cannot read that checkpoint.
 	if stored.IsOutdated(stored.Savepoint{Saved: r.saved}) && !stored.IsOutdated(stored.Checkpoint{Manifest: r.last}) {
 		err = errConverted
 	}
@@ -239,7 +247,8 @@ func (r *Rollback) preview(ctx context.Context) (err error) {
 	return nil
 }
 
-// warningsOf returns the warnings among changes. The first recomputation becomes a warning too.
+// warningsOf returns the warnings among changes. The first recomputation becomes a warning too,
+// because the old binary may be unable to do one.
 func warningsOf(changes []topology.Change) []topology.Change {
 	if i := slices.IndexFunc(changes, func(c topology.Change) bool { return c.Fate == topology.Computed }); i >= 0 {
 		changes[i].Warning = true
@@ -275,7 +284,8 @@ func (r *Rollback) Request(ctx context.Context, lifetime time.Duration) error {
 	if err := r.CheckConsent(); err != nil || !r.IsNew() {
 		return err
 	}
-	// The confirmation and the check may have taken long. Another command may have acted meanwhile.
+	// Verifying the savepoint and asking the user may have taken long. Another command may have
+	// deleted the savepoint or stored a request meanwhile, so check both again.
 	if _, err := stored.ExactSavepoint(ctx, r.job.Catalog, r.saved.Name, r.saved.Digest); err != nil {
 		return err
 	}
@@ -313,7 +323,8 @@ func (r *Rollback) countInstances(ctx context.Context) {
 	}
 }
 
-// Unchanged reports whether the job has the pipeline already, and so rolls back without a restart.
+// Unchanged reports whether the job already runs the pipeline to which it returns, and so rolls
+// back without a restart.
 func (r *Rollback) Unchanged() bool {
 	return r.To.Version == "" && r.last.Written != nil && r.last.Written.Revision == r.To.Revision
 }
@@ -329,8 +340,8 @@ func (r *Rollback) Await(ctx context.Context, progress Progress) error {
 	return nil
 }
 
-// unrestored says why the old release, which runs, does not continue from the savepoint. It returns
-// "" if it does.
+// unrestored is called once the instances run the old release. It returns a line that says why the
+// job has not restored the savepoint yet, or "" if it has.
 func (r *Rollback) unrestored(ctx context.Context) (string, error) {
 	if err := r.refresh(ctx); err != nil {
 		return "cannot read the last checkpoint: " + err.Error(), nil //nolint:nilerr // the next poll tries again

@@ -35,7 +35,8 @@ func RollbackRiskKinds() []string {
 	return []string{repair.Timing, repair.LaterRepair, repair.LostHistory}
 }
 
-// repairJob describes the old pipeline as the successor of the last checkpoint. It does not use Kafka.
+// repairJob returns the repair.Job for running the savepoint's pipeline after the last checkpoint.
+// Its outputs are those of both. It does not use Kafka.
 func (r *Rollback) repairJob() *repair.Job {
 	s := r.job.Settings
 	s.Graph = topology.GraphFor(s.Graph, r.saved.Plan)
@@ -52,8 +53,9 @@ func (r *Rollback) repairJob() *repair.Job {
 func (r *Rollback) selectQueries(ctx context.Context) error {
 	job := r.repairJob()
 	r.selection = job.SelectForRollback(r.saved.Savepoint, r.options.Also)
-	// No query is kept in a manual rollback, or if the stored request keeps none. The last
-	// condition is a fault that tests plant.
+	// No query is kept if the rollback must be done by hand, as for an old binary that knows no
+	// requests (Manual), or if the stored request keeps none. The last condition is a bug that
+	// tests plant on purpose.
 	if r.Stage == Manual || r.Stage == Requested && r.pending.Keep == nil || planted.Is(planted.RollBackAllQueries) {
 		r.selection.Keep = nil
 		return nil
@@ -64,14 +66,15 @@ func (r *Rollback) selectQueries(ctx context.Context) error {
 
 	r.Kept, r.Risks = r.selection.Keep, r.risksWithout(job, r.selection.Keep)
 	if len(r.selection.Keep) > 0 {
-		// The request notes whether a replay of the kept queries too would need further consent.
+		// Keeping these queries is Required if replaying them too would have risks that the user
+		// has not accepted.
 		needsConsent := len(r.unaccepted(r.risksWithout(job, nil))) > 0
 		r.keep = &checkpoint.KeptQueries{Topics: r.selection.Keep, Required: needsConsent}
 	}
 	return nil
 }
 
-// keptBy returns the topics that the job has in fact kept in a rollback.
+// keptBy returns the topics that the job has in fact kept in the rollback with the given ID.
 func (r *Rollback) keptBy(ctx context.Context, id string) []string {
 	outcome := r.last.Repair
 	if outcome == nil || outcome.ID != id {
@@ -83,7 +86,9 @@ func (r *Rollback) keptBy(ctx context.Context, id string) []string {
 	return outcome.Kept
 }
 
-// dropUnkeepable leaves only the queries in the selection that can continue from the last checkpoint.
+// dropUnkeepable removes from the selection the queries that cannot continue from the last
+// checkpoint. A failed check names such queries, and selection.Avoid removes them. The checks are
+// then repeated for the remaining ones.
 func (r *Rollback) dropUnkeepable(ctx context.Context, job *repair.Job) error {
 	from, to := r.upgrade.From.Version, r.upgrade.To.Version
 	// The older binary may be unable to read the state that a kept query has in the last
@@ -94,7 +99,9 @@ func (r *Rollback) dropUnkeepable(ctx context.Context, job *repair.Job) error {
 
 	for len(r.selection.Keep) > 0 {
 		err := job.CheckRollback(r.selection.Keep)
-		if err == nil && !r.job.isRunning(ctx) { // a running job drains when it stops
+		// A kept query would miss the records that are in flight in the last checkpoint. A running
+		// job will still process them when it stops, so only a stopped job is checked.
+		if err == nil && !r.job.isRunning(ctx) {
 			err = job.CheckDrained(ctx, r.selection.Keep)
 		}
 		if !r.selection.Avoid(err) {
@@ -104,10 +111,11 @@ func (r *Rollback) dropUnkeepable(ctx context.Context, job *repair.Job) error {
 	return nil
 }
 
-// risksWithout returns the risks of a rollback that keeps the given topics. An unchanged query has
-// right rows, so any dependence on timing is a risk for it. In a changed query only a lookup is,
-// because its replay gives each record the current row of the table. Appended results are written
-// twice in any case.
+// risksWithout returns the risks of a rollback that keeps the given topics and replays the others.
+// The existing rows of an unchanged query are correct, so it is a risk if timing can make its
+// replay differ in any way. In a changed query only a lookup is a risk, because its replay gives
+// each record the current row of the table. Only upsert topics are checked: appended results are
+// written twice in any case.
 func (r *Rollback) risksWithout(job *repair.Job, kept []string) []Risk {
 	risks := job.RepairsUndoneBy(r.saved.Savepoint, kept)
 	if r.options.Exceptions == nil {
@@ -134,7 +142,8 @@ func (r *Rollback) risksWithout(job *repair.Job, kept []string) []Risk {
 	return risks
 }
 
-// previewCompaction adds the risks of compacted streams. An error must not keep a rollback from starting.
+// previewCompaction adds a risk for each input stream from which log compaction has removed records
+// that the replay needs. An error is only logged, since it must not keep a rollback from starting.
 func (r *Rollback) previewCompaction(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, r.job.Settings.Timeouts.Start)
 	defer cancel()

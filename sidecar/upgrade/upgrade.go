@@ -123,7 +123,9 @@ func (u *Upgrade) startFrom(all []admin.Member) {
 	switch i := slices.IndexFunc(all, func(m admin.Member) bool { return m.Version != u.To.Version }); {
 	case i < 0:
 		u.Unchanged = true
-	// The first release of Weir reports no version. An empty From makes a rollback Manual.
+	// The first release of Weir reports no version. With an empty From, weir rollback sends no
+	// request, which that release would not know, and the user restores the savepoint (stage
+	// Manual).
 	case all[i].Version == "":
 		u.From = checkpoint.Release{}
 	default:
@@ -135,7 +137,7 @@ func (u *Upgrade) startFrom(all []admin.Member) {
 const abandonedAfter = time.Hour
 
 // resume adopts the newest record if it is of the same upgrade and its savepoint is still the way
-// back. all is empty if the job does not answer.
+// back. The argument all lists the job's instances, and is empty if the job does not answer.
 func (u *Upgrade) resume(ctx context.Context, all []admin.Member) error {
 	r, err := u.job.findUpgrade(ctx, func(*checkpoint.Upgrade) bool { return true })
 	// The caller plans a new upgrade if there is no such record, or if its savepoint cannot be
@@ -150,7 +152,9 @@ func (u *Upgrade) resume(ctx context.Context, all []admin.Member) error {
 	if err != nil {
 		return err
 	}
-	// Without a version, the same file means the same upgrade only if the same binary asks again.
+	// The record is for the same pipeline, and must also be for the same binary. If the user has
+	// named a version, that must be the recorded one. Otherwise this command must have the version
+	// of the one that took the savepoint.
 	same := u.To.Version == "" && saved.Weir == u.job.Settings.Version ||
 		u.To.Version != "" && u.To.Version == r.To.Version
 	if !same {
@@ -195,9 +199,9 @@ func underWay(r *checkpoint.Upgrade, last *checkpoint.Manifest, all []admin.Memb
 	return (running == r.From.Revision || running == r.To.Revision) && (begun || time.Since(r.Created) < abandonedAfter)
 }
 
-// Record takes the savepoint and stores the upgrade, unless that is resumed or unchanged. A
-// canceled or expired rebuild may keep the new revision from starting, so Record also lifts that
-// bar.
+// Record takes the savepoint and stores the upgrade, unless u.Resumed or u.Unchanged is set. If an
+// earlier rebuild to the new revision was canceled or has expired, the checkpoint store may still
+// forbid that revision to start, so Record also allows it again.
 func (u *Upgrade) Record(ctx context.Context, progress ops.Progress) error {
 	if err := u.record(ctx, progress); err != nil {
 		return err
@@ -234,14 +238,16 @@ func (u *Upgrade) record(ctx context.Context, progress ops.Progress) error {
 	return err
 }
 
-// An older release needs a checkpoint without in-flight records. A later checkpoint may have none.
+// An older release cannot restore a savepoint with in-flight records. If the checkpoint has some,
+// createSavepoint waits at most alignedPause and tries the latest one, up to alignedTries times.
 const (
 	alignedTries = 10
 	alignedPause = 3 * time.Second
 )
 
 // restoresInFlight reports whether s proves that a release can restore a savepoint with in-flight
-// records. An instance speaks only for its own version, and a cluster may have several.
+// records. The status s comes from one instance, and a cluster may run several versions, so s
+// counts only if that instance has the version of the release.
 func restoresInFlight(release checkpoint.Release, s *admin.Status) bool {
 	return s.SavepointVersion >= checkpoint.InFlightSavepointVersion && release.Revision != "" &&
 		s.Version == release.Version
@@ -269,7 +275,8 @@ func (u *Upgrade) createSavepoint(ctx context.Context, name string, progress ops
 	}
 }
 
-// stillFrom fails if another revision has taken over, because the savepoint may then have its state.
+// stillFrom fails if the job no longer runs the revision u.From, because the savepoint may then
+// hold the state of the other revision.
 func (u *Upgrade) stillFrom(ctx context.Context) error {
 	all, err := u.job.running(ctx)
 	// If the former revision is unknown, there is nothing to compare.

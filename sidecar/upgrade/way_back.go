@@ -15,10 +15,13 @@ import (
 // upgrade records its savepoint, and the job takes an automatic one before the other changes. This
 // file finds the change that weir rollback is to undo.
 
-// changeToUndo returns the newest change away from the pipeline in the settings. savepoint, unless
-// it is empty, selects the change. The plan version is the version of the format of stored plans.
-// This binary cannot compute the revisions of earlier plan versions, so a change from one matches
-// any pipeline if it is the newest or is named.
+// changeToUndo returns the newest change before which the job ran the pipeline in j.Settings. If
+// savepoint is not empty, only the change with that savepoint is considered.
+//
+// Pipelines are compared by revision, but this binary cannot compute the revision that a binary
+// with an earlier plan version (the format of stored plans) has recorded. A change that replaced
+// such a binary is therefore returned without the comparison, if it is the newest change or
+// savepoint names it.
 func (j *Job) changeToUndo(ctx context.Context, savepoint string) (*checkpoint.Upgrade, error) {
 	own, err := revision.Of(&j.Settings)
 	if err != nil {
@@ -47,8 +50,9 @@ func (j *Job) changeToUndo(ctx context.Context, savepoint string) (*checkpoint.U
 		"name the file that the job ran before that change", own, newest.Savepoint, newest.From)}
 }
 
-// findChange returns the newest upgrade, edit or rebuild whose savepoint and former revision are
-// accepted, or nil. For an automatic savepoint, the result has neither To nor Digest.
+// findChange returns the newest upgrade, edit or rebuild for which named returns true on the
+// savepoint's name, and from on the revision before the change. It returns nil if there is none.
+// For an automatic savepoint, the result has neither To nor Digest.
 func (j *Job) findChange(ctx context.Context, named, from func(string) bool) (*checkpoint.Upgrade, error) {
 	u, err := j.findUpgrade(ctx, func(u *checkpoint.Upgrade) bool { return named(u.Savepoint) && from(u.From.Revision) })
 	if err != nil {
@@ -81,7 +85,8 @@ func (j *Job) findAutomatic(ctx context.Context, named, from func(string) bool) 
 	return nil, err
 }
 
-// isLater reports whether u follows kept. It relies on clocks only if the savepoint of u is gone.
+// isLater reports whether the upgrade u came after the automatic savepoint kept. It compares
+// checkpoint IDs, and falls back on wall-clock times only if the savepoint of u cannot be opened.
 func (j *Job) isLater(ctx context.Context, u *checkpoint.Upgrade, kept *checkpoint.Automatic) bool {
 	saved, err := stored.ExactSavepoint(ctx, j.Catalog, u.Savepoint, u.Digest)
 	if err != nil {

@@ -33,14 +33,16 @@ type expiring struct {
 	*keyed.Operator
 	ctx  *verb.Context
 	fold *fold
-	// deadline is nil without final_at.
+	// deadline computes the end of a key from the expression final_at. It is nil without that option.
 	deadline *expiry.Deadline
 	// passed is the time before which all timers have fired. With event time, that is the watermark
 	// that the operator has sent downstream.
 	passed int64
 	// ended is the time just after the latest expiry of a key with distinct values, or 0. Those
-	// values have entries of their own, which only the horizon removes. If Kafka timestamps count
-	// for the TTL too, the horizon can lag behind. Record therefore advances it to this time.
+	// values have entries of their own, which only the horizon removes. If the TTL must pass by the
+	// Kafka timestamps as well as by event time (CountsBothTimes), the horizon can lag behind the
+	// expiry of the key. The key's next row would then find the old values, and not count them
+	// again. Record therefore advances the horizon to this time.
 	ended int64
 }
 
@@ -62,7 +64,7 @@ func (e *expiring) reject(r *record.Record, cause error) error {
 	return e.ctx.Reject(r, cause)
 }
 
-// Ahead implements step.Ahead.
+// Ahead implements step.Ahead. It prefetches the entries of the next records.
 func (e *expiring) Ahead(records []record.Record) int { return e.fold.Ahead(records) }
 
 // Advance implements verb.Timed. It runs the records and the timers that are due, and then advances
@@ -127,17 +129,20 @@ func (e *expiring) Record(c *keyed.Call, r *record.Record) error {
 	if err != nil {
 		return step.Fatal(err)
 	}
-	if cause := e.add(c, r, entry); cause != nil { // returning it would discard the results of renew
+	// Apply on_error here. If the error were returned, package keyed would discard all results of
+	// this call, including the last ones of an expired row that renew has emitted.
+	if cause := e.add(c, r, entry); cause != nil {
 		return step.Fatal(step.Refuse(e.ctx.Reject, r, cause))
 	}
 	return nil
 }
 
-// timeOf returns the time from which a record keeps its key alive:
+// timeOf returns the time from which a record keeps its key alive. A record is carried if it got its
+// time before an edit changed where the source takes its times from.
 //
 //	with final_at                      the last millisecond before the end of the key
 //	with event time                    the time at which the record is due
-//	from before an edit of the clock   the wall clock, as its own time is no longer comparable
+//	if it is carried                   the wall clock, as its own time is no longer comparable
 //	without event time                 the time of the call, which follows the Kafka timestamp
 //	without a Kafka timestamp either   expiry.Undated
 func (e *expiring) timeOf(c *keyed.Call, r *record.Record) (int64, error) {
@@ -187,9 +192,9 @@ func (e *expiring) renew(c *keyed.Call, at int64) ([]byte, error) {
 	use := f.horizon.FirstUse(c, at)
 	switch {
 	case !found:
-		// The key is usually new. But it may have been stored without a timer, and dropped without
-		// the readers being told. If rows become final, any earlier row of the key is therefore
-		// declared final first.
+		// The key is usually new. But an earlier row of it may have had no timer, so that the
+		// horizon removed it without a message to the readers. If rows become final, any earlier
+		// row of the key is therefore declared final first.
 		err = e.end(c, nil)
 	case expired:
 		entry, err = e.restart(c, entry)
@@ -269,7 +274,10 @@ func (e *expiring) Timer(c *keyed.Call, tag []byte) error {
 		return step.Fatal(err)
 	}
 
-	if !e.ctx.Timed { // a record behind the estimate must not find the distinct values of the final row
+	// Without event time the watermark is only estimated, so a record with an earlier time may
+	// still come. It starts a new row, and must not find the distinct values of the final one.
+	// Advancing the horizon removes them.
+	if !e.ctx.Timed {
 		f.horizon.Pass(f.ttl.Removal(use.Kept) + 1)
 	}
 	if err := e.end(c, entry); err != nil {

@@ -36,7 +36,8 @@ const (
 	ProcessingTime TimeKind = "processing"
 )
 
-// ClockSteps is the number of steps in which the clock passes one TTL.
+// ClockSteps is the number of times in one TTL that expired entries are removed. With processing
+// time, the clock advances only at barriers, so the operator asks for that many barriers per TTL.
 const ClockSteps = expiry.Steps
 
 // String describes the TTL for messages.
@@ -65,8 +66,9 @@ func (l *Lifetime) table() string {
 	return eventTable
 }
 
-// Closes reports whether the operator has final_at. A key then ends when the watermark passes a
-// fixed time, as a window does, and later records for it are late.
+// Closes reports whether the operator has final_at, which gives each key a fixed end, its deadline.
+// The key ends when the watermark passes that time, as a window does, and later records for it are
+// late. The compiler tests for this method to find operators that must wait for the watermark.
 func (l *Layout) Closes() bool { return l.HasDeadline() }
 
 // HasTTL reports whether the operator has the option ttl. Life alone does not tell, because
@@ -74,8 +76,9 @@ func (l *Layout) Closes() bool { return l.HasDeadline() }
 func (l *Layout) HasTTL() bool { return l.Life != nil && !l.HasDeadline() }
 
 // compileFinal reads the options final and final_at into layout. With either, the operator tells
-// its readers when the row of a key can no longer change. The result has the compiled expression of
-// final_at, and is zero without that option.
+// its readers when the row of a key can no longer change. final_at is implemented as a TTL of one
+// millisecond; see expiring.go. The result has the compiled expression of final_at, and is zero
+// without that option.
 func compileFinal(c *verb.Compiler, layout *Layout) expiry.TTL {
 	deadline := expiry.CompileDeadline(c, c.In)
 	if deadline.Expires() {
@@ -112,15 +115,15 @@ func compileLifetime(c *verb.Compiler) *Lifetime {
 
 // paceOf tells the planner in which order the aggregate needs its records if a TTL makes it sort a
 // backlog. For a count or a sum, the order matters only in that it decides where a key expires. A
-// function such as first or last needs the order of arrival, and Picks lists its argument.
-// Otherwise, a distinct field needs the order of time, because each of its values has a TTL of its
-// own.
+// function such as first or last needs the order of arrival. Needs.Picks lists the arguments of
+// those functions, the only values for which that order matters. Without such a function, a
+// distinct field needs the order of time, because each of its values has a TTL of its own.
 func paceOf(columns accumulate.Columns, layout *Layout) pace.Needs {
 	needs := pace.Needs{Flexible: true, Order: pace.AnyBetweenExpiries, Picks: &scalar.Call{Fn: "list"}}
 	for _, column := range columns {
 		if column.Function.Ordered() {
 			needs.Order = pace.ByArrival
-			if column.Argument != nil { // it has compiled
+			if column.Argument != nil { // nil if the argument has a validation error
 				needs.Picks.Args = append(needs.Picks.Args, column.Argument.Scalar().Root)
 			}
 		} else if column.Function.Distinct() && needs.Order == pace.AnyBetweenExpiries { // each value has a TTL of its own

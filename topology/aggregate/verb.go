@@ -74,6 +74,7 @@ func compileVerb(c *verb.Compiler) verb.Compiled {
 		layout.Fields = append(layout.Fields, Field(field))
 	}
 	ttl := compileFinal(c, layout)
+	// Shared makes all distinct fields store their values in one table.
 	layout.Shared = layout.canShare()
 	compiled.MakesFinal, compiled.ReportsLate = layout.Final, layout.Closes()
 	compiled.State, compiled.Does = layout, describe(c.Args, layout)
@@ -81,10 +82,12 @@ func compileVerb(c *verb.Compiler) verb.Compiled {
 	// Each row replaces the previous one of its key (Supersedes).
 	compiled.Supersedes, compiled.Traits.Pace = true, paceOf(shared, layout)
 	// With Arrival, records with event time are processed as they come instead of being sorted.
+	// order: on_demand leaves that choice to the readers, and OnArrival would refuse that value.
 	compiled.Arrival = !ordering.OnDemand(c.Args.Items) && ordering.OnArrival(c)
 	if compiled.Arrival {
 		compiled.Does += ", on arrival"
 	}
+	// layout.Time is true with emit: on_checkpoint.
 	compiled.EmitsAtBarriers, compiled.Combiner = layout.Time, compileCombiner(c, shared, layout)
 	if life := layout.Life; life != nil && life.By == ProcessingTime {
 		// The clock advances only at barriers, so that a replayed record finds the same state.

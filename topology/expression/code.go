@@ -19,7 +19,8 @@ import (
 // definitions of its functions, and a reader for each column. The machine is expr's virtual
 // machine, which runs the expressions that are not simple.
 
-// Code returns the input of package typed, or nil if p has none. p may belong to any scope.
+// Code returns the tree from which package typed compiles the instructions of p, or nil if p has no
+// fast path. p need not belong to the scope of this frame.
 func (*fastPath) Code(p *Program) *typed.Code { return p.code }
 
 // newCode lowers the patched syntax tree of p for package typed.
@@ -58,8 +59,9 @@ func (s *Scope) setCode(p *Program, code *typed.Code) {
 		code.Copies = &c
 	}
 	p.code = code
-	// Only these programs get a number, and so make Eval try the instructions. For a simple constant
-	// or a top-level name, the general path returns the value directly.
+	// Eval tries the fast path only for a program that has a number, under which frames cache its
+	// instructions. A simple expression that is just a constant or a top-level name gets none,
+	// because the general path returns its value directly.
 	if _, isCall := code.Root.(scalar.Call); isCall || code.Machine || slices.ContainsFunc(columns, isNested) {
 		s.programs++
 		p.number = s.programs

@@ -21,8 +21,9 @@ import (
 // An edit that only respells an expression, as from a && b to a and b, must not count as a change.
 // This file compares texts by their syntax trees, without checking names or types.
 
-// SameSyntax returns a function that reports whether a text parses to the same tree as source. It needs
-// no scope, so it also compares formulas such as last(A.price) > 1. It is for Weir's compiler.
+// SameSyntax returns a function that reports whether a text parses to the same tree as source. It
+// needs no scope, so it also compares formulas, which are expressions that may call aggregate
+// functions, such as last(A.price) > 1. It is for Weir's compiler.
 func SameSyntax(source string) func(text string) bool {
 	tree := sync.OnceValue(func() scalar.Node { return ParseFormula(source) })
 	return func(text string) bool {
@@ -32,13 +33,14 @@ func SameSyntax(source string) func(text string) bool {
 
 // hasPipe reports whether source has the operator |.
 func hasPipe(source string) bool {
-	tokens, _ := lexer.Lex(file.NewSource(source)) // an invalid text has no tree either
+	tokens, _ := lexer.Lex(file.NewSource(source)) // the parser rejects an invalid text later
 	return slices.ContainsFunc(tokens, func(t lexer.Token) bool { return t.Is(lexer.Operator, "|") })
 }
 
 // ParseFormula returns the unchecked tree of a text that may call aggregate functions, with
-// canonical texts in the calls of sql. It returns nil after a syntax error, or if the tree could
-// hide a difference. It is for Weir's compiler.
+// canonical texts in the calls of sql. It returns nil after a syntax error, or if the text has the
+// operator |, with which texts of different meaning can have the same tree. It is for Weir's
+// compiler.
 func ParseFormula(source string) scalar.Node {
 	// max(prices) and prices | max() have one tree, but in a formula only the first is an aggregate.
 	if hasPipe(source) {

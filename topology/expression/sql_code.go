@@ -16,15 +16,19 @@ import (
 // those to the fast path: package sqleval compiles the instructions, and the scope provides the
 // fields that they read.
 
-// setSQLCode gives a program of the form sql("...") its fast path, if it can have one. A bare field
-// gets no p.number, so Eval reads it without instructions. The exception is a decimal or a time in
-// JSON. If a row stores the field as SQL reads it, Eval also skips the conversion.
+// setSQLCode gives a program of the form sql("...") its fast path, if it can have one.
+//
+// Eval tries the fast path only if p.number is set. An expression that only reads one field gets no
+// number, and takes the general path, unless the field is a decimal or a time in JSON. If the input
+// is a row that stores that field in the form in which SQL reads it, the general path becomes a
+// plain read without a conversion.
 func (s *Scope) setSQLCode(p *Program, e *expr.Expr) {
 	columns := map[*expr.Expr]scalar.Column{}
 	s.addSQLReaders(e, columns)
 	p.code = s.sqlCode(e, columns)
 	p.code.Unnest = s.unnestCode(e, columns)
-	// The expression only reads a field as an integer, so a step may copy that field unparsed.
+	// The expression only reads a field as an integer, so a step may copy the field's text to its
+	// result without parsing it.
 	if c, ok := columns[e]; ok && c.Kind == scalar.Field && e.Type.IsInteger() {
 		p.code.Copies = &c
 	}
@@ -49,13 +53,15 @@ func (s *Scope) sqlCode(e *expr.Expr, columns map[*expr.Expr]scalar.Column) *typ
 	}}
 }
 
-// addSQLReaders adds the inputs of e to columns and to s.readers. It omits a field with a dot in its
-// name, whose reader could be confused with that of an object's member.
+// addSQLReaders finds the inputs of e, which are the fields and record attributes that it reads. It
+// adds each to columns, and the function that reads it on the fast path to s.readers. It omits a
+// field with a dot in its name, whose reader could be confused with that of an object's member.
 func (s *Scope) addSQLReaders(e *expr.Expr, columns map[*expr.Expr]scalar.Column) {
 	switch {
 	case e.Op == expr.Field && !strings.Contains(e.Name, "."):
 		columns[e] = s.sqlColumn(e.Name)
-	case readsBinaryHeaders(e): // the reader of that attribute gives text
+	// The fast path reads headers as text, so it gets no input for headers that are read as bytes.
+	case readsBinaryHeaders(e):
 		return
 	case expr.IsKafkaTimestamp(e):
 		columns[e] = scalar.Column{Kind: scalar.Attribute, Path: []scalar.Step{{Name: typed.RecordPrefix + typed.KafkaTime}}}

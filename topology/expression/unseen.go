@@ -17,7 +17,9 @@ import (
 // fieldWatch records which of the JSON members that a scope reads have occurred in a record. All
 // frames of the scope share it.
 type fieldWatch struct {
-	// fields, paths and values are complete once the scope's expressions are compiled.
+	// fields has the watched top-level members, paths the nested fields that an operator expects,
+	// and values the fields that SQL reads (see valueWatch). All three are complete once the
+	// scope's expressions are compiled.
 	fields []*watchedField
 	paths  []*watchedPath
 	values []*valueWatch
@@ -120,8 +122,9 @@ type UnseenField struct {
 	Advice string
 }
 
-// UnseenFields returns the fields that no record of the scope has had. It returns nil before the
-// first record. Any goroutine may call it.
+// UnseenFields returns the fields that no record of the scope has had. They include nested fields
+// (unseenPaths) and members of a SQL ROW (unseenMembers). A top-level field is reported only after
+// a record has lacked it. Any goroutine may call it.
 func (s *Scope) UnseenFields() []UnseenField {
 	records, sample := s.watched.records.Load(), s.watched.sample.Load()
 	if records == 0 || sample == nil {

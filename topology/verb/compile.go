@@ -70,8 +70,9 @@ type Compiler struct {
 	HasKey bool
 	// Network reaches the services. It is nil except in Weir's own tests.
 	Network tcp.Network
-	// Identified is true if the topic, partition, offset and indexes of a record tell it from all
-	// others that the operator receives, also in a replay.
+	// Identified is true if each record that the operator receives can be told from all others,
+	// also in a replay, by its topic, partition and offset, and by its flat_map indexes (see
+	// Indexes).
 	Identified bool
 	// Indexes is the number of flat_map operators that an identified record has passed. The results
 	// of one flat_map share an offset, and differ in their index in the list. With
@@ -85,9 +86,9 @@ type Compiler struct {
 	Expression func(a Arg) Expression
 	// Meaning describes an expression in terms of the sources' fields, for [Origin.Means].
 	Meaning func(e Expression) string
-	// Compares declares that the state orders the values of e, or tells them apart. If those values
-	// are times that can come in several forms, it reports an error at the argument a. e may be
-	// nil.
+	// Compares declares that the state sorts the values of e, or tests them for equality. That
+	// would go wrong if the same time could arrive in several spellings, so Compares then reports
+	// an error at the argument a. e may be nil.
 	Compares func(a Arg, e Expression)
 	// Errorf reports a validation error at a. Only the first error of each value is shown.
 	Errorf func(a Arg, format string, args ...any)
@@ -177,7 +178,8 @@ type Compiled struct {
 	// Branches are the names, in Text, of further outputs. A result goes to the main output if its
 	// record.Record.Side is 0, and otherwise to Branches[Side-1]. It requires one input.
 	Branches []Arg
-	// NeedReaders lists the outputs that the pipeline must read, because their records would be lost.
+	// NeedReaders lists the outputs that some operator or sink must read. Without a reader their
+	// records would be lost, so Weir refuses the pipeline.
 	NeedReaders []NeedReader
 	// UsesIDs makes Weir number the results of flat_map upstream; see [Compiler.Indexes].
 	UsesIDs bool
@@ -208,7 +210,9 @@ type Combiner struct {
 	// Form is equal for operators that can merge each other's partial results. Checkpoints store its
 	// digest, so the wording must never change.
 	Form string
-	// MayFail says why merging may fail, if it may. Enabled then requires on_error: fail.
+	// MayFail is empty if merging cannot fail, and otherwise gives the reason, such as "the total
+	// of x may overflow". Enabled then requires on_error: fail, because on_error cannot set aside a
+	// single record of a partial result.
 	MayFail string
 }
 
@@ -229,13 +233,13 @@ const (
 	// records of each key in the order of their due times.
 	InOrder TimeUse = iota
 	// InOrderWithExpiry buffers and sorts the records of a [Timed] operator that uses watermarks
-	// only to remove state. A source without time gives it estimates, made from the Kafka
-	// timestamps. During a rolling upgrade it may get no watermark at all.
+	// only to remove state. If a source has no event time, its watermarks are estimated from the
+	// Kafka timestamps. During a rolling upgrade the operator may get no watermark at all.
 	InOrderWithExpiry
 	// OnArrival gives a [Timed] operator its records as they arrive.
 	OnArrival
 	// OnArrivalWithExpiry gives records as they arrive to a [Timed] operator that uses watermarks
-	// only to remove state. A source without time gives it estimates, as for InOrderWithExpiry.
+	// only to remove state. Without event time they are estimated, as for InOrderWithExpiry.
 	OnArrivalWithExpiry
 )
 
@@ -258,7 +262,7 @@ type Output struct {
 	Format format.Format
 	// Columns are the columns of format.Row.
 	Columns []Column
-	// Origin is the origin of a value of any other format.
+	// Origin tells what the value is computed from, if Format is not format.Row.
 	Origin *Origin
 	// Prune lets Weir mark the text columns that nothing downstream reads as Unread in
 	// [Context.Output]. The operator may leave those null.
@@ -294,8 +298,9 @@ type Column struct {
 	Origin *Origin
 }
 
-// Origin tells what a result is computed from. Weir uses it to detect that the key of an operator
-// downstream has changed. A nil Origin stands for all arguments and the whole input.
+// Origin tells what a result is computed from. Weir uses it to detect that an edit has changed the
+// key of an operator downstream. A nil Origin means that the result may depend on all arguments and
+// the whole input. The type is unrelated to the origin in a record's stamp.
 type Origin struct {
 	// From are the expressions that the result depends on.
 	From []Expression
@@ -305,7 +310,7 @@ type Origin struct {
 	// Type is the static type of a computed result. Only the built-in verbs can set it.
 	Type *scalar.Type
 	// Recipe describes the computation in a form that does not depend on how it was spelled. Only
-	// the built-in verbs can set it. The copy of an expression and a column with [RoleColumns] need
-	// none.
+	// the built-in verbs can set it. No recipe is needed if the result is the unchanged value of
+	// one expression, or if it is a column that the user defines in an argument with [RoleColumns].
 	Recipe *recipe.Recipe
 }

@@ -84,8 +84,9 @@ type Context struct {
 	// Now returns the wall-clock time.
 	Now func() time.Time
 	// LookupClock is for the built-in join. A lookup remembers the recent changes of its table for
-	// a while, so that a record which had to wait still sees the row of its own time. LookupClock
-	// measures that while. It is nil unless streams wait for their tables.
+	// a limited time, so that a record which had to wait still sees the row of its own time.
+	// LookupClock is the clock that measures this time. It is nil unless streams wait for their
+	// tables.
 	LookupClock func() time.Duration
 	// Merges lets the built-in aggregate emit only the last result of each key before a barrier.
 	// With IsDimension, it still emits the first result of a key at once, because a join would
@@ -97,8 +98,9 @@ type Context struct {
 	EachChange bool
 	// Reject applies on_error to a record. An error from it ends the attempt.
 	Reject step.Reject
-	// Late applies on_late to a record. An error from it ends the attempt. A redrive assumes that the
-	// operator has still used the record, unless the cause has a method Unused() bool that returns true.
+	// Late applies on_late to a record. An error from it ends the attempt. A late record may still
+	// have had an effect, as in some of its windows, and a redrive would then count it twice. Weir
+	// assumes that it has, unless the cause has a method Unused() bool that returns true.
 	Late step.Reject
 	// Sources has the name for each value of record.Record.Source.
 	Sources []string
@@ -114,7 +116,8 @@ type Context struct {
 	// Pace tells a built-in verb how it keeps the order of time for a TTL. A backlog is read out of
 	// order between partitions, and could otherwise make keys expire early; see package pace.
 	Pace pace.Step
-	// LendsStamps permits a built-in verb to use record.Batch.LendStamp for its results.
+	// LendsStamps permits a built-in verb to give its results stamps that are valid only until the
+	// batch is reset; see record.Batch.LendStamp.
 	LendsStamps bool
 	// SecondForm is not used, because each verb has one state form.
 	SecondForm bool
@@ -124,14 +127,15 @@ type Context struct {
 	RowKeys string
 	// OldRows tells a built-in verb to emit whole changes, because the table of its results stores no rows.
 	OldRows bool
-	// NetColumns, if not nil, permits that verb to merge the changes of a row. The table then goes only
-	// to a sink with net changes, which writes these columns.
+	// NetColumns, if not nil, permits the built-in verb top to merge the changes of a row. Its
+	// results then go only to a sink with net changes, which writes these columns.
 	NetColumns []string
 	// MarksMoves tells a built-in verb to mark each change whose old row continues under another key.
 	MarksMoves bool
 	// AwaitsReplacements tells a built-in verb to hold the result of a key while an outer join replaces its row.
 	AwaitsReplacements bool
-	// Cutoff tells a built-in verb with windows where its input is incomplete. It may be nil.
+	// Cutoff tells a built-in verb with windows for which event times its input is incomplete,
+	// because the job reads only a part of a topic. It may be nil.
 	Cutoff *cutoff.Cutoff
 	// Prune returns the value of the record in Frame without the columns that nothing reads. It may be
 	// nil, and is nil for all but the built-in verbs.
@@ -155,7 +159,8 @@ type Context struct {
 	LookupKeys func() []string
 	// Wake makes the subtask poll an [Async] operator. Any goroutine may call it.
 	Wake func()
-	// Retrier is nil unless the verb has set [Compiled.Retries].
+	// Retrier lets the operator wait for something outside Weir without blocking its subtask. It is
+	// nil unless the verb has set [Compiled.Retries].
 	Retrier Retrier
 	// KeyRetries is for the built-in verbs with the option retry. It may be nil.
 	KeyRetries *keyretry.Monitor
@@ -168,7 +173,8 @@ type Context struct {
 	Tracer *tracing.Tracer
 	// Notices counts what the built-in verbs drop or cut. It may be nil.
 	Notices *notice.Counters
-	// Failing lets a built-in verb tell which row of a table a rejection concerns. It may be nil.
+	// Failing holds the error of a table's row until the checkpoint, so that a later change of that
+	// row can cancel it. A built-in verb tells it which row a rejection concerns. It may be nil.
 	Failing *failing.Rows
 	// Validator returns the JSON validator, which may be nil, for an operator that does not use
 	// Each. An operator that takes it in New must run it on every record. If New calls neither
@@ -193,9 +199,10 @@ type Table interface {
 	// returns the key group of a record that has a key. Warm returns the number of records that it
 	// covered, at least one, and changes nothing.
 	Warm(records []record.Record, group func(*record.Record) record.KeyGroup) int
-	// Expire declares that entries whose value begins with a number (eight bytes, big endian) below
-	// before no longer exist, although the table may still return them. Call it before a barrier is
-	// passed on, with numbers that never decrease.
+	// Expire is for a table whose values begin with a number of eight bytes, big endian. It
+	// declares that the entries whose number is less than the argument no longer exist, although
+	// the table may still return them. Call it before a barrier is passed on. The argument must
+	// never decrease.
 	Expire(before int64)
 	// Changed calls f for each existing key of a key group that was changed since the last barrier.
 	// f must not call the table.

@@ -27,17 +27,19 @@ type Side struct {
 	Shape format.Shape
 	// Key is the key expression, and nil if the records keep their key.
 	Key Expression
-	// File is true for the table of a file, which sends no records. Only the verb join gets one.
+	// File is true if the input is a table that is loaded from a file. It sends no records: the
+	// operator reads its rows with Context.Lookup. Only the verb join gets such an input.
 	File bool
 	// FinalAfter is the age after which a row of the table no longer changes, or zero for never.
 	// The operator that has made the table sets it; see [TwoInputs.FinalAfter].
 	FinalAfter time.Duration
 }
 
-// TwoInputs is the part of [Compiled] for a verb with two inputs. Weir changes no key for such a
-// verb. Each input passes a stateless step of the verb, and the results of those steps meet in the
-// keyed operator. Weir cannot read those results, so the operator must make a record readable before
-// it rejects it.
+// TwoInputs is the part of [Compiled] for a verb with two inputs. Weir adds no step that changes
+// the key for such a verb. Each input instead passes a stateless step that the verb builds, and the
+// results of those steps meet in the keyed operator. Those results are in the verb's own encoding,
+// which Weir cannot read. Before the operator rejects such a record, it must therefore convert it
+// back to the format of its input.
 type TwoInputs struct {
 	// NewSide builds the step for the source or operator called input. The step must run
 	// ctx.Validator on every record, and set the key and record.Record.Side. ctx.Frame runs [Side.Key].
@@ -47,11 +49,14 @@ type TwoInputs struct {
 	Watermarks [2]bool
 	// Timed is true if the keyed operator and its results have event time.
 	Timed bool
-	// Preload tells whether the initial content of the tables that feed the second input is valid
-	// from the beginning of time. It is nil if the operator works either way.
+	// Preload concerns the source tables with event time that feed the second input. If it is true,
+	// the rows that they have at the first start count as valid since the beginning of time, so
+	// that a record of any time finds them. If it is false, they must not count so. It is nil if
+	// the operator works either way.
 	Preload *bool
-	// AwaitsTable makes every attempt report record.Watermark.Loading until the tables that feed
-	// the second input are read to the end that they have then.
+	// AwaitsTable is for an operator that must wait for the tables that feed the second input. In
+	// each attempt, the watermarks then have record.Watermark.Loading set until those tables are
+	// read up to the end offsets that they had when the attempt began.
 	AwaitsTable bool
 	// ReadsVersions declares that an operator which makes a table reads its second input as of an
 	// event time, as a join with at: as_of does. It thus needs earlier versions of the rows.
@@ -65,7 +70,8 @@ type TwoInputs struct {
 	// ByPair declares that the results are the rows of a table, under keys that name a row of each
 	// side. A tombstone with record.Record.Side 1 declares a row final, which is then no longer stored.
 	ByPair bool
-	// FinalAfter is the age after which a row of that table no longer changes. Zero means never.
+	// FinalAfter is the age after which a row of the table of results no longer changes. Zero means
+	// never.
 	FinalAfter time.Duration
 	// Warnings describe arguments that do not have the effect which their author may expect.
 	Warnings []string

@@ -20,18 +20,22 @@ type Traits struct {
 	PassesRecords bool
 	// DropsRepeats declares that a record which has passed has no result the second time.
 	DropsRepeats bool
-	// Filters declares that the operator drops the records that fail a condition. If the condition
-	// reads the value, the pipeline is taken to drop tombstones on purpose.
+	// Filters declares that the operator drops the records that fail a condition. A condition on
+	// the value, such as price > 100, drops tombstones too. Weir takes that as intended, and
+	// expects no tombstones at the sinks downstream.
 	Filters bool
 	// OpaqueValues declares that the operator reads values only through its expressions. Unlike
 	// with [Compiled.OnlyExpressions], it may store or copy them whole.
 	OpaqueValues bool
 	// LatestWins is for the built-in verbs that keep the latest row of each key of a table.
 	LatestWins bool
-	// UniqueKey is for those verbs. It declares that no two rows of the table get the same key.
+	// UniqueKey is for a verb with LatestWins. It declares that no two rows of the input table get
+	// the same key.
 	UniqueKey bool
-	// StoresResults is for a verb with MakesTable that computes a result for each new row of a table,
-	// under the same key. The results are stored, so its expressions may read the timestamp of a change.
+	// StoresResults is for a verb with MakesTable that computes a result for each new row of a
+	// table, under the same key. When the row changes, the stored result is retracted, and the old
+	// row is not evaluated again. The verb's expressions may therefore read the timestamp of a
+	// change.
 	StoresResults bool
 	// FunctionErrors is for the built-in verb apply. The operator's on_error covers only the errors of
 	// its function. Its other errors, and those downstream, keep the policy of its input.
@@ -49,7 +53,8 @@ type Traits struct {
 
 // Ranked describes the results of a top with output: rows.
 type Ranked struct {
-	// Rows declares that each result is a row of the input. Numbered adds a number to its key.
+	// Rows declares that each result is a row of the input. Numbered declares that a key can have
+	// several results, so the key of each result also has a number.
 	Rows, Numbered bool
 	// ByPosition declares that this number changes when the row moves in its list.
 	ByPosition bool

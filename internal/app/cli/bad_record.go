@@ -43,7 +43,8 @@ func withTailCommand(err error, cmd *cobra.Command, file string, c *config.Confi
 	return err
 }
 
-// tailLine returns the weir tail that shows one record, with the connection of cmd.
+// tailLine returns the weir tail command line that shows one record. It repeats the setting flags
+// and the --schema-registry that cmd was given, so that weir tail connects to the same servers.
 func tailLine(cmd *cobra.Command, partition int32, offset int64, arguments ...string) string {
 	flags := append([]string{fmt.Sprint("--partition=", partition), fmt.Sprint("--offset=", offset)}, given(cmd)...)
 	if f := cmd.Flags().Lookup("schema-registry"); f != nil && f.Changed {

@@ -24,8 +24,9 @@ import (
 // row. weir savepoint inspect uses some of them too.
 
 // checkpointLine is one manifest in the output of weir checkpoint list. Run names the attempt and
-// the process that wrote the manifest, and Manifest is its location in the store. Files and Bytes
-// are the results of totals. Partitions counts the input partitions that have a stored offset.
+// the process that wrote the manifest, and Manifest is its location in the store. Files counts the
+// files that the manifest refers to, and Bytes is their size plus that of the state stored inline
+// in the manifest. Partitions counts the input partitions that have a stored offset.
 type checkpointLine struct {
 	Checkpoint record.CheckpointID `json:"checkpoint"`
 	Run        string              `json:"run"`
@@ -62,7 +63,8 @@ func listCheckpoints(ctx context.Context, catalog *checkpoint.Catalog) ([]checkp
 	return list, err
 }
 
-// totals returns the number of files that a manifest refers to, and the bytes in them and in the manifest itself.
+// totals returns the number of files that a manifest refers to, and their size plus that of the
+// state stored inline in the manifest.
 func totals(m *checkpoint.Manifest) (files int, bytes int64) {
 	for _, b := range m.Blobs() {
 		files++
@@ -210,7 +212,9 @@ func positionRows(m *checkpoint.Manifest) [][]string {
 // seekRows returns the table of the values of weir run --seek that the job has applied. They are
 // stored in the plan of a manifest or a savepoint.
 func seekRows(plan []byte) [][]string {
-	seeks, _ := checkpoint.SeeksIn(plan) // the rest of a checkpoint from another version is still shown
+	// Another version of Weir may store seeks in a form that this one cannot decode. The error is
+	// ignored, so that the other tables are still shown.
+	seeks, _ := checkpoint.SeeksIn(plan)
 	rows := [][]string{{"SEEK", "APPLIED", "OFFSETS SKIPPED", "OFFSETS REPEATED", "PARTITIONS REPLACED"}}
 	for _, s := range seeks {
 		rows = append(rows, []string{
@@ -221,9 +225,9 @@ func seekRows(plan []byte) [][]string {
 	return rows
 }
 
-// clockCells returns the watermark of a position, its greatest event time, and whether its table is
-// loaded. A partition of a table is loaded once the job has read up to InitialEnd, the end offset
-// at the first start. Measured is true if that offset is known.
+// clockCells returns the watermark of a position, its greatest event time, and, if its source is a
+// table, whether the partition is loaded. It is loaded once the job has read up to InitialEnd, the
+// end offset at the first start. Measured is true if that offset is known.
 func clockCells(p record.Position) []string {
 	cells := []string{"-", "-", "-"}
 	if p.Clock.Timed {
@@ -251,7 +255,8 @@ func inFlightRows(m *checkpoint.Manifest) [][]string {
 	return rows
 }
 
-// handleRows returns the table of a checkpoint's state handles.
+// handleRows returns the table of a checkpoint's keyed state, with one row for each
+// record.StateHandle, which locates the state of one operator in one subtask.
 func handleRows(m *checkpoint.Manifest) [][]string {
 	rows := [][]string{{"STATE OF", "SUBTASK", "BACK END", "KEY GROUPS", "FILES", "BYTES"}}
 	for _, s := range m.States {

@@ -91,8 +91,8 @@ func report(w io.Writer, err error, args []string) {
 	if len(args) > 0 {
 		command = args[0]
 	}
-	// An edit that does not fit the state can be made by a rebuild. That advice does not help a
-	// command that repairs the job already.
+	// If the edited pipeline cannot use the stored state, suggest weir rebuild, which computes the
+	// state again. The advice is useless if the failed command is itself a rebuild or a rollback.
 	if command != "rollback" && command != "rebuild" && refusesEdit(err) {
 		text += "\nweir: to compute the state from the input again and correct the outputs: weir rebuild FILE"
 	}
@@ -106,7 +106,8 @@ func report(w io.Writer, err error, args []string) {
 		}
 		text += "\nweir: to continue anyway: " + continueHint(args, option)
 	}
-	// Where the error cannot be written either, the exit status is left to tell.
+	// A failed write cannot be reported anywhere. The exit status still shows that the command
+	// failed.
 	_, _ = fmt.Fprintln(w, text)
 }
 
@@ -168,7 +169,7 @@ const (
 // usageError is a wrong command line.
 type usageError struct{ error }
 
-// Unwrap returns the error itself.
+// Unwrap returns the wrapped error.
 func (e usageError) Unwrap() error { return e.error }
 
 // status returns the exit status for an error. An error with a method OperatorDecides that returns

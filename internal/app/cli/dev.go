@@ -189,8 +189,9 @@ func (f devFlags) loadPipeline(verbs *topology.Registry) (*config.Local, error) 
 }
 
 // readInputs reads the input of each source topic. The path - stands for stdin. A topic without a
-// file gets the rows that the job itself would write to it (Graph.Fills), or stays empty. Except in
-// the playground, a datagen table without a file gets generated rows.
+// file stays empty, unless its source has the option fill, by which the job writes initial rows to
+// the topic before it reads it (Graph.Fills). It then gets those rows. Except in the playground, a
+// datagen table without a file gets generated rows.
 func (f devFlags) readInputs(
 	cmd *cobra.Command, c *config.Config, schemas *trialschema.Schemas,
 ) (map[string]*dev.Input, error) {

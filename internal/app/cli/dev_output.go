@@ -42,7 +42,8 @@ type attributes struct {
 	timestamp, partition bool
 }
 
-// namesTopic reports whether the topic, topics or topic_pattern of a valid sink covers a topic.
+// namesTopic reports whether sink s may write to topic, according to its keys topic, topics and
+// topic_pattern. s has passed validation, so its pattern compiles.
 func namesTopic(s *topology.SinkSpec, topic string) bool {
 	keys := verb.Arg{Items: s.Routing}
 	pattern, _ := subscription.Compile(keys.Get("topic_pattern").Text)
@@ -156,8 +157,8 @@ func writeDeadLetters(w io.Writer, spec topology.Spec, o dev.Options, results ma
 	for _, topic := range o.Outputs {
 		for _, r := range results[topic] {
 			d, ok := o.Explain(r)
-			// Skip ordinary results. The header weir.error counts only in a dead-letter or late
-			// topic.
+			// Explain recognizes a dead letter or a late record by its header weir.error. Outside a
+			// dead-letter or late topic, a record is an ordinary result even if it has that header.
 			if !ok || !dead[topic] && !late[topic] {
 				continue
 			}
@@ -184,7 +185,8 @@ func writeWarnings(w io.Writer, warnings []string) {
 	}
 }
 
-// writeSummary writes each line of the summary, and below it its example.
+// writeSummary writes the summary of a run, which tells which records were late, dropped, unmatched
+// or cut. Each line is followed by its example, if it has one.
 func writeSummary(w io.Writer, summary []dev.SummaryLine) {
 	if len(summary) > 0 {
 		fmt.Fprintln(w, "summary:")
@@ -212,8 +214,9 @@ func oneLine(message string) string {
 	return message
 }
 
-// devNote returns a line that explains output which could surprise, or "". A pipeline without sinks
-// prints nothing, and a sink with net changes prints more rows here than a job would write.
+// devNote returns a line that explains output which could surprise, or "". A SQL script that
+// inserts only into blackhole tables has no sinks and prints nothing, and a sink with net changes
+// prints more rows here than a job would write.
 func devNote(g *topology.Graph) string {
 	if len(g.Sinks) == 0 {
 		return "note: a blackhole discards its rows; weir sql shows the rows of a query\n"

@@ -17,11 +17,13 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
-// This file is weir dlq redrive --sink. A sink that writes to PostgreSQL or MySQL may have a table
-// of rejects, which receives the records that its own table has refused. The command tries to move
-// them to the sink's own table.
+// This file is weir dlq redrive --sink. A sink that writes to PostgreSQL or MySQL may have a second
+// table, the table of rejects. It receives the records that the database has refused to store in
+// the sink's target table. The command tries to move those records to the target table.
 
-// sinksWithRejects returns the names of the sinks that have a table of rejects.
+// sinksWithRejects returns the names of the sinks that have a table of rejects. A database sink
+// writes a Kafka topic and reads it back to fill its table, so Graph.ReadingBack includes all such
+// sinks.
 func sinksWithRejects(g *topology.Graph) (names []string) {
 	for _, s := range g.ReadingBack() {
 		if topology.DestinationOf(s).Table.HasRejects() {
@@ -66,8 +68,8 @@ func (d *dlqCommand) redriveRejects(ctx context.Context, o dlq.Options) error {
 }
 
 // writeRejectsReport prints the counts of a redrive. A record is superseded if a newer record has
-// its key. It is unverified if it might overwrite a newer row, and refused if it still does not fit
-// the table.
+// its key. It is unverified, and was not written, if Weir cannot rule out that it would overwrite a
+// newer row. It is refused if it still does not fit the target table.
 func writeRejectsReport(out io.Writer, r sidecar.RedriveReport, dryRun bool) error {
 	written := "written"
 	if dryRun {

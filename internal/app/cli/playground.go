@@ -117,7 +117,8 @@ func (p *playgroundCommand) load(cmd *cobra.Command, args []string) (local *conf
 	return local, nil
 }
 
-// serviceKeys returns the keys of a pipeline file that name a service.
+// serviceKeys returns the YAML paths, such as sinks.NAME.deliver, at which the pipeline sends
+// records to an external service.
 func serviceKeys(g *topology.Graph) (keys []string) {
 	services := g.Services()
 	for _, o := range g.Operators {
@@ -210,8 +211,9 @@ func unlessStopped(ctx context.Context, err error) error {
 	return nil
 }
 
-// writeAddresses tells how to reach the playground. The commands name the job's copy of the
-// pipeline file, which has no TLS and SASL settings.
+// writeAddresses prints the addresses of the playground, and example commands that write to it and
+// read from it. The commands name the playground's own copy of the pipeline file, because the
+// original may have TLS and SASL settings that the embedded broker does not use.
 func writeAddresses(w io.Writer, c *config.Config, broker string, job *liveJob) {
 	flags := []string{"--brokers", broker}
 	fmt.Fprintf(w, "web page  http://%s/\nbroker    %s\n", job.address, broker)

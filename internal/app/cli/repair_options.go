@@ -44,9 +44,9 @@ func checkChoices(flag string, values, known []string) error {
 	return nil
 }
 
-// replayExceptions lists the parts of the pipeline whose final rows can differ if they get the same
-// input again. It leaves out the queries of the output topics in without. It implements
-// upgrade.Exceptions.
+// replayExceptions lists the parts of the pipeline that can end with another last row for a key if
+// they get the same input again. The argument without names output topics whose queries are left
+// out. It implements upgrade.Exceptions.
 func (r *rollCommand) replayExceptions(without []string) []topology.Exception {
 	return inWordsOfScript(r.conf, topology.ReplayExceptionsWithout(r.conf.Graph, r.conf.Spec, without))
 }

@@ -27,8 +27,9 @@ func defaultOf(path string) string {
 	return keys[slices.IndexFunc(keys, func(k config.Key) bool { return k.Path == path })].Default
 }
 
-// useHomeForState moves the default state.dir to the user's home if the user cannot create it. That
-// is safe with any checkpoint store, because the directory holds only a working copy.
+// useHomeForState moves the default state.dir to the user's home if the user cannot create it. No
+// data depends on that directory: it holds only a working copy of the state, which can be restored
+// from the checkpoint store.
 func useHomeForState(c *config.Config, canCreate func(dir string) bool) {
 	if c.Origin("state.dir").Layer != "default" || canCreate(c.State.Dir) {
 		return
@@ -48,8 +49,9 @@ func useHomeForState(c *config.Config, canCreate func(dir string) bool) {
 // explainDefaultDirs replaces the error of a job that could not create its default directories by
 // one line with all settings to change. It returns other errors unchanged.
 //
-// Weir does not choose another store itself: a container would lose a store in its home
-// directory, and a job cannot continue without its store.
+// Unlike state.dir, the default checkpoint.store is never moved to the home directory
+// automatically. A container would lose the checkpoints there, and a job cannot continue without
+// them.
 func explainDefaultDirs(err error, c *config.Config, canCreate func(dir string) bool) error {
 	state := defaultOf("state.dir")
 	systemDir := filepath.Dir(state) // also holds the default of checkpoint.store

@@ -87,8 +87,8 @@ func (j *waitingJob) load(ctx context.Context, c *config.Config, settings *sidec
 
 const waitingForSchemas = "waiting for the schemas of the pipeline"
 
-// serveAfter is how long a start may wait for schemas without a status. It spares a normal start a
-// second HTTP server.
+// serveAfter is how long awaitSchemas waits before it starts a temporary HTTP server for the
+// status. The schemas normally load sooner, and then only the job's own server is ever started.
 const serveAfter = 2 * time.Second
 
 // maxRegistryPause is the longest time between two attempts to load the schemas.

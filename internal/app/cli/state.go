@@ -41,8 +41,8 @@ another checkpoint or a savepoint. A running job is not disturbed. The brokers t
 	return cmd
 }
 
-// stateCommand holds what the state commands share. The field of selects the checkpoint or
-// savepoint to inspect, and names are the arguments after the pipeline file.
+// stateCommand holds what the state commands share: which checkpoint or savepoint to inspect (of),
+// and the arguments that follow the pipeline file (names).
 type stateCommand struct {
 	cmd      *cobra.Command
 	of       sidecar.StateOf
@@ -83,8 +83,8 @@ func (s *stateCommand) bind(cmd *cobra.Command, look func(context.Context, *view
 		defer catalog.Close()
 		ctx, stop := interruptible(cmd.Context())
 		defer stop()
-		// A test that supplies its own signals shares the process, whose handlers must stay as they
-		// are.
+		// Signals is set only by tests, which run several commands in one process. The signal
+		// handlers of that process must then not be changed.
 		if programOf(ctx).Signals == nil {
 			signal.Ignore(syscall.SIGPIPE) // exit cleanly if a reader such as head closes the pipe
 			defer signal.Reset(syscall.SIGPIPE)
@@ -214,9 +214,10 @@ The state of one subtask at a time is put together in state.dir, or in the direc
 	})
 }
 
-// dump prints a line for each row of the operators. After some errors, sidecar.LookInto would call
-// it again with a newer checkpoint, which would print rows twice. So once rows are printed, dump
-// hides the type of the error.
+// dump prints a line for each row of the operators. If dump fails because the checkpoint was
+// deleted, sidecar.LookInto calls it again with a newer one, which would print rows twice. So once
+// rows are printed, dump formats the error with %v instead of wrapping it, and LookInto does not
+// recognize it.
 func (s *stateCommand) dump(ctx context.Context, v *view.View, operators []string) error {
 	out := bufio.NewWriterSize(stdout{s.cmd.OutOrStdout()}, 64<<10)
 	p := render.NewProgress(s.cmd.ErrOrStderr())

@@ -96,7 +96,7 @@ func (s *stopCommand) run(cmd *cobra.Command, args []string) error {
 }
 
 // stopAndSave stops the job, makes the savepoint, and copies it if --copy-to is given. It first
-// checks that the name is free in both stores, so that such a mistake leaves the job running.
+// checks that the name is free in both stores, so that the job keeps running if the name is taken.
 func (s *stopCommand) stopAndSave(ctx context.Context, at *target) (*checkpoint.Saved, error) {
 	settings, err := s.settings()
 	if err != nil {
@@ -191,8 +191,8 @@ const (
 )
 
 // sameStore fails if running, the checkpoint store that the job reports, is not the store that c
-// names. The savepoint would find no checkpoint there after the job has ended. Two paths of the
-// same directory count as the same store.
+// names. Without this check, the command would stop the job and then find no checkpoint in c's
+// store to make the savepoint from. Two paths of the same directory count as the same store.
 func sameStore(c *config.Config, running string) error {
 	here := sidecar.StoreLocation(&c.Checkpoint).String()
 	if running == here {

@@ -36,7 +36,7 @@ starts: these commands are for a job that will not start again, or whose name ha
 // txnCommand is what the three commands share: the pipeline, the form of the output, the connection.
 type txnCommand struct {
 	file   string
-	given  []string // flags of settings
+	given  []string // the setting flags that the user passed, for suggested commands
 	yes    bool
 	output *string
 	conf   *config.Config
@@ -74,7 +74,8 @@ func (t *txnCommand) connected(ctx context.Context, do func(context.Context) err
 	if err != nil {
 		return err
 	}
-	// A pipeline that no longer uses transactions may still have open ones from an earlier run.
+	// FromConfig sets the number of transactional IDs to 0 for an at_least_once pipeline. Use the
+	// configured number anyway: an earlier exactly_once run may have left transactions open.
 	settings.Checkpoint.Transactions = t.conf.Checkpoint.TransactionalID
 	if t.txns, err = sidecar.OpenTransactions(ctx, settings); err != nil {
 		return err
@@ -146,7 +147,8 @@ complete checkpoint. Where none is open there is nothing to do. --yes commits al
 // refusal is the error of a command that needs an administrator's decision.
 type refusal struct{ error }
 
-// OperatorDecides makes it exit status 3.
+// OperatorDecides marks the error as one for an administrator. The function status in cli.go tests
+// for this method, and then makes the process exit with status 3.
 func (refusal) OperatorDecides() bool { return true }
 
 func refuse(format string, args ...any) error { return refusal{fmt.Errorf(format, args...)} }
@@ -230,9 +232,9 @@ func (t *txnCommand) unattended(ctx context.Context) (*sidecar.TransactionList, 
 	return before, err
 }
 
-// watch looks for a while whether an instance of the job begins a transaction. It returns the
-// evidence, or "" if there is none. If open is true, which means that a transaction is open, it
-// announces the wait on a terminal.
+// watch observes the job's transactions for signs of a running instance. It describes what it saw,
+// or returns "" if there was none. This takes time only if a transaction is open, which the
+// parameter open tells. watch then announces the wait on a terminal.
 func (t *txnCommand) watch(ctx context.Context, open bool) (string, error) {
 	if open && render.NewScreen(t.errOut).Terminal {
 		_, _ = fmt.Fprintf(t.errOut, "watching for %v whether an instance of the job is active …\n",
@@ -260,5 +262,5 @@ func (t *txnCommand) answers(ctx context.Context) string {
 	return fmt.Sprintf("instance %s answers at %s, state %s", s.Instance, t.conf.HTTP.Listen, s.State)
 }
 
-// answerTimeout bounds the question to an instance on this host.
+// answerTimeout limits the HTTP request for the status of an instance on this host.
 const answerTimeout = time.Second

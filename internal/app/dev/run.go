@@ -40,7 +40,9 @@ func Run(ctx context.Context, o Options, engine offline.Options) (*Result, error
 // which does not fit the partitions fails with a planError.
 func (o Options) run(ctx context.Context, engine offline.Options) (*Result, error) {
 	engine.Start, engine.Partitions = time.Now(), o.partitions()
-	engine.EveryUpdate = true // with its single checkpoint, the run would show only the final rows
+	// By default, some sinks write only the last update of each key in a checkpoint. This run has a
+	// single checkpoint, so it would show only the final rows.
+	engine.EveryUpdate = true
 	if _, err := topology.NewPlan(engine.Graph, engine.Partitions, max(engine.Subtasks, 1)); err != nil {
 		return nil, o.Failure(planError{err})
 	}
@@ -80,7 +82,8 @@ func (o Options) finish(ctx context.Context, job *offline.Job) error {
 // planError reports a pipeline that does not fit the partitions of its topics.
 type planError struct{ error }
 
-// OperatorDecides gives the error the exit status that it has in weir run.
+// OperatorDecides marks the error as one that an administrator must resolve. Package cli tests for
+// this method, and then exits with the same status as weir run does for such a pipeline.
 func (planError) OperatorDecides() bool { return true }
 
 // partitions returns the partition count of each input and output topic.
@@ -129,7 +132,8 @@ func inPartitionOrder(records []record.Record, partitions int32) []embedded.Reco
 	return sorted
 }
 
-// summary returns the notices of a job. ended is true if the job has read all its input.
+// summary returns the lines that tell which records the job found late, dropped, unmatched or cut.
+// ended is true if the job has read all its input.
 func (o Options) summary(job *offline.Job, ended bool) (summary []SummaryLine) {
 	stats := make([]*task.Stats, job.Plan().Subtasks)
 	for i := range stats {

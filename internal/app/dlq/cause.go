@@ -14,12 +14,14 @@ import (
 	"github.com/weirstream/weir/internal/report/scriptnames"
 )
 
-// Cause is the dead letters of one step whose errors differ only in numbers and quoted values.
+// Cause summarizes the dead letters of one step whose errors differ only in numbers and quoted
+// values.
 type Cause struct {
 	// ID depends only on Operator and Error.
 	ID       string `json:"id"`
 	Operator string `json:"operator"`
-	// Location is that of the last dead letter that has one. An edit of the script can move the line.
+	// Location is the place in the SQL script that failed. It is taken from the last dead letter
+	// that has one, because an edit of the script can move the line.
 	Location scriptnames.Location `json:"location,omitzero"`
 	// Error has "…" for each quoted value, and # for each word with a digit.
 	Error  string   `json:"error"`
@@ -54,11 +56,12 @@ const (
 // variable matches a quoted value, or a word, which may be a signed number, a time or a UUID.
 var variable = regexp.MustCompile(`"(?:[^"\\]|\\.)*"|\B'(?:[^'\\]|\\.)*'|` + "`[^`]*`" + `|-?\w+(?:[-+:./]+\w+)*`)
 
-// fixedWords have digits and are never a value.
+// fixedWords contain digits, but are names and not values from a record, so normalize keeps them.
 var fixedWords = []string{"int64", "float64", "base64", "sha256", "UTF-8", "UTF-16"}
 
-// normalize removes the parts of an error message that vary from record to record. IDs of causes
-// depend on the result, and users keep IDs in scripts.
+// normalize removes the parts of an error message that vary from record to record. The ID of a
+// cause is a hash of the result, so a change here breaks the commands in which users have saved
+// IDs.
 func normalize(message string) string {
 	return variable.ReplaceAllStringFunc(message, func(part string) string {
 		switch {
@@ -102,6 +105,7 @@ func (all causes) add(l *letter, redriven bool) {
 	if !slices.Contains(c.Topics, l.at.Topic) {
 		c.Topics = append(c.Topics, l.at.Topic)
 	}
+	// The entry otherCauses mixes different steps, so no single location is right for it.
 	if c.ID != otherCauses {
 		c.Location = cmp.Or(l.location, c.Location)
 	}

@@ -12,8 +12,9 @@ import (
 )
 
 // restartsGroup returns why redriving a record of the topic input may start an expired group again,
-// or "". For example, the total of a customer is 500, and its state has expired. A redriven order
-// of 20 then starts a new total, and the result 20 overwrites the row with 500.
+// or "". A group is the state that an aggregate, a window or a top keeps for one key. For example,
+// the total of a customer is 500, and its state has expired. A redriven order of 20 then starts a
+// new total, and the result 20 overwrites the row with 500.
 //
 // That can happen even if the dead letter is younger than the TTL. The failed record did not renew
 // its group, whose last record may be older.
@@ -29,8 +30,9 @@ func (r *run) restartsGroup(ctx context.Context, input string) string {
 }
 
 // hasInputBefore reports whether the job may have read a record that is older than the given time.
-// That is so if a pending dead letter is older, or if the records of an input partition since that
-// time do not begin at offset 0. It also reports true if the brokers cannot tell.
+// That is so if one of the dead letters to redrive is older. It is also so if an input partition
+// has had earlier records, which shows in that its first offset since that time is above 0. It also
+// reports true if the brokers cannot tell.
 func (r *run) hasInputBefore(ctx context.Context, at time.Time) bool {
 	if at.UnixMilli() <= 0 {
 		return false
@@ -50,8 +52,8 @@ func (r *run) hasInputBefore(ctx context.Context, at time.Time) bool {
 	return false
 }
 
-// shortestTTL returns the operator with the shortest TTL among the groups and rankings that the
-// records of topic reach. ttl is 0 if none of them has a TTL.
+// shortestTTL returns the operator with the shortest TTL among the aggregates, windows and tops
+// that the records of topic reach. ttl is 0 if none of them has a TTL.
 func (f *flow) shortestTTL(topic string) (operator string, ttl time.Duration) {
 	copies := f.walk(topic, nil, nil).copies
 	reached := map[topology.Owner]bool{}
@@ -75,7 +77,9 @@ func (f *flow) shortestTTL(topic string) (operator string, ttl time.Duration) {
 // summaryTTL returns the TTL of an operator whose results summarize the records of a key, or 0.
 func summaryTTL(o *topology.OperatorNode) time.Duration {
 	switch traits := o.Traits(); {
-	case o.State != nil && o.State.Life != nil: // the traits lack a TTL by processing time
+	// traits.Pace.TTL covers only event time. The state layout of a running aggregate also has a
+	// TTL that is measured in processing time.
+	case o.State != nil && o.State.Life != nil:
 		return o.State.Life.TTL
 	case traits.Results.Summarize():
 		return time.Duration(traits.Pace.TTL) * time.Millisecond

@@ -17,8 +17,12 @@ import (
 // following the record through the plan of the pipeline; see walk.go. A node is a step, an edge or
 // an output of that plan.
 
-// flow tells from the plan of a pipeline what an input record has done before it failed. It
-// assumes the worst of every step that it does not know.
+// flow tells from the plan of a pipeline what an input record has done before it failed. It assumes
+// the worst of every step that it does not know.
+//
+// Most methods call walk(topic, failed, closed), which follows one record of topic through the
+// plan, and counts the copies that reach each node. failed has the nodes that rejected the record,
+// and closed those that it does not enter. With nil for both, the record takes every path.
 type flow struct {
 	graph *topology.Graph
 	plan  *topology.Plan
@@ -42,7 +46,8 @@ type traits struct {
 	dropsRepeats bool
 }
 
-// newFlow plans g. Its patterns read the topics of existing that they match.
+// newFlow plans g with one subtask and one partition per topic. existing lists the topics in Kafka,
+// against which the topic patterns of sources and sinks are matched.
 func newFlow(g *topology.Graph, existing ...string) (*flow, error) {
 	partitions := topology.Partitions{}
 	outputs := g.Outputs(existing)
@@ -79,7 +84,9 @@ func (f *flow) traitsOf(s *topology.Step) traits {
 			remembers: true, expands: true,
 			// The rows of a source are checked before they are stored.
 			atomic: s.Owner.Kind == topology.SourceOwner,
-			// A table emits nothing for an unchanged row.
+			// A table emits nothing for an unchanged row. That does not stop a repeated record if
+			// the table holds summaries, such as counts, because the record changes the summary
+			// again.
 			dropsRepeats: !f.declared(s.Owner).Results.Summarize(),
 		}
 	}
@@ -220,7 +227,9 @@ func (f *flow) stops(node topology.Target, reason deadletter.Reason) bool {
 	case deadletter.Failed:
 		return f.traits[node.Index].atomic
 	case deadletter.Late:
-		// Without Lates, a service may have worded the message of a dead letter that has no reason code.
+		// Old dead letters have no reason code, and count as late by the wording of their error
+		// (deadletter.LegacyReason). In a step without Lates, that wording may have come from a
+		// service, so it is treated as an ordinary error.
 		return f.plan.Steps[node.Index].Lates != nil || f.traits[node.Index].atomic
 	}
 	return false
@@ -276,8 +285,9 @@ func (f *flow) preserved(topic, step string) bool {
 		!slices.ContainsFunc(nodes, func(n topology.Target) bool { return w.changed[n] })
 }
 
-// unaggregated follows a record of topic up to the aggregates. The result of an aggregate is never
-// an old row, because it also reflects the later records of the key.
+// unaggregated follows a record of topic up to the aggregates. It finds where a redriven record
+// could replace a newer row with an old one. That cannot happen after an aggregate, whose result
+// also reflects the later records of the key.
 func (f *flow) unaggregated(topic string) *walk {
 	var closed []topology.Target
 	for i := range f.plan.Steps {

@@ -61,8 +61,10 @@ type letter struct {
 // maxNameBytes limits the names that are taken from headers.
 const maxNameBytes = 256
 
-// parseLetter reads a record of the dead-letter topic t. It reports whether r is a dead letter.
-// The record may have been a dead letter before, so only the headers from the last weir.error count.
+// parseLetter reads a record of the dead-letter topic t, and reports whether it is a dead letter.
+// The job appends its headers after those of the failed record, beginning with weir.error. The
+// failed record may itself have been a dead letter with such headers, so only the last weir.error
+// and the headers after it describe this failure.
 func parseLetter(t *scan.Topic, r *scan.Record) (letter, bool) {
 	l := letter{record: r, at: Position{t.Name, t.ID, r.Partition, r.Offset}, timestamp: r.Timestamp}
 	about := map[string]string{}

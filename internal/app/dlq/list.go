@@ -10,7 +10,7 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
-// Topics returns the dead-letter and late topics of a pipeline, sorted.
+// Topics returns the topics to which a pipeline writes failed records or late records, sorted.
 func Topics(g *topology.Graph) []string {
 	var topics []string
 	add := func(p *topology.ErrorPolicy) {
@@ -29,17 +29,18 @@ func Topics(g *topology.Graph) []string {
 	return slices.Compact(topics)
 }
 
-// Queue is dead-letter topics of one job.
+// Queue is a set of dead-letter topics of one job, which are listed or redriven together.
 type Queue struct {
 	Client *scan.Client
 	Graph  *topology.Graph
 	// Topics are some or all of the result of [Topics].
 	Topics []string
-	// Show is called often with a line that tells how far the work is.
+	// Show gets a line of progress for the user, such as how many records were read. It is called
+	// often.
 	Show func(text string)
 }
 
-// Listing is the dead letters of a queue by cause.
+// Listing has the dead letters of a queue, grouped by cause.
 type Listing struct {
 	Topics []string `json:"topics"`
 	Causes []*Cause `json:"causes"`
@@ -58,7 +59,7 @@ func (q *Queue) List(ctx context.Context) (*Listing, error) {
 	return &Listing{Topics: q.Topics, Causes: all.sorted(), Foreign: foreign}, err
 }
 
-// snapshot is the end offsets of a queue and the progress at one moment.
+// snapshot has the end offsets of a queue's topics, and what had been redriven at that moment.
 type snapshot struct {
 	topics []*scan.Topic
 	done   *progress
@@ -81,6 +82,7 @@ func (q *Queue) snapshot(ctx context.Context) (*snapshot, error) {
 	} else if err != nil {
 		return nil, err
 	}
+	// The progress topic has a single partition, and Spans[0].To is its end offset.
 	return s, s.done.read(ctx, q.Client, t, t.Spans[0].To)
 }
 

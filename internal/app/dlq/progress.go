@@ -51,8 +51,8 @@ func encodeEntry(positions []Position) ([]byte, error) {
 // maxWords limits the memory of progress to about 300 MiB. A word holds up to 64 positions.
 const maxWords = 8 << 20
 
-// progress holds the positions of the input records that have been redriven. A dead letter may not
-// name the ID of its input topic, so that its offset could belong to an earlier topic of that name.
+// progress holds the positions of the input records that have been redriven. Some dead letters lack
+// the ID of their input topic, so their offset could belong to an earlier topic of the same name.
 // For such a dead letter, progress holds the position of the dead letter itself.
 type progress struct {
 	// bits has a sparse bitmap of offsets for each partition; see locate. words counts the 64-bit

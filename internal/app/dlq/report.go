@@ -7,7 +7,8 @@ type Report struct {
 	DryRun bool `json:"dry_run"`
 	// Records counts, by topic, the records that were committed, or that a dry run would write.
 	Records map[string]int `json:"records"`
-	// Redriven counts the dead letters that this run has dealt with. Several can share a record.
+	// Redriven counts the dead letters that this run has dealt with. It can exceed the total of
+	// Records, because the dead letters of one input record cause only one write.
 	Redriven int `json:"redriven"`
 	// Refused counts the dead letters that were held back because a risk is not accepted.
 	Refused int `json:"refused,omitempty"`
@@ -15,7 +16,7 @@ type Report struct {
 	Before  int       `json:"redriven_before"`
 	Skipped []Skipped `json:"skipped"`
 	Risks   []Risk    `json:"risks"`
-	// Foreign counts the records of the topics that are not dead letters of this job.
+	// Foreign counts the records in the dead-letter topics that are not dead letters of this job.
 	Foreign int `json:"foreign"`
 }
 

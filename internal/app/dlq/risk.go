@@ -21,7 +21,8 @@ const (
 	Dropped = "dropped"
 	// Overwrites means that an old row may replace a newer one.
 	Overwrites = "overwrites"
-	// Expired means that the record may start a group again after its TTL.
+	// Expired means that the state of the record's key may have expired, so that its result starts
+	// again from nothing.
 	Expired = "expired"
 	// Late means that the record is probably behind the watermark.
 	Late = "late"
@@ -54,7 +55,8 @@ func (r *run) assess(ctx context.Context) {
 		}
 		siblings := rest[:n]
 		rest = rest[n:]
-		// The risks are those of writing a record to its own input topic again.
+		// All these risks arise from writing a record to its own input topic again, so a record
+		// that goes to another topic (Options.To) is not assessed.
 		if r.target(origin) != origin.Topic {
 			continue
 		}
@@ -81,7 +83,9 @@ func (r *run) assess(ctx context.Context) {
 	})
 }
 
-// risks returns the risks that depend only on the place of the failure.
+// risks returns the risks that depend only on where in the pipeline the record failed. k.dropper is
+// a source or an operator before that step which has already seen the record, and drops
+// repetitions.
 func (k *kind) risks() []Risk {
 	if k.dropper == "" {
 		return nil
@@ -117,7 +121,7 @@ func (r *run) processed(cache map[string]string, siblings []pending) string {
 
 // replayed returns a reason for the risk Duplicates if a rebuild or a rollback may have read the
 // record at origin again, or "". The record may have succeeded then. While a rebuild is requested,
-// its positions may not be known yet, so any record may be affected.
+// r.Replayed may not yet say how far it reads, so any record may be affected.
 func (r *run) replayed(origin Position) string {
 	covers := func(end record.Position) bool {
 		sameTopic := end.Topic == origin.Topic && !end.TopicID.Replaces(origin.TopicID)

@@ -25,8 +25,8 @@ type sender struct {
 	*run
 	// writer is nil in a dry run.
 	writer *writer
-	// sent has the positions that must not be written again. It is run.done, except with
-	// Options.Again, where it has only the positions of this run.
+	// sent has the positions that must not be written again. Normally it is run.done, the progress
+	// of all redrives so far. With Options.Again, it has only the positions of this run.
 	sent *progress
 	// limits has the size limit of each target topic.
 	limits map[string]int
@@ -102,8 +102,9 @@ func (s *sender) sendCopies(ctx context.Context, letters []pending) error {
 	})
 }
 
-// assumedOrigin returns the origin of p with a topic ID. A dead letter without one is taken to come
-// from the current topic if retention explains that its input record is gone.
+// assumedOrigin returns the origin of p with a topic ID. If the dead letter names none, and its
+// origin lies before the first retained offset of the current topic, retention is assumed to have
+// deleted the record from that topic. The origin then gets that topic's ID.
 func (s *sender) assumedOrigin(p *pending) Position {
 	origin, t := p.origin, s.topics[p.origin.Topic]
 	if origin.TopicID.IsZero() && int(origin.Partition) < len(t.Spans) && origin.Offset < t.Spans[origin.Partition].From {
@@ -150,7 +151,9 @@ func (s *sender) fetch(
 	return nil
 }
 
-// addOriginal adds r, the record at the origin of p, unless it is nil or another record.
+// addOriginal adds r, the record at the origin of p, to the next transaction. If r is nil or is not
+// the input record of p, the dead letter is queued to be sent as a copy if that is allowed, and
+// skipped otherwise.
 func (s *sender) addOriginal(p *pending, r *scan.Record) {
 	origin := p.origin
 	origin.TopicID = s.topics[origin.Topic].ID
@@ -165,8 +168,9 @@ func (s *sender) addOriginal(p *pending, r *scan.Record) {
 }
 
 // stemsFrom reports whether r, which is at the origin of p in the topic with the given ID, is the
-// input record. Without topic IDs, only the contents can show that the topic was recreated. A dead
-// letter that is no copy of its input record may have other contents, so its timestamp suffices.
+// input record. Without topic IDs, only the contents can show that the topic was recreated. If the
+// record was changed before it failed (isCopy is false), the contents of the dead letter may differ
+// from those of the input record, so equal timestamps suffice.
 func (p *pending) stemsFrom(r *scan.Record, id record.TopicID) bool {
 	if !id.IsZero() && id == p.origin.TopicID {
 		return true

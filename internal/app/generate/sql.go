@@ -26,7 +26,7 @@ var sqlForm = regexp.MustCompile(`\bsql\(("(?:[^"\\]|\\.)*")`)
 func sqlParts(text string) (parts []*expr.Expr) {
 	untyped := func(string) (types.Type, error) { return types.Type{}, nil }
 	for _, found := range sqlForm.FindAllStringSubmatch(text, -1) {
-		inner, _ := strconv.Unquote(found[1]) // an empty text does not parse
+		inner, _ := strconv.Unquote(found[1]) // "" after an error, which then fails to parse
 		if e, err := bind.Standalone(syntax.Source(inner), untyped); err == nil {
 			parts = append(parts, e)
 		}
@@ -54,9 +54,10 @@ func appendTexts(texts []string, args []verb.Arg) []string {
 	return texts
 }
 
-// statedTypes returns the SQL types as which a pipeline reads the fields of a source, and the named
-// parts of its key. It looks at the source's event time, and at the operators that read the source
-// directly or through filters, because any other operator may change the fields.
+// statedTypes returns the SQL types that a pipeline's expressions expect for the fields of a
+// source, and for the named parts of its key. It looks at the source's event time, and at the
+// operators that read the source directly or through filters, because any other operator may change
+// the fields.
 func statedTypes(spec *topology.Spec, source *topology.SourceSpec) (fields, key map[string]types.Type) {
 	texts := []string{source.Time.Get("from").Text}
 	unchanged := map[string]bool{source.Name: true}
@@ -84,7 +85,7 @@ func statedTypes(spec *topology.Spec, source *topology.SourceSpec) (fields, key 
 	return fields, key
 }
 
-// parseType reads a SQL type. The result has the kind types.Invalid if text is none.
+// parseType reads a SQL type. The result has the kind types.Invalid if text is not a valid type.
 func parseType(text string) types.Type {
 	e, err := syntax.ParseExpr(syntax.Source("x::" + text))
 	if err != nil {
@@ -101,6 +102,8 @@ func (c constants) addSQL(expression string) {
 			continue
 		}
 
+		// The comparison converts its strings to numbers, so a string field in it must hold a
+		// number.
 		if e.ComparesTextWithNumber() {
 			for _, arg := range e.Args {
 				c.parsedAs[c.fieldOf(arg)] = sqlcolumns.SchemaType(types.Of(types.BigInt))

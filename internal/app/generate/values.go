@@ -127,7 +127,8 @@ func (v *values) word() string { return words[v.small()-1] }
 func (v *values) mostly() bool { return v.random.IntN(4) > 0 }
 
 // text returns a string for the field called name. It prefers one that the pipeline can convert,
-// read as its event time or match in a comparison. A field id counts the records.
+// read as its event time or match in a comparison. Otherwise a field named "id" gets the serial
+// number of the record.
 func (v *values) text(name string) string {
 	parsedAs := v.constants.parsedAs[name]
 	switch known := v.constants.texts[name]; {
@@ -146,8 +147,8 @@ func (v *values) text(name string) string {
 }
 
 // number returns a number with scale digits after the point. A field that the pipeline reads as a
-// time gets the event time, and one that it compares mostly gets a matching constant. A field id
-// counts the records.
+// time gets the event time. A field that it compares with constants gets a matching number three
+// times in four. Otherwise a field named "id" gets the serial number of the record.
 func (v *values) number(name string, scale int) json.Number {
 	n := float64(v.small())
 	switch known := v.constants.numbers[name]; {

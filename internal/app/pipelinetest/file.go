@@ -23,13 +23,15 @@ type File struct {
 	lines    []string
 	pipeline *pipeline
 	tests    []*test
-	// byView has the same file for each view that a test checks, with a pipeline that writes its rows.
+	// byView has an entry for each SQL view that a test checks. The entry is this test file parsed
+	// again, with a pipeline that also writes the view's rows to a topic; see views.go.
 	byView map[string]*File
-	// changed has the variables that the file sets while it is open.
+	// changed has the earlier values of the environment variables that the test file has set. Close
+	// restores them.
 	changed environment
 }
 
-// test is one entry of the key tests.
+// test is one item of the list under the YAML key "tests".
 type test struct {
 	name string
 	line int
@@ -80,8 +82,9 @@ type expectation struct {
 // maxWait bounds the sum of a test's advance steps.
 const maxWait = 36500 * 24 * time.Hour
 
-// Load reads a test file and its pipeline. Errors in either are a *config.InvalidError. The
-// caller must close the file before it loads another, because its variables apply to the process.
+// Load reads a test file and its pipeline. Errors in either are a *config.InvalidError. The caller
+// must close the file before it loads another, because a test file can set environment variables,
+// which the whole process shares.
 func Load(ctx context.Context, path string, verbs *topology.Registry) (*File, error) {
 	data, err := textfile.Read(path, maxFile)
 	if err != nil {
@@ -122,7 +125,8 @@ func (f *File) Close() {
 	f.changed.restore()
 }
 
-// setup is what a test file says about loading its pipeline.
+// setup is what a test file says about loading its pipeline. standIns replace functions of a SQL
+// script by fixed answers, and variables are environment variables.
 type setup struct {
 	file      string
 	schemas   schemaFiles
@@ -146,7 +150,8 @@ type parser struct {
 	ended   bool
 }
 
-// parse returns a File as soon as the pipeline is loaded, also with an error.
+// parse reads a test file and loads its pipeline. If it finds a fault after the pipeline is loaded,
+// it returns the File together with the error, so that the caller can close the File.
 func parse(path string, data []byte, load loader) (*File, error) {
 	p := &parser{document: document{path: path}}
 	f := &File{path: path, data: data, lines: p.lines(data)}
@@ -290,14 +295,16 @@ func (p *parser) parseSteps(parent *yaml.Node, steps entry) {
 		if p.ended && s.kind != expectStep {
 			p.fault(n.Line, "only expect steps can follow the end of the input")
 		}
-		// The lines of a step that comes from an alias belong to another place in the file too, so
-		// Update must not rewrite them.
+		// File.Update rewrites expect steps to match the output. It must not rewrite a step that
+		// comes from a YAML alias, because another place in the file uses the same lines.
 		s.place.editable = s.place.editable && parent.Alias == nil && steps.value.Alias == nil
 		t.steps, p.ended, last.line = append(t.steps, s), p.ended || s.kind == endStep, n.Line
 	}
 	if len(items) == 0 {
 		p.fault(steps.key.Line, "the test has no steps")
 	}
+	// If File.Update writes the implied step into the file, it appends an item to the list, after
+	// an end step if there was none. It cannot append to a list in flow style, or to an alias.
 	last.place.isStep, last.place.needsEnd = true, !p.ended
 	last.place.editable = last.place.editable && isBlock(steps.value)
 	if !p.ended {
@@ -369,7 +376,8 @@ func (p *parser) source(e entry) *topology.SourceNode {
 		case s.Name == e.name && s.TopicPattern == "":
 			return &s
 		case s.Name == name && s.Reads(topic):
-			// A pattern matches only the topics in partitions, so the entry makes the topic exist.
+			// In a test, a pattern can match only the topics that test.partitions lists, so add
+			// this topic to it.
 			s.Topic, p.test.partitions[topic] = topic, max(p.test.partitions[topic], 1)
 			return &s
 		case s.Name == name && s.TopicPattern != "":

@@ -6,11 +6,14 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
-// otherForms returns the variants of t whose records a test may list in place of those of the job.
-// Some sinks write net changes by default: only the last record of each key between two
-// checkpoints. In the first variant they write every update. In the second, further sinks write net
-// changes, as they did in plan version 2. A variant is left out if the pipeline has no sink to
-// which it could apply.
+// otherForms returns variants of t that differ in which sinks write net changes, that is, only the
+// last record of each key between two checkpoints. A test also passes if it lists the output of
+// such a variant; see File.first.
+//
+// In the first variant, the sinks that write net changes by default write every update instead. In
+// the second, more sinks write net changes, as in an older version of the planner; see
+// topology.WithNettedCopies. A variant is left out if the pipeline has no sink to which it could
+// apply.
 func (t *trial) otherForms() (forms []*trial) {
 	graph := t.pipeline.graph
 	nettable := len(topology.NettedByDefault(topology.WithNettedCopies(graph)))

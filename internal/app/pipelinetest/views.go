@@ -11,8 +11,9 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
-// Reading a view computes all its columns, and can change the plan. Each view therefore has a pipeline
-// and a run of its own, and the expect steps still test the job as it is deployed.
+// A test can check the rows of a CREATE VIEW in a SQL script. For that, the job must write all
+// columns of the view to a topic, which can change its plan. Each view therefore has a pipeline and
+// a run of its own, so that the expect steps still test the job as it is deployed.
 
 // viewCheck lists the rows that a view must have.
 type viewCheck struct {
@@ -31,7 +32,7 @@ func (t *test) actions() []step {
 	return slices.DeleteFunc(slices.Clone(t.steps), func(s step) bool { return s.kind == expectStep })
 }
 
-// parseViews reads the key views, which follows the steps so far.
+// parseViews reads the YAML key "views". Its checks apply after the steps that were parsed so far.
 func (p *parser) parseViews(views entry) {
 	t, known := p.test, p.pipeline.views
 	entries := p.entries(views.value, views.name)
@@ -62,6 +63,7 @@ func (f *File) loadViews(load loader) error {
 				s.view = c.view
 				return load(s)
 			})
+			// Keep the File even after an error, so that f.Close closes it.
 			if other != nil {
 				f.byView[c.view] = other
 			}
@@ -73,9 +75,9 @@ func (f *File) loadViews(load loader) error {
 	return nil
 }
 
-// checkViews returns a message for each view of a test that has other rows. It runs the test's
-// counterpart in the File of that view. If crash is true, it repeats a check that has passed with
-// crashes.
+// checkViews returns a message for each view whose rows differ from those that t lists. For each
+// check it runs the same test from the view's entry in f.byView. If crash is true and a check
+// passes, it runs that check again with simulated crashes.
 func (f *File) checkViews(ctx context.Context, t *test, crash bool) (failures []string, err error) {
 	for _, c := range t.views {
 		other := f.byView[c.view]
@@ -150,7 +152,8 @@ func currentRows(changes []record.Record, isTable bool) (rows [][]byte) {
 	return append(rows, slices.SortedFunc(maps.Values(byKey), bytes.Compare)...)
 }
 
-// surplus returns a line for each of rows that has no equal partner of its own among others.
+// surplus returns a line, beginning with mark, for each element of rows that is missing from
+// others. Duplicates count: a row that is twice in rows and once in others gets one line.
 func surplus(mark string, rows, others [][]byte) (lines []string) {
 	partners := map[string]int{}
 	for _, row := range others {

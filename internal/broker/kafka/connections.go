@@ -33,7 +33,8 @@ const (
 	Produce
 	// Ledger is for the witness record and for reading it back.
 	Ledger
-	// Ends is for the end offsets of the tables that the records of a lookup wait for.
+	// Ends is for fetching the end offsets of a lookup join's table. The records of the join's
+	// stream wait until the table is read that far.
 	Ends
 	// Probe is for KnownBroker.Probe.
 	Probe
@@ -66,7 +67,7 @@ type connections struct {
 		open   map[connKey]*Conn
 		closed bool
 	}
-	// closing counts the goroutines of release.
+	// closing counts the goroutines that the method release has started.
 	closing   sync.WaitGroup
 	throttles throttles
 }
@@ -99,9 +100,10 @@ type Conn struct {
 	stream stream
 	// session is shared with the socket.
 	session *session
-	// activity tracks requests and responses, for suspect.
+	// activity tracks requests and responses, from which Conn.suspect tells whether to replace the
+	// connection.
 	activity activity
-	// turn is full during a request through sarama.
+	// turn is a lock that is held during a request through sarama; see takeTurn.
 	turn chan struct{}
 }
 
@@ -118,8 +120,9 @@ func (c *Conn) takeTurn() (done func()) {
 func (c *Conn) Cut() { c.sock.cut() }
 
 // Conn returns the connection to a broker for one purpose, opening it where there is none. It does
-// not wait for the connection to be established; the first request does. An open connection is
-// replaced if it was silent when another one timed out; see history.go.
+// not wait for the connection to be established; the first request does. Once a connection has
+// timed out, other connections that have had no response since may be dead too, so Conn replaces
+// them; see history.go.
 func (c *Cluster) Conn(p Purpose, addr string) (*Conn, error) {
 	cs, key := &c.conns, connKey{p, addr}
 	cs.mu.Lock()

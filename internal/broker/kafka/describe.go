@@ -40,7 +40,8 @@ func (e *brokerError) Unwrap() error { return e.err }
 
 // Permanent reports whether an error of a connection would be the same on any other attempt: an
 // untrusted certificate, a request that the broker does not support, or credentials that have never
-// worked. A connection returns other refusals as errors that are not permanent; see logins.judge.
+// worked. A refused login counts as permanent here. If it is worth a retry, logins.judge has
+// already replaced it by an error of another type.
 func Permanent(err error) bool {
 	var verify *tls.CertificateVerificationError
 	return errors.Is(err, sarama.ErrUnsupportedVersion) || errors.Is(err, sarama.ErrUnsupportedCompressionType) ||
@@ -54,8 +55,9 @@ func refuses(status int) bool {
 		!slices.Contains([]int{http.StatusRequestTimeout, http.StatusTooEarly, http.StatusTooManyRequests}, status)
 }
 
-// MayPass reports whether a request that failed with err can succeed later without a change to the
-// job: no broker answered, or Kafka calls the error code retriable, as that of a missing topic.
+// MayPass reports whether err may be temporary, so that a request that failed with err can succeed
+// later without a change to the job: either no broker answered, or Kafka marks the error code as
+// retriable, as it does for a missing topic.
 func MayPass(err error) bool {
 	var code sarama.KError
 	if errors.As(err, &code) {
@@ -75,7 +77,8 @@ func MayPass(err error) bool {
 //nolint:gochecknoglobals // a constant that the language cannot write
 var refusingAlerts = []uint64{40, 42, 43, 44, 45, 46, 48, 49, 70, 71, 112, 116}
 
-// isAlert says that the broker has refused this side's part of a TLS handshake.
+// isAlert reports whether err is one of the refusingAlerts, by which the broker rejects the
+// client's TLS handshake.
 func isAlert(err error) bool {
 	var op *net.OpError
 	if !errors.As(err, &op) || op.Op != "remote error" { // as crypto/tls names alerts
@@ -96,7 +99,7 @@ func connectionClass(err error) Class {
 // ConnectError says in one line for a person why there is no connection to the cluster.
 type ConnectError struct{ Cause error }
 
-// Error is what Describe makes of the cause.
+// Error returns the result of Describe for the cause.
 func (e *ConnectError) Error() string { return Describe(e.Cause) }
 
 // Unwrap returns the cause.
@@ -145,7 +148,7 @@ func brokerErrors(err error) []*brokerError {
 	return nil
 }
 
-// OfBroker says that an error is that of a connection to a broker.
+// OfBroker reports whether err is or wraps an error of the connection to a broker.
 func OfBroker(err error) bool { return len(brokerErrors(err)) > 0 }
 
 // describe returns the one-line explanation of a single error, or else the error's own text.

@@ -109,7 +109,9 @@ func fingerprintOf(resp *sarama.ApiVersionsResponse) Fingerprint {
 // them too. Each case therefore requires APIs that Apache Kafka uses inside its own cluster.
 func (a advertised) isOldApacheKafka(metadataLevel int16) bool {
 	switch {
-	case !a.has(printWriteTxnMarkers), a.has(printConsumerGroupHeartbeat): // the second came with 3.7
+	// Apache Kafka before 3.6 has WriteTxnMarkers, and lacks ConsumerGroupHeartbeat, which came
+	// with 3.7.
+	case !a.has(printWriteTxnMarkers), a.has(printConsumerGroupHeartbeat):
 		return false
 	case a.has(printLeaderAndISR, printUpdateMetadata): // ZooKeeper mode
 		return true

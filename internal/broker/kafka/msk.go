@@ -25,8 +25,9 @@ import (
 // is a request signed with AWS credentials.
 const MechanismMSK = "AWS_MSK_IAM"
 
-// roleSession is the session name of an assumed role. The principal includes it, so a
-// constant name lets a connection renew its session. Any other costs a new connection.
+// roleSession is the session name of an assumed role. It is part of the Kafka principal, and a
+// broker lets a connection re-authenticate only as the same principal. With a name that changed,
+// each renewal would need a new connection.
 const roleSession = "weir"
 
 // AWS is the identity that MechanismMSK authenticates with. Without Profile and AccessKey, the
@@ -34,10 +35,12 @@ const roleSession = "weir"
 type AWS struct {
 	Region  string
 	Profile string
-	// RoleARN, if not empty, is assumed with the other credentials.
+	// RoleARN, if not empty, is an IAM role to assume. The profile, the keys or the default chain
+	// then serve only to assume it.
 	RoleARN, ExternalID                string
 	AccessKey, SecretKey, SessionToken string
-	// The files, where not nil, override the three keys for each token.
+	// Each of these files, if not nil, replaces the corresponding field above. Its current content
+	// is used for each new token.
 	AccessKeyFile, SecretKeyFile, SessionTokenFile *secret.Text
 }
 

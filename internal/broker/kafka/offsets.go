@@ -23,7 +23,8 @@ type TopicPartition struct {
 // String is topic and number as Kafka's tools write them: views-3.
 func (tp TopicPartition) String() string { return fmt.Sprintf("%s-%d", tp.Topic, tp.Partition) }
 
-// Which offset ListOffsets asks for, beside a time in milliseconds since the Unix epoch.
+// Latest and Earliest can be passed to ListOffsets in place of a time in milliseconds since the
+// Unix epoch.
 const (
 	Latest   = sarama.OffsetNewest
 	Earliest = sarama.OffsetOldest
@@ -44,8 +45,8 @@ func (c *Cluster) ListOffsets(
 	return c.listAll(ctx, parts, offsetQuery{at, isolation, Control})
 }
 
-// LastStable returns the last stable offset of each partition. It asks on connections that no other
-// request delays.
+// LastStable returns the last stable offset of each partition. It uses separate connections (the
+// purpose Ends), so that it does not queue behind other requests.
 func (c *Cluster) LastStable(ctx context.Context, parts []TopicPartition) (map[TopicPartition]int64, error) {
 	return c.listAll(ctx, parts, offsetQuery{Latest, ReadCommitted, Ends})
 }
@@ -79,7 +80,7 @@ func (c *Cluster) listAll(
 		if class == Refresh {
 			_ = c.Refresh(ctx, topicsOf(parts)...) // the retry reports any lasting error
 		}
-		return class < Fenced
+		return class < Fenced // the classes that permit a retry
 	})
 	if err != nil {
 		return nil, err
@@ -96,7 +97,8 @@ func (c *Cluster) StartOffsets(
 	if at < 0 {
 		return c.ListOffsets(ctx, parts, at, sarama.ReadCommitted)
 	}
-	// The ends come first, or a record that is committed between the two requests would be skipped.
+	// Ask for the ends first. Suppose that the search by time finds nothing, and a record is
+	// committed just after it. An end that was read afterwards would lie past that record.
 	ends, err := c.ListOffsets(ctx, parts, Latest, sarama.ReadCommitted)
 	if err != nil {
 		return nil, err
@@ -121,7 +123,8 @@ func topicsOf(parts []TopicPartition) []string {
 	return slices.Compact(topics)
 }
 
-// listOnce asks each leader for what is not found yet, and returns the gravest error.
+// listOnce asks the leaders once for the partitions that found lacks, and adds their offsets to it.
+// Of several errors, it returns the one with the most severe Class.
 func (c *Cluster) listOnce(
 	ctx context.Context, parts []TopicPartition, q offsetQuery, found map[TopicPartition]int64,
 ) error {

@@ -18,15 +18,16 @@ import (
 //
 // It also performs the TLS handshake, which sarama would defer to the first request. A broker that
 // accepts connections but never responds therefore costs only the dial timeout, and an untrusted
-// certificate is reported as such. Without TLS, such a broker would cost three request timeouts,
-// two of them for sarama's own requests; see silence.
+// certificate is reported as such. Without TLS, no handshake exposes such a broker: the caller's
+// request would time out only after two requests of sarama's own had. The type silence prevents
+// that by limiting the wait for the first response.
 type socket struct {
 	// timeout bounds the dial with its TLS handshake. answer bounds the wait for the first response.
 	timeout, answer time.Duration
 	tls             TLS
 	network         tcp.Network
 	logins          *logins
-	// session is what the broker has said about this connection.
+	// session collects the API versions, the throttling and the login state of this connection.
 	session *session
 	// ctx ends when the connection is cut, also while it is being dialled.
 	ctx    context.Context
@@ -48,8 +49,9 @@ func newSocket(timeout, answer time.Duration, t TLS, state *session) *socket {
 }
 
 // Dial implements proxy.Dialer. sarama calls it once, on a goroutine of its own. It waits first if
-// the broker has just refused a login. The connection that sarama gets is wrapped in a silence,
-// which bounds the wait for the first response, and in an inspector.
+// the broker has just refused a login. The connection that sarama gets has two wrappers: a silence,
+// which bounds the wait for the first response, and an inspector (inspector.go), which fills the
+// session from the requests and responses that pass.
 func (s *socket) Dial(network, addr string) (net.Conn, error) {
 	defer close(s.dialed)
 	if err := s.logins.awaitTurn(s.ctx, addr); err != nil {
@@ -82,8 +84,8 @@ func (s *socket) Dial(network, addr string) (net.Conn, error) {
 	return &inspector{Conn: w, ctx: s.ctx, session: s.session, timeout: s.answer}, nil
 }
 
-// silence is a connection that closes if its first response misses either socket.answer or sarama's
-// read deadline.
+// silence wraps a connection, and closes it if the broker's first response does not begin within
+// socket.answer, or by sarama's read deadline.
 type silence struct {
 	net.Conn
 	// ends cuts the connection after socket.answer. The first byte of a response stops it.
@@ -102,7 +104,7 @@ func (w *silence) Read(b []byte) (int, error) {
 	// sarama's read deadline has passed, and the broker has never sent a byte.
 	if err != nil && !w.answered.Load() && errors.Is(err, os.ErrDeadlineExceeded) {
 		w.late.Store(true)
-		_ = w.Conn.Close() // sarama would ask once more, and wait as long
+		_ = w.Conn.Close() // or sarama would send another request, and wait as long again
 	}
 	return n, w.because(err)
 }
@@ -134,15 +136,15 @@ func (w *silence) because(err error) error {
 	return err
 }
 
-// secured is the connection that was dialled, to read from and write to.
+// secured returns the dialled connection, with TLS on top if that is enabled.
 func (s *socket) secured() net.Conn {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.mu.secured
 }
 
-// handshake returns the secured form of conn. Files are read each time, so a renewed certificate
-// counts without a restart.
+// handshake performs the TLS handshake on conn, and returns the encrypted connection. The
+// certificate files are read each time, so a renewed certificate takes effect without a restart.
 func (t TLS) handshake(ctx context.Context, conn net.Conn, addr string) (net.Conn, error) {
 	host, _, err := net.SplitHostPort(addr)
 	if err != nil {
@@ -162,7 +164,7 @@ func (s *socket) cut() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.mu.conn != nil {
-		_ = s.mu.conn.Close() // its reader reports what matters
+		_ = s.mu.conn.Close() // a pending request fails with its own error
 	}
 }
 

@@ -24,8 +24,9 @@ type Pattern struct {
 	re      *regexp.Regexp
 }
 
-// Compile parses a regular expression in the syntax of RE2. After CLUSTER: it matches the topics of
-// that cluster, and otherwise those of the job's own.
+// Compile parses a regular expression in the syntax of RE2. If text has the form CLUSTER:PATTERN,
+// the result matches topics of that Kafka cluster. Otherwise it matches topics of the job's own
+// cluster.
 func Compile(text string) (*Pattern, error) {
 	if len(text) > maxPattern {
 		return nil, fmt.Errorf("it is longer than %d bytes", maxPattern)

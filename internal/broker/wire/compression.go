@@ -51,7 +51,8 @@ func (c *Codec) UnmarshalText(text []byte) error {
 // Decompressor decompresses record batches, and reuses codec state between them. One goroutine owns
 // it. A nil Decompressor accepts only uncompressed batches.
 type Decompressor struct {
-	// Limit is the most that one batch may grow to, in bytes: without it one of a megabyte can become a gigabyte.
+	// Limit is the largest decompressed size of one batch, in bytes. Without it, a batch of one
+	// megabyte could expand to a gigabyte.
 	Limit int
 
 	gzip gzip.Reader
@@ -85,16 +86,17 @@ func (d *Decompressor) decompress(c Codec, data []byte) ([]byte, error) {
 	if err != nil || d.out.Len() > d.Limit {
 		return nil, d.tooLarge()
 	}
-	all := reuse.Clone(d.out.Bytes()) // hardly more than is needed: records keep it alive
+	// The records keep the result alive, so copy it to a buffer with little spare capacity.
+	all := reuse.Clone(d.out.Bytes())
 	if d.out.Cap() > spareBytes {
 		d.out = bytes.Buffer{}
 	}
 	return all, nil
 }
 
-// zstdWindow is a window size that is always accepted, even for a small frame. A broker that
-// compresses omits the content size, and declares the full window of its level, up to 128 MiB.
-// Decompressor.Limit still bounds the output.
+// zstdWindow is a window size that is always accepted, even for a small frame. When a broker
+// compresses a batch itself, the zstd frame has no content size, and declares the full window of
+// the compression level, up to 128 MiB. Decompressor.Limit still bounds the output.
 const zstdWindow = 128 << 20
 
 // spareBytes is the largest capacity of Decompressor.out that is kept for the next batch.
@@ -150,7 +152,7 @@ func (d *Decompressor) snappy(data []byte) ([]byte, error) {
 
 // Compressor compresses record batches, and belongs to one goroutine.
 type Compressor struct {
-	// Codec is what it compresses by.
+	// Codec is the compression to use.
 	Codec Codec
 
 	gzip *gzip.Writer

@@ -7,6 +7,9 @@ import (
 
 // A client library opens the connections. This file lets Weir inspect two responses of that
 // handshake: ApiVersions and SaslAuthenticate.
+//
+// In a flexible version, the response header ends with tagged fields after the correlation ID,
+// which the parsers of SaslAuthenticate skip first. The header of ApiVersions never has them.
 
 // VersionRange is the versions of one API that a broker supports, both ends included.
 type VersionRange struct{ Min, Max int16 }

@@ -105,7 +105,7 @@ func (r *reader) array(length, size int) int {
 	return max(length, 0) // -1 is null
 }
 
-// skip leaves n bytes out.
+// skip discards the next n bytes.
 func (r *reader) skip(n int) {
 	if r.err == nil && (n < 0 || n > r.left) {
 		r.err = errShort
@@ -135,8 +135,9 @@ func (r *reader) length() int {
 // throttle takes throttle_time_ms.
 func (r *reader) throttle() time.Duration { return time.Duration(max(r.int32(), 0)) * time.Millisecond }
 
-// tags reads the tagged fields at the end of a structure. known, if not nil, may read from each
-// field, and the rest is skipped.
+// tags reads the tagged fields at the end of a structure. If the callback known is not nil, it is
+// called with the tag of each field, and may read the field from r. Any unread bytes of the field
+// are skipped.
 func (r *reader) tags(known func(tag int)) {
 	if !r.flexible {
 		return

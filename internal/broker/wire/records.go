@@ -22,7 +22,8 @@ type Records struct {
 	Headers int
 }
 
-// errDamaged says that the records of a batch contradict themselves, which its checksum does not rule out.
+// errDamaged says that the lengths and counts in the records of a batch do not match their bytes. A
+// valid checksum does not rule that out, since a producer may have written them so.
 var errDamaged = errors.New("it is damaged: its records do not end where they should")
 
 // Compressed reports whether the batch is compressed, in which case its decoded records do not
@@ -34,7 +35,7 @@ func (b *Batch) Compressed() bool { return b.attributes&codecBits != 0 }
 func (b *Batch) Records(d *Decompressor) (Records, error) {
 	data, err := d.decompress(Codec(b.attributes&codecBits), b.records)
 	b.records = nil
-	// The least record takes seven bytes.
+	// The smallest record takes seven bytes.
 	if err == nil && (b.Count < 0 || b.Count > len(data)/7) {
 		err = fmt.Errorf("it is damaged: %d bytes cannot hold %d records", len(data), b.Count)
 	}
@@ -80,7 +81,7 @@ func (r *Records) next(into *record.Record) error {
 	}
 	r.data = data[n+int(size):]
 	prefetch.Ahead(r.data, n+int(size)) // each length would otherwise be a cache miss
-	data = data[n+1 : n+int(size)]      // behind the attributes, of which there are none yet
+	data = data[n+1 : n+int(size)]      // skip the attributes byte, which Kafka does not use
 	stamp, n := varint(data)
 	if n <= 0 {
 		return errDamaged
@@ -121,7 +122,8 @@ func (r *Records) place(into *record.Record, delta, stamp int64) {
 // that is not negative, and 1 stands for -1.
 func (r *Records) nextPlain(into *record.Record) bool {
 	data := r.data
-	if len(data) < 9 { // the attributes and four numbers
+	// The next lines read the attributes byte and four numbers of up to two bytes each, unchecked.
+	if len(data) < 9 {
 		return false
 	}
 	size, start := shortVarint(data, 0)
@@ -164,7 +166,8 @@ func shortVarint(data []byte, at int) (v, next int) {
 	return v&0x7f | int(data[at+1])<<7, at + 2
 }
 
-// key reads the key of the next record alone.
+// key reads the next record and returns only its key. In a control batch, that key tells whether
+// the transaction was committed or aborted.
 func (r *Records) key() ([]byte, error) {
 	var marker record.Record
 	if r.left == 0 {
@@ -203,7 +206,7 @@ func field(data []byte) (value, rest []byte, ok bool) {
 	return data[:size:size], data[size:], true
 }
 
-// headerSlab is the most headers that room is made for at once.
+// headerSlab limits how many headers are allocated at once, unless one record has more.
 const headerSlab = 1024
 
 // headers reads the headers, which are the last part of a record. It reports false if they are

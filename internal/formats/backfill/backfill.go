@@ -14,10 +14,13 @@ import "slices"
 const Version = 1
 
 // SecondVersion is the version of a Work that uses a feature which the first version lacks. A
-// reader may have windows, or be a stateless operator that stores the positions of a ranking. A
-// table may list keys for which it has no entry, and retired keys (see retired.go). A reader may
-// have saved the order in which the rows that share a key have changed, so that the same row wins
-// after the backfill.
+// release that knows only the first version refuses such a checkpoint. The features include:
+//
+//   - A reader has windows, or is a stateless operator that stores the positions of a ranking.
+//   - A table lists keys for which it has no row, so that they can be deleted from a sink's topic.
+//     Among them are retired keys: keys of the topic that no row can have any more (retired.go).
+//   - A reader keeps the latest of the rows that share a key, and has saved the order in which they
+//     changed, so that the same row wins after the backfill.
 const SecondVersion = 2
 
 // Work is a backfill. Checkpoints store it as JSON within the blueprint, the stored job graph.
@@ -41,19 +44,21 @@ type Sink struct {
 	// Tombstones is true if the topic may have rows that the sink no longer writes, as after a
 	// filter was made stricter. A scanned key that gives no row then gets a tombstone.
 	Tombstones bool `json:"tombstones,omitempty"`
-	// Within is the last unchanged operator that all former rows of the topic have passed, or "".
-	// A key whose row does not pass it gets no tombstone.
+	// Within limits those tombstones. It is the last operator before the sink that the edit has not
+	// changed, and that all rows in the topic have passed, or "". A row that this operator drops
+	// cannot be in the topic, so its key gets no tombstone.
 	Within string `json:"within,omitempty"`
 	Guard  Guard  `json:"guard,omitzero"`
 }
 
-// Guard limits tombstones to keys that are written in the same notation as those of the new rows. A
-// database may take [7,1] and ["7",1] for one key, so a tombstone in an old notation could delete a
-// new row. See package notation.
+// Guard limits tombstones to keys that are written in the same notation as those of the new rows,
+// for example with a number unquoted. A database may take [7,1] and ["7",1] for one key, so a
+// tombstone in an old notation could delete a new row. See package notation.
 type Guard struct {
 	On bool `json:"on"`
-	// Example is a key in that notation, or "" if the types do not tell. A subtask learns the
-	// notation from its rows, and uses Example while it has none.
+	// Example is a key in that notation, or "" if the types of the key's columns do not determine
+	// the notation. A subtask learns the notation from its rows, and uses Example while it has
+	// none.
 	Example string `json:"example,omitempty"`
 }
 
@@ -91,10 +96,10 @@ type Route struct {
 	// Repeats is true if the step has processed these rows before. Its errors are then ignored,
 	// because on_error has been applied to them once.
 	Repeats bool
-	// Tombstones is true if the step needs a deletion for each scanned key that has no row here.
+	// Tombstones is true if the step needs a deletion for each scanned key for which no row reaches
+	// it; see Sink.Tombstones.
 	Tombstones bool
-	// Within names an earlier step of the route, which all rows that the topic has so far have
-	// passed. See Sink.Within.
+	// Within names the earlier step of the route that runs the operator Sink.Within.
 	Within string
 	Guard  Guard
 	// Sink is the name of the sink that the step belongs to, or "".

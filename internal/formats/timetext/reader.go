@@ -40,8 +40,10 @@ func (r *Reader) Millis(text []byte) (millis int64, ok bool) {
 // secondsOf returns the seconds since midnight of a text such as 15:04:05. clock holds its eight
 // bytes in little-endian order, so that all of them are converted and checked at once.
 func secondsOf(clock uint64) (seconds int64, ok bool) {
-	// midnight is the text 00:00:00. XOR with it leaves each digit's value, and 0 for a colon.
-	// Adding limits then sets the high bit of each byte that exceeds its place in 29:59:59.
+	// midnight is the text 00:00:00. XOR with it leaves each digit's value, and 0 for a colon. Each
+	// byte of limits is 0x7f minus the greatest value allowed at that position, which is the digit
+	// of 29:59:59, or 0 for a colon. Adding limits thus sets the high bit of a byte that is too
+	// large.
 	const midnight, limits, highBits = 0x30303a30303a3030, 0x767a7f767a7f767d, 0x8080808080808080
 	digits := clock ^ midnight
 	// Each byte becomes ten times itself plus the next. Bytes 0, 3 and 6 then hold the three
@@ -57,6 +59,7 @@ func millisOf(text []byte) (millis int64, ok bool) {
 	if len(text) > 0 && text[len(text)-1] == 'Z' {
 		text = text[:len(text)-1]
 	}
+	// nanosPerUnit has ten entries, so the upper bound allows the dot and nine digits.
 	if len(text) < len(".0") || len(text) > len(nanosPerUnit) || text[0] != '.' {
 		return 0, len(text) == 0
 	}

@@ -22,9 +22,11 @@ type Input struct {
 	Rows  []string
 	Files *Files
 	Table *dblookup.Options
-	// Key has the columns that form the key of a record, which is a JSON object.
+	// Key names the columns of the record's key. The key is written as a JSON object with those
+	// members.
 	Key []string
-	// Strict is true if the source would fail at a row that is not JSON. Read then fails there.
+	// Strict is true if the source's on_error would stop the job at a row that is not valid JSON.
+	// Input.Read then returns an error for such a row, instead of passing it on to the topic.
 	Strict bool
 }
 

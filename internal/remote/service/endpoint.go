@@ -29,7 +29,7 @@ type Endpoint struct {
 	// Network is nil except in Weir's own tests.
 	Network tcp.Network
 
-	// files is nil until Watched.
+	// files caches the header and TLS files. It is nil except in the result of Watched.
 	files *files
 }
 
@@ -101,7 +101,9 @@ func ParseURL(text string) (*url.URL, error) {
 	case u.Hostname() == "":
 		return nil, errors.New("has no host, expected a URL such as http://127.0.0.1:8080/totals")
 	case strings.Contains(u.EscapedPath(), "@"):
-		// A slash in a password turns the user info into a host and a path, which are printed.
+		// If a password has an unescaped slash, as in http://user:12/34@host, the parser takes the
+		// text before the slash for host and port, and the rest for the path. Messages would then
+		// print a part of the password.
 		return nil, errors.New("has an @ after a slash; write a slash in a password as %2F, and an @ in a path as %40")
 	case u.Fragment != "":
 		return nil, errors.New("has a #, which must be written as %23")

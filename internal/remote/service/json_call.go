@@ -45,7 +45,8 @@ func closeList(dst []byte, bracket byte) []byte {
 // jsonEncoder appends the entries of one call. raw is Call.Raw: values are then sent in base64.
 type jsonEncoder struct {
 	raw bool
-	// idStart is the start of the member "id" for topic, up to the slash before the partition.
+	// An event's ID is sent as "id":"TOPIC/PARTITION/OFFSET". idStart caches that text up to the
+	// end of TOPIC, for the most recent topic.
 	topic   string
 	idStart []byte
 	headers headerFilter
@@ -99,8 +100,9 @@ func (e *jsonEncoder) event(dst []byte, event *Event) []byte {
 	return dst
 }
 
-// id appends the member "id" and a comma. It quotes the topic only when that changes, and drops the
-// closing quote, because the position continues the same string.
+// id appends the member "id" and a comma. It encodes the topic only if that differs from the topic
+// of the previous event. It drops the closing quote, because the partition and the offset continue
+// the same string.
 func (e *jsonEncoder) id(dst []byte, id *ID) []byte {
 	if id.Topic != e.topic {
 		e.topic = id.Topic
@@ -148,7 +150,7 @@ func appendBase64(dst, data []byte) []byte {
 	return append(base64.StdEncoding.AppendEncode(append(dst, '"'), data), '"')
 }
 
-// late reports whether Due is sent.
+// late reports whether the event is due after its own time. Only then does a call include Due.
 func (e *Event) late() bool { return e.Due > e.Time }
 
 // appendPosition appends the part of the ID that follows the topic.

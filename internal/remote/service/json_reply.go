@@ -23,8 +23,9 @@ var (
 	retryFields     = []string{"of", "error"}
 )
 
-// jsonDecoder reads a reply in JSON. It appends results, headers, timers and rejections to the
-// lists in memory, from which Reply.addOutcome cuts those of each outcome.
+// jsonDecoder reads a reply in JSON. It appends the results, headers, timers and rejections of all
+// outcomes to shared lists in memory. Reply.addOutcome then gives each outcome its part of those
+// lists.
 type jsonDecoder struct {
 	jsonScanner
 	memory *replyMemory
@@ -134,8 +135,8 @@ func (d *jsonDecoder) index() (int, error) {
 	return int(n), err
 }
 
-// unbase64 decodes into the reply's memory. encoded is not empty, so an empty result means that it
-// had only line breaks, which the decoder skips.
+// unbase64 decodes into the reply's memory. encoded must not be empty. Go's decoder skips line
+// breaks, so a text with nothing else would give an empty key; unbase64 rejects that too.
 func (d *jsonDecoder) unbase64(encoded []byte) ([]byte, error) {
 	start := len(d.memory.text)
 	text, err := base64.StdEncoding.AppendDecode(d.memory.text, encoded)
@@ -172,7 +173,8 @@ func (d *jsonDecoder) rejection() error {
 	return addItem(d.memory, &d.memory.rejections, r)
 }
 
-// refusal reads an object that names an event and a reason. fate describes the event in an error.
+// refusal reads the object of a rejection or a retry, which names an event and a reason. fate is
+// the word for the event in an error message: "rejected" or "postponed".
 func (d *jsonDecoder) refusal(fields []string, fate string) (Rejection, error) {
 	r := Rejection{Of: -1}
 	err := d.fields(fields, func(name string) (err error) {

@@ -13,11 +13,12 @@ const ceilingRounds = 32
 // depending on how much of the timeout the slowest reply has used.
 //
 // A round is a series of successful calls that began under the same limits. It ends when it has as
-// many replies as there are calls in flight. The time that a reply needs even at the least load
-// (base) is subtracted both from the slowest reply and from the timeout.
+// many replies as there are calls in flight. The load is the product of the two limits, so the
+// least load is one call of one event. The time that a reply needs even then (base) is subtracted
+// both from the slowest reply and from the timeout.
 type load struct {
 	timeout time.Duration
-	// maxCalls and batch are the configured upper bounds of calls and size.
+	// maxCalls is the configured upper bound of the field calls, and batch that of the field size.
 	maxCalls, batch int
 	// calls is the current limit of calls in flight, and size that of the events in a call. epoch
 	// counts their changes.
@@ -27,7 +28,8 @@ type load struct {
 	// before is the slowest reply of the round before the last increase.
 	before time.Duration
 	round  round
-	// base is the greatest latency at the least load since the last timeout. Less load cannot lower it.
+	// base is the greatest latency that was seen at the least load since the last timeout. No
+	// reduction of the limits could remove this part of the latency, so it is no sign of overload.
 	base    time.Duration
 	ceiling ceiling
 	// timeouts counts the calls that have timed out.
@@ -48,8 +50,9 @@ type round struct {
 
 // ceiling keeps the load below the one that has caused a timeout.
 type ceiling struct {
-	// The limits stop growing once calls times size has reached events, unless the slowest reply of
-	// the round took no more than latency.
+	// The limits stop growing once calls times size has reached events. The exception is a round
+	// whose slowest reply took no more than latency, a quarter of the duration of the call that
+	// timed out: the service is then fast enough for more.
 	events  int
 	latency time.Duration
 	// rounds is the number of rounds in which the ceiling will still prevent growth.
@@ -98,7 +101,9 @@ func (l *load) replied(s sample) {
 	if s.epoch != l.epoch {
 		return
 	}
-	if l.calls*l.size == 1 && l.abandoned == 0 { // the first reply after a timeout may have queued
+	// Measure base only at the least load. Skip the first reply after a timeout, because its call
+	// may have waited in the service behind the abandoned ones.
+	if l.calls*l.size == 1 && l.abandoned == 0 {
 		l.base = max(l.base, s.took)
 	}
 	l.abandoned = 0
@@ -130,8 +135,8 @@ func (l *load) atCeiling() bool {
 // grow raises one limit by 1/part of its value, and at least by 1. The limits take turns, because
 // some services gain from concurrency and others from large calls. If the last increase has slowed
 // the replies by no more than a sixteenth, the same limit grows again, by at least half. A limit
-// that the round has not reached stays as it is, so that light traffic does not prepare an overload
-// for the next burst.
+// that the round has not reached stays as it is. Otherwise light traffic would raise it without
+// testing it, and the next burst would overload the service.
 func (l *load) grow(part int) {
 	callsFirst := l.changedSize
 	if l.grew && l.round.slowest <= l.before+l.before/16 {

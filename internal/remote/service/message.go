@@ -31,8 +31,8 @@ const (
 type Call struct {
 	// Operator is the name of the operator, or of the sink that delivers.
 	Operator string
-	// Checkpoint is, for a sink, the checkpoint that has committed the last of the records, or a
-	// later one. It is not sent if it is 0.
+	// Checkpoint is set for the delivery of a sink. It is the number of a checkpoint that includes
+	// all records of the call. It is not sent if it is 0.
 	Checkpoint record.CheckpointID
 	// Now is the wall clock. It is 0, and not sent, if timers run on event time.
 	Now int64
@@ -54,7 +54,9 @@ type Entry struct {
 type Event struct {
 	ID   ID
 	Time int64
-	// Due is the time of the event on the clock of the timers. It is sent if it is after Time.
+	// Due is the due time of the event: the time at which it is ordered among timers and other
+	// events. A service that sets a timer counts from Due, not from Time. It is sent only if it is
+	// after Time.
 	Due int64
 	// Value is nil for a tombstone and for a timer.
 	Value []byte
@@ -124,7 +126,8 @@ type Result struct {
 	Headers    []record.Header
 	// To is a branch, or empty for the main output.
 	To string
-	// Of is the index of a handled event. The decoder fills in the default, which is the last one.
+	// Of is the index, in its entry, of the event that caused this result. It must be one that the
+	// outcome covers. If the service omits it, the decoder fills in the last such event.
 	Of int
 }
 

@@ -12,10 +12,11 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
-// This file decodes a reply in Protobuf. readMessage walks a message by one of the tables below,
-// and each protobufX function takes the fields of one message. Its default case handles the one
-// field that no other case names. Results, headers, timers and rejections are appended to the lists
-// of replyMemory, from which Reply.addOutcome cuts those of each outcome.
+// This file decodes a reply in Protobuf. readMessage reads the fields of a message, as one of the
+// tables below describes them, and passes each to a callback. Each function such as protobufOutcome
+// has the callback for one message. The default case of a callback handles the one field that no
+// other case names. The results, headers, timers and rejections of the whole reply are appended to
+// shared lists in replyMemory, and Reply.addOutcome gives each outcome its slice of those lists.
 
 // fieldType is how a field of a reply is encoded.
 type fieldType uint8
@@ -191,8 +192,9 @@ func protobufRetry(message []byte, r *Retry) error {
 	})
 }
 
-// readMessage calls field with the validated bytes or the number of each field. Unlike other readers
-// of Protobuf it refuses unknown and duplicate fields, because they would lose data silently.
+// readMessage calls field with the validated bytes or the number of each field. Unlike other
+// readers of Protobuf it refuses unknown and duplicate fields, because ignoring them would silently
+// lose data that the service has sent.
 func readMessage(message []byte, known []protobufField, field func(name string, data []byte, n int64) error) error {
 	var seen [maxFields]int
 	for len(message) > 0 {

@@ -20,7 +20,8 @@ const (
 func statusError(resp *http.Response, secrets []string) *Error {
 	kind, hint := classifyStatus(resp.StatusCode)
 	text := strings.TrimSpace("status "+strconv.Itoa(resp.StatusCode)+" "+http.StatusText(resp.StatusCode)) + hint
-	// The body of status 101 is the connection itself, to which the timeout does not apply.
+	// Do not read the body of a 1xx status. After 101 Switching Protocols, the body is the
+	// connection itself. The timeout does not apply to it, so the read could block forever.
 	if resp.StatusCode >= http.StatusOK {
 		body, _ := io.ReadAll(io.LimitReader(resp.Body, maxErrorBodyBytes))
 		if start := excerpt(string(body), secrets); start != "" {

@@ -35,8 +35,8 @@ type Update[R any] struct {
 }
 
 // Follow yields the matching rows, and then their changes. resume is empty, or the Resume of an
-// update. Follow reconnects without a gap, and ends with an error that a repeat cannot fix or with
-// that of ctx.
+// update. After a temporary error, Follow reconnects without missing a change. It ends by yielding
+// an error once ctx ends, or if connecting again cannot help.
 func (v *View[R]) Follow(ctx context.Context, where Where, resume string) iter.Seq2[Update[R], error] {
 	return func(yield func(Update[R], error) bool) {
 		query, err := where.parameters()
@@ -102,7 +102,8 @@ func (f *follower[R]) connect(ctx context.Context) error {
 	for {
 		update, err := f.view.readUpdate(s)
 		if isTemporary(err) && ctx.Err() == nil {
-			f.view.client.leave(s.instance) // an instance that is behind ends its streams
+			// An instance ends its streams when it falls behind the job, so try another one next.
+			f.view.client.leave(s.instance)
 		}
 		if err != nil || !f.yield(update, nil) {
 			return err

@@ -27,10 +27,11 @@ func (w Where) parameters() (url.Values, error) {
 		if text == "null" || text[0] == '[' || text[0] == '{' {
 			return nil, fmt.Errorf("the filter %s needs a single value, and cannot select NULL or a list", name)
 		}
-		_ = json.Unmarshal(encoded, &text) // only a string loses its quotes
+		_ = json.Unmarshal(encoded, &text) // unquotes a string, and leaves other values as they are
 
 		if !hasComparison.MatchString(name) {
-			name += ".eq" // the column may have the name of a parameter
+			// Without a suffix, a column called limit or page would be taken for that parameter.
+			name += ".eq"
 		}
 		query.Add(name, text)
 	}
@@ -80,7 +81,8 @@ func AfterOffset(topic string, partition int32, offset int64) Wait {
 // MinCheckpoint waits for a checkpoint.
 func MinCheckpoint(id uint64) Wait { return Wait{checkpoint: id} }
 
-// WaitAtMost replaces the instance's timeout for the other conditions.
+// WaitAtMost sets how long the read waits for its other Wait conditions, in place of the instance's
+// default timeout.
 func WaitAtMost(d time.Duration) Wait { return Wait{timeout: d} }
 
 // addWaits adds the offsets and the timeout to r, and returns the highest checkpoint.

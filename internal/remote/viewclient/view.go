@@ -99,10 +99,11 @@ type rowsReply struct {
 
 // read sends r with the conditions in waits, and decodes the rows of the reply.
 //
-// It may need a second request. If the remembered checkpoint is at least the one that the caller
-// waits for, the request names only the remembered one. An instance in a new epoch ignores that
-// number, and may reply too early. Its reply replaces the remembered checkpoint, so the second
-// request names the caller's.
+// A View remembers the highest checkpoint of its replies (v.latest), so that it never reads an
+// older state. A request can name only one checkpoint to wait for. If the remembered one is at
+// least the caller's, the request names the remembered one, with its epoch. An instance in a newer
+// epoch ignores that number, and may reply before it has the caller's checkpoint. That reply
+// replaces the remembered checkpoint, so read asks a second time, now with the caller's.
 func (v *View[R]) read(ctx context.Context, r request, waits []Wait) (Page[R], error) {
 	wanted := r.addWaits(waits)
 	reply, err := v.ask(ctx, r, wanted)

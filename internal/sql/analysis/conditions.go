@@ -7,8 +7,9 @@ import (
 	"github.com/weirstream/weir/internal/sql/relation"
 )
 
-// This file has the operations on conditions with which Guards carries a condition upstream, from
-// the step that states it to the step whose errors it excuses.
+// An error in an expression need not count for a row that a later step filters out. Guards
+// therefore rewrites the condition of such a filter for the steps upstream of it. This file has the
+// operations on conditions that Guards uses for that.
 
 // commonConditions returns the conditions that are in each of the lists.
 func commonConditions(lists [][]*expr.Expr) []*expr.Expr {
@@ -49,8 +50,9 @@ func passesNulls(e *expr.Expr) bool {
 	return e.Op == expr.Field
 }
 
-// overInput rewrites conditions over some columns into conditions over the input of those columns. It
-// leaves out a condition that reads anything else.
+// overInput takes conditions on the output columns of a step, and returns the same conditions in
+// terms of the step's input. It splits them at AND, and leaves out those that inlined cannot
+// rewrite.
 func overInput(conditions []*expr.Expr, columns []relation.Column) (rewritten []*expr.Expr) {
 	for _, e := range conditions {
 		rewritten = append(rewritten, expr.OperandsOfAnd(inlined(e, columns))...)

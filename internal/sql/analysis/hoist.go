@@ -24,16 +24,18 @@ type HoistedCall struct {
 	Function string
 	// Field gets the result.
 	Field string
-	// Arguments is null for a record whose expression would not reach the call.
+	// Arguments computes the ROW of the arguments. It evaluates to SQL NULL for a record for which
+	// the original expression would not reach the call.
 	Arguments *expr.Expr
 	// Repeats is the Field of an earlier, equal call, if this one must be made again, as in SELECT
 	// token(), token(). Otherwise it is empty.
 	Repeats string
 
-	// site identifies the place in the script that has taken the result, if one has; see expr.Site.
+	// site is the position in the script of a call that needs a result of its own, and that uses
+	// this result; see expr.Site. It is empty if no such call uses it yet.
 	site string
 	call *expr.Expr
-	// conditions tell which records have the result.
+	// conditions must all be true for a record, or the call is not made for it.
 	conditions []*expr.Expr
 }
 
@@ -44,24 +46,28 @@ type HoistedCall struct {
 // it notes a call with the condition n > 0, so the function gets only the rows that it would get if
 // the expression called it.
 type Hoister struct {
-	// Calls begins with the calls whose results the records have already. Each call comes after those
-	// that it reads.
+	// Calls lists the hoisted calls, each after those whose results it reads. The caller starts it
+	// with the calls that steps upstream have made already, and Rewrite appends the new ones.
 	Calls []HoistedCall
-	// FieldOf returns the field of the stream that an expression reads under a name, or "" if it reads
-	// something else, such as the other side of a join. Prefix begins such a name for a result.
+	// FieldOf returns the field of the stream that an expression reads under a name, or "" if it
+	// reads something else, such as the other side of a join. Prefix is put before the field of a
+	// result where an expression reads it. It is "left." or "right." in the condition of a join,
+	// and otherwise empty.
 	FieldOf func(name string) string
 	Prefix  string
-	// Unconditional leaves the calls in place that only some records reach. A first pass with it lets
-	// those calls share the results of the others.
+	// Unconditional makes Rewrite hoist only the calls that every record reaches. The caller sets
+	// it for a first pass. The second pass hoists the calls under a condition, which can then reuse
+	// the results of equal calls from the first.
 	Unconditional bool
 	// Separates gives each expr.Site a result of its own. Otherwise equal calls share one.
 	Separates bool
 }
 
-// Full reports whether the Hoister takes no further call.
+// Full reports whether Calls has reached maxCalls. Rewrite then leaves further calls in place.
 func (h *Hoister) Full() bool { return len(h.Calls) >= maxCalls }
 
-// Rewrite returns e without the calls whose arguments the stream has.
+// Rewrite returns e with each call of a user's function replaced by the field that holds its
+// result. A call stays in place if its arguments cannot be computed from the fields of the stream.
 func (h *Hoister) Rewrite(e *expr.Expr) *expr.Expr { return h.rewrite(e, nil) }
 
 // rewrite replaces the calls of user functions in e by fields that hold their results. conditions
@@ -156,14 +162,19 @@ func (h *Hoister) overStream(e *expr.Expr) *expr.Expr {
 	})
 }
 
-// resultOf returns the field with the result of a call, and adds the call unless an earlier one covers it.
+// resultOf returns the field with the result of a call, and adds the call to h.Calls unless it can
+// share the result of an earlier one.
 func (h *Hoister) resultOf(call *expr.Expr, conditions []*expr.Expr) string {
 	c := HoistedCall{Function: call.Args[0].Name, call: h.overStream(call), site: expr.Site(call)}
-	if expr.IsSupplied(call) { // it cannot fail, and all its readers must get one value
+	// A value that the operator supplies, such as the seed of RAND(), is computed for every record.
+	// That cannot fail, and expressions under different conditions must read the same value.
+	if expr.IsSupplied(call) {
 		conditions = nil
 	}
 	for _, e := range conditions {
-		// The clock may give another answer by the time that the expression reads the result.
+		// Drop a condition that the earlier step cannot compute, or that reads the clock. The
+		// latter could be false in that step and true in the expression, which would then find no
+		// result. Without the condition, the call is made for more records.
 		if h.canCompute(e) && !e.Contains(expr.IsClock) {
 			c.conditions = append(c.conditions, expr.OperandsOfAnd(h.overStream(e))...)
 		}
@@ -184,9 +195,9 @@ func (h *Hoister) resultOf(call *expr.Expr, conditions []*expr.Expr) string {
 	return c.Field
 }
 
-// shared returns the earlier call whose result c may read, or nil. A call with a site needs a
-// result that no other site has taken, unless Separates is false. It prefers the result of its own
-// site.
+// shared returns the earlier call whose result c may read, or nil. If c has no site, any earlier
+// call that covers c will do. If c has a site, an earlier call with the same site is preferred.
+// Otherwise c may use one that has no site yet or, if Separates is false, one with another site.
 func (h *Hoister) shared(c HoistedCall) (found *HoistedCall) {
 	for i := range h.Calls {
 		switch earlier := &h.Calls[i]; {
@@ -200,7 +211,8 @@ func (h *Hoister) shared(c HoistedCall) (found *HoistedCall) {
 	return found
 }
 
-// covers reports whether c is an equal call that is made for all records of other.
+// covers reports whether c and other are equal calls, and c is made for every record for which
+// other is made.
 func (c HoistedCall) covers(other HoistedCall) bool {
 	return expr.SameText(c.call, other.call) && len(unmet(c.conditions, other.conditions)) == 0
 }
@@ -246,8 +258,9 @@ func (h *Hoister) overFirstResults(c HoistedCall) HoistedCall {
 	return c
 }
 
-// RepeatsLast returns calls with each repeat as late as its readers allow. A further repeat then
-// leaves the input of the other calls as it is.
+// RepeatsLast reorders calls so that the repeats come last, or just before the first other call
+// that reads one of them. Each call adds a field to the records. In this order, an edit that adds a
+// repeat does not change the records that the other calls receive.
 func RepeatsLast(calls []HoistedCall) (sorted []HoistedCall) {
 	var repeats []HoistedCall
 	for _, c := range calls {

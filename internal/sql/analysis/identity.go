@@ -13,11 +13,13 @@ import (
 // products of each shop still differ in (shop, product), if that is the key of the ranked rows.
 // This file finds such keys, also through the join of a LATERAL subquery.
 
-// readSet has the texts of expressions that read the records of one relation.
+// readSet is a set of values of one relation's rows, called the known values. Each is represented
+// by the Expr.Text of the expression that reads it.
 type readSet map[string]bool
 
-// IdentifyingColumns returns the indexes of columns in which no two rows of r agree, or nil. None of
-// them is needless, and earlier columns are preferred.
+// IdentifyingColumns returns the indexes of columns that together form a unique key of r, or nil if
+// it finds none. No column can be dropped from that key. If there is a choice, earlier columns are
+// preferred.
 func IdentifyingColumns(r *relation.Relation) (columns []int) {
 	known := readSet{}
 	for _, c := range r.Columns {
@@ -87,6 +89,7 @@ func (known readSet) identifiesPairs(j *relation.Join) bool {
 	return implied.identifiesSide(j.Left) && (hasOneMatch || implied.identifiesSide(j.Right))
 }
 
+// identifiesSide reports whether the known values of a join identify a row of one of its inputs.
 func (known readSet) identifiesSide(side *relation.Side) bool {
 	in := readSet{}
 	for _, c := range side.Used {

@@ -17,7 +17,8 @@ import (
 //
 // The same holds for a ranking or a join with a window bound in its key, and for the steps
 // downstream that keep the bound in theirs. This file finds those steps. A bound here is any column
-// from which Timing.End can compute the time at which its row is final.
+// from which Timing.End can compute the time at which its row is final. A column's timing has a
+// lag, which is the range of the event time minus the column's value; see eventtime.Timing.
 
 // FinalWindows finds the groups, ranks and joins that close. steps and known cache the results of
 // the methods step and ofTable.
@@ -27,11 +28,11 @@ type FinalWindows struct {
 	known  map[*relation.Relation][]relation.Column
 }
 
-// finalStep describes how one step closes, and is zero for a step that does not. Its field at
-// computes the time at which a key is final.
+// finalStep describes how one step closes, and is zero for a step that does not.
 type finalStep struct {
 	closes bool
-	at     *expr.Expr
+	// The expression in at computes the time at which a key is final.
+	at *expr.Expr
 	// bounds are the window bounds in the results of the step, before any SELECT list.
 	bounds []relation.Column
 }
@@ -43,15 +44,18 @@ func NewFinalWindows(allows func(step *relation.Relation) bool) *FinalWindows {
 	}
 }
 
-// Closes reports whether the state of r ends with a window in its key.
+// Closes reports whether r has a window bound in its key, and frees the state of a key once that
+// window is over.
 func (f *FinalWindows) Closes(r *relation.Relation) bool { return f.step(r).closes }
 
-// At returns the time at which a key of r is final, or nil. It is also nil for a join of the kind
-// Tables, which follows the final rows of its inputs.
+// At returns the expression for the time at which a key of r is final, or nil if r does not close.
+// It is also nil for a join of two tables on the key of the right one (relation.Tables). Such a
+// join needs no time, because its rows become final when those of its inputs do.
 func (f *FinalWindows) At(r *relation.Relation) *expr.Expr { return f.step(r).at }
 
-// HoldsBound reports whether e, an expression over the changing rows of r, differs between windows.
-// A bound does, but its date does not.
+// HoldsBound reports whether e, an expression over the changing rows of r, contains a window bound
+// in full, so that rows of different windows never have the same value of e. That is true for
+// window_end and for ROW(shop, window_end), but not for the date of window_end.
 func (f *FinalWindows) HoldsBound(e *expr.Expr, r *relation.Relation) bool {
 	if holdsAny(e, f.ofTable(r)...) {
 		return true
@@ -90,8 +94,9 @@ func keepsTimesApart(e *expr.Expr) bool {
 }
 
 // step decides whether and when r closes, and caches the result. A regular join can close even if
-// its result is a stream. Any other step must have rows that change. A rank that only gives rows
-// the key of a sink (Rekey, LatestWins) never closes.
+// its result is a stream. Any other step must have rows that change. Some ranks do not come from a
+// ranking in the query, but only change the key of the rows to the key of a sink (relation.Rekey
+// and Rank.LatestWins). Those never close.
 func (f *FinalWindows) step(r *relation.Relation) finalStep {
 	s, done := f.steps[r]
 	switch {
@@ -188,7 +193,9 @@ func (f *FinalWindows) tableJoin(j *relation.Join) finalStep {
 	return finalStep{}
 }
 
-// inEveryResult returns the columns of the sides that no result of j lacks.
+// inEveryResult returns those of the columns left and right whose side is present in every result
+// of j. An outer join fills an absent side with nulls. j is never a right join, because the checker
+// swaps the sides of one.
 func inEveryResult(j *relation.Join, left, right []relation.Column) []relation.Column {
 	switch j.Type {
 	case syntax.Inner:
@@ -200,7 +207,8 @@ func inEveryResult(j *relation.Join, left, right []relation.Column) []relation.C
 }
 
 // over returns the columns from which an expression over r gets its timing. If the rows of r
-// change, those are its bounds. For a stream with event time, they are the given columns ofStream.
+// change, those are its bounds. If r is a stream with event time, over returns its parameter
+// ofStream.
 func (f *FinalWindows) over(r *relation.Relation, ofStream []relation.Column) []relation.Column {
 	switch {
 	case r.Updating:
@@ -271,7 +279,8 @@ func appendBound(bounds []relation.Column, read *expr.Expr, t eventtime.Timing) 
 	return append(bounds, relation.Column{Read: read, Timing: t})
 }
 
-// sameWindow returns the columns that share the window of t, after a step that waits some milliseconds.
+// sameWindow returns the columns that are bounds of the same window as t. Their timings are those
+// after a step that delays its results by up to wait milliseconds of event time.
 func sameWindow(columns []relation.Column, t eventtime.Timing, wait int64) (bounds []relation.Column) {
 	for _, c := range columns {
 		if c.Timing.SharesWindow(t) {

@@ -78,7 +78,8 @@ func expandAs(c *checker, def syntax.CreateTable) (*syntax.CreateTable, *syntax.
 	return withColumnsOf(c, r, def)
 }
 
-// tryQuery checks a query that will be checked again, and keeps only its errors. It returns nil after one.
+// tryQuery checks a query that will be checked again, and keeps only its errors. It returns nil if
+// the query has an error.
 func tryQuery(c *checker, name string, s *syntax.Select) *relation.Relation {
 	start := progressOf(c)
 	r, _ := inEitherForm(c, func() *relation.Relation { return c.query(name, s) })

@@ -27,7 +27,7 @@ type enclosing struct {
 	in, base *clause.Input
 	// replaced has the expression for each subquery that has been joined.
 	replaced map[*syntax.Select]*syntax.Expr
-	// earlier counts the errors before the query.
+	// earlier is the number of errors that the script had before this query was checked.
 	earlier int
 	// filtered is true once the subqueries of WHERE have been joined, and only those of the later
 	// clauses remain.
@@ -48,7 +48,9 @@ func newEnclosing(c *checker, q clause.Context) *enclosing {
 // already.
 func withSubqueries(c *checker, q clause.Context, s *syntax.Select) *relation.Relation {
 	o := newEnclosing(c, q)
-	if joinsBeforeGroups(s) { // a join needs a row for each window of HOP
+	// With Grouped, a window such as HOP leaves it to the GROUP BY to assign the rows to windows. A
+	// subquery that is joined before the GROUP BY needs a separate row for each window instead.
+	if joinsBeforeGroups(s) {
 		q.Grouped = false
 	}
 	o.in = inputOf(c, q, s)
@@ -148,9 +150,9 @@ func (o *enclosing) filter(where *syntax.Expr) *syntax.Expr {
 	return syntax.AllOf(rest)
 }
 
-// restrict applies the subquery e as a semi or an anti join, and returns nil. An aggregate without
-// GROUP BY needs no such join, because openSubquery has joined its single row already. For that,
-// restrict returns the condition that WHERE must check instead.
+// restrict applies the subquery e as a semi or an anti join, and returns nil. The exception is a
+// subquery that is an aggregate without GROUP BY, whose single row openSubquery has joined already.
+// restrict then adds no join, and returns the condition that WHERE must check instead.
 func (o *enclosing) restrict(e *syntax.Expr, joinType string) *syntax.Expr {
 	switch s := openSubquery(o, e); {
 	case s == nil:
@@ -184,10 +186,11 @@ func (o *enclosing) replace(e *syntax.Expr) *syntax.Expr {
 	return o.replaced[e.Query]
 }
 
-// warnOfRewrites warns of a query such as SELECT price / (SELECT SUM(price) FROM bids) FROM bids.
-// s is the subquery that has just been joined. The warning is due if s is an aggregate without
-// GROUP BY outside WHERE, all rows share its value, and their number grows with a stream. Each
-// change of the value then rewrites ever more results. A query that runs once gets no warning.
+// warnOfRewrites warns of a query such as SELECT price / (SELECT SUM(price) FROM bids) FROM bids. s
+// is the subquery that has just been joined. It warns if s is an aggregate without GROUP BY that is
+// used outside WHERE, all rows of the enclosing query share its value, and the number of those rows
+// grows with a stream. Each change of the value then rewrites ever more results. A query that runs
+// once gets no warning.
 func (o *enclosing) warnOfRewrites(s *subquery) {
 	if o.failed() || o.c.RunsOnce || !o.filtered || s.present == nil {
 		return
@@ -209,7 +212,9 @@ func (o *enclosing) join(joinType string, rows correlation) {
 	default:
 		alias := o.in.Alias
 		if o.in = o.joined(o.q, o.in, joinType, rows); o.in != nil {
-			o.in.Alias = alias // its STATE_TTL applies to the next join too
+			// Keep the alias of the input, so that a STATE_TTL hint which names it also applies to
+			// the join with the next subquery.
+			o.in.Alias = alias
 			o.guardJoin()
 		}
 	}
@@ -244,7 +249,9 @@ func (o *enclosing) afterGroups(s *syntax.Select) *syntax.Select {
 	rest := &syntax.Select{
 		Pos: s.Pos, Hints: s.Hints, Distinct: s.Distinct, Items: s.Items, Where: s.Having, Order: s.Order,
 	}
-	for i, item := range rest.Items { // an aggregate is stored under its alias, as without the subquery
+	// Name each aggregate after its alias, as a query without the subquery does. Its state is
+	// stored under that name.
+	for i, item := range rest.Items {
 		if isGroupAggregate(item.Expr) {
 			rest.Items[i].Expr = groups.addAs(item.Expr, item.Alias.Text)
 		}

@@ -56,9 +56,9 @@ func (p framePair) aggregate(call *syntax.Expr) *syntax.Expr {
 // its end.
 func (p framePair) conditions() (all []*syntax.Expr) {
 	for _, value := range p.Partition {
-		// Nulls form a partition too, which takes IS NOT DISTINCT FROM. A time that is never null
-		// is compared with = instead: for the bounds of a window, that gives a join whose state
-		// ends with the window.
+		// Nulls form a partition too, so the values are normally compared with IS NOT DISTINCT
+		// FROM. A time that is never null is compared with = instead: for the bounds of a window,
+		// that gives a join whose state ends with the window.
 		t := relation.TimingOf(p.names.Try(value), p.names.Columns)
 		all = append(all, link{outer: value, nullsMatch: !t.Known || t.Nullable}.condition(p.ofPeer(value)))
 	}
@@ -71,6 +71,7 @@ func (p framePair) conditions() (all []*syntax.Expr) {
 	if p.By[0].Descending {
 		back, ahead = ahead, back
 	}
+	// Unbounded is UNBOUNDED PRECEDING, and Endless is UNBOUNDED FOLLOWING.
 	if !p.Unbounded {
 		all = append(all, p.call("NOT", p.precedes(peer, p.moved(own, back, p.Preceding))))
 	}

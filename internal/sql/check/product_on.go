@@ -15,8 +15,9 @@ import (
 // that other order. To continue, the job moves the conditions back to WHERE, and reorders the joins
 // as before. This file finds the joins for which that is possible.
 
-// joinsBeforeWhere returns the joins with which def ends, from left to right. None of them pads its
-// left side with nulls, so WHERE can check the condition of each inner one.
+// joinsBeforeWhere returns the last joins of the FROM def, from left to right: all that follow the
+// last join which is neither INNER nor LEFT. None of them pads its left side with nulls, so the ON
+// of each inner one can move to WHERE without changing the result.
 func joinsBeforeWhere(def *syntax.Join) []*syntax.Join {
 	if def == nil || def.Type != syntax.Inner && def.Type != syntax.Left {
 		return nil
@@ -24,9 +25,9 @@ func joinsBeforeWhere(def *syntax.Join) []*syntax.Join {
 	return append(joinsBeforeWhere(def.Left.Join), def)
 }
 
-// withProducts returns a copy of def in which the joins that moved lists have no ON, and so form a
-// product. It also returns the conditions that it has removed. If there are none, it returns def
-// itself.
+// withProducts returns a copy of def without the ON of each join in the ranges moved, so that those
+// joins form a product. It also returns the conditions that it has removed. If there are none, it
+// returns def itself.
 func withProducts(def *syntax.Join, moved []catalog.JoinRange) (_ *syntax.Join, conditions []*syntax.Expr) {
 	var last *syntax.Join
 	for _, written := range joinsBeforeWhere(def) {
@@ -51,8 +52,9 @@ func withProducts(def *syntax.Join, moved []catalog.JoinRange) (_ *syntax.Join, 
 // findProducts notes the joins with ON that would have another order as a product. def is a whole FROM
 // that has been checked, and from is its result.
 func findProducts(c *checker, q clause.Context, def *syntax.Join, from *clause.Input) {
-	// A series of joins ends at an outer or a special join, at a right side that a rewrite has
-	// supplied, and at an ON with a subquery.
+	// Only a series of plain inner joins can be reordered. It ends at an outer join, and at one
+	// with USING, NATURAL, UNNEST, AS OF or LATERAL. It also ends at a right side that the checker
+	// has generated itself (c.checked), as for a subquery, and at an ON with a subquery.
 	interrupts := func(j *syntax.Join) bool {
 		return !isPlainInner(j) || c.checked[j.Right] != nil || j.On.Contains(syntax.IsSubquery)
 	}
@@ -116,12 +118,13 @@ func (p product) findOrders(rest []*syntax.Join, n int, from *clause.Input) {
 	}
 }
 
-// noteOrder adds a range to the script's JoinOrder. The range has the joins of chain from the first
-// one whose input differs in order. later has the joins that follow the chain.
+// noteOrder notes in the script's JoinOrder that some joins can also run with their inputs in the
+// given order. Those are the joins of chain from the first one whose input is not in its written
+// position. later has the joins that follow the chain.
 //
 // Reordering moves the conditions of those joins from ON to WHERE, so nothing is added if that is
 // unsafe: a name could then mean another column, a condition has a value such as RAND(), a join key
-// can fail, or a later join relies on the rows that ON drops.
+// can fail, or a later join could fail or call a database for a row that ON would have dropped.
 func (p product) noteOrder(chain, later []*syntax.Join, order []*factor, from *clause.Input) {
 	all := forTrials(from.Names)
 	var moved []*syntax.Join
@@ -143,6 +146,8 @@ func (p product) noteOrder(chain, later []*syntax.Join, order []*factor, from *c
 	}
 
 	found := catalog.JoinRange{HasOn: true, Helps: !slices.Equal(p.connectedOrder(), p.factors)}
+	// A condition that becomes a join key drops its rows as early as ON did. The rows that fail any
+	// other condition remain until WHERE.
 	if !p.areKeys(on, order, len(moved), all) {
 		if p.needsGuard(later, all) {
 			return

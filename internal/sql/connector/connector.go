@@ -38,7 +38,8 @@ const (
 type Table struct {
 	// Trial is Blackhole or Print for those connectors, which write nothing, and otherwise empty.
 	Trial string
-	// Stream is the name in the pipeline file for the connector Pipeline, and otherwise empty.
+	// Stream is set for the connector Pipeline, which a script inside a pipeline file uses. It
+	// names the stream of that file that the table stands for.
 	Stream string
 	// Topic is empty with a pattern or a list. It may refer to variables, so compare it with SharesTopic.
 	Topic string
@@ -48,7 +49,8 @@ type Table struct {
 	Upsert bool
 	// Buffers is true if sink.buffer-flush asks for only the last change of each key.
 	Buffers bool
-	// Format is empty without options, and KeyFormat if the key has no columns.
+	// Format and KeyFormat are the formats of the values and the keys. Format is empty for a table
+	// without options. KeyFormat is empty if the key has no columns.
 	Format, KeyFormat string
 	// KeyFields has the columns that the option key.fields lists.
 	KeyFields []string
@@ -72,7 +74,8 @@ type Table struct {
 	PlainAvroKey bool
 	// RequiresFields is true if a missing field is a record error.
 	RequiresFields bool
-	// ISOKey and ISOValue are true if timestamps are written with a T.
+	// ISOKey and ISOValue are true if the timestamps in the key or the value have the ISO 8601
+	// form, with a T between date and time.
 	ISOKey, ISOValue bool
 	// Source and Sink have the keys for the source that reads the table, and for the sink that
 	// writes it. Job has keys for the top level of the pipeline file, such as kafka.brokers.
@@ -197,7 +200,8 @@ var (
 func (t *Table) ownKeys(o *options) {
 	t.viewRetention(o)
 	for _, own := range o.takePrefix("weir.") {
-		if own.Key == "primary_key" { // package lower reads it
+		// Package sql/lower tests whether this value is empty, so its variables are replaced now.
+		if own.Key == "primary_key" {
 			own.Value = peek(own)
 		}
 		s := setting(own, own.Key)
@@ -254,8 +258,9 @@ func (t *Table) csv(o *options, prefix string) {
 }
 
 // start takes the options that tell where reading begins. A table with a consumer group begins at
-// the group's offsets by default, unless it is an upsert table, which needs all its rows. With
-// auto.offset.reset, the group may lack offsets.
+// the group's offsets by default, unless it is an upsert table, which needs all its rows. If
+// auto.offset.reset is earliest or latest, it also applies by default to a group without any
+// offsets, which is otherwise an error (start.optional).
 func (t *Table) start(o *options) {
 	set := func(value string, path ...string) { t.Source = append(t.Source, Setting{o.at, path, value}) }
 	byDefault := ""

@@ -9,10 +9,11 @@ import (
 // plainAvro is Avro without the ID of a registered schema.
 const plainAvro = "avro"
 
-// DebeziumAvro is Debezium with the keys and values of Avro.
+// DebeziumAvro is the format of Debezium's change events in Avro.
 const DebeziumAvro = "debezium-avro-confluent"
 
-// goldenGate has the change events of Oracle GoldenGate, which the envelope of Debezium also reads.
+// goldenGate is the format of Oracle GoldenGate's change events. Weir's decoder for Debezium's
+// events reads those too.
 const goldenGate = "ogg-json"
 
 // pipelineFormats maps the formats that only a pipeline file has to their names there.
@@ -58,7 +59,7 @@ func (t *Table) keyFormat(o *options) {
 	// The result of choose is unused here and elsewhere if the option only has to have a listed
 	// value.
 	o.choose("key.csv.field-delimiter", ",")
-	o.choose("key.json.fail-on-missing-field", "true", "false") // a key that is read needs all its members
+	o.choose("key.json.fail-on-missing-field", "true", "false") // a missing field is always an error
 	if t.KeyFormat == "" {
 		return
 	}
@@ -90,7 +91,8 @@ func (t *Table) valueFormat(o *options) {
 		if other, _ := o.read("format"); !strings.EqualFold(other.Value, t.Format) {
 			o.report.Errorf(other.Pos, "'format' and 'value.format' name different formats; keep one of them")
 		}
-		if o.hasPrefix(t.Format + ".") { // the options may belong to either name
+		// The format's options may then be written with or without the prefix "value.".
+		if o.hasPrefix(t.Format + ".") {
 			prefix = ""
 		}
 	}
@@ -114,7 +116,7 @@ func (t *Table) valueFormat(o *options) {
 
 	t.ISOValue = o.choose(prefix+"timestamp-format.standard", "SQL", "ISO-8601") == "ISO-8601"
 	o.choose(prefix+"fail-on-missing-field", "false")
-	o.choose(prefix+"schema-include", "true", "false") // the envelope recognizes both
+	o.choose(prefix+"schema-include", "true", "false") // values may have a schema either way
 	checkEncoding(o, prefix)
 
 	t.IgnoresParseErrors = o.choose(prefix+"ignore-parse-errors", "true", "false") == "true"

@@ -9,14 +9,15 @@ import (
 	"github.com/weirstream/weir/internal/sql/syntax"
 )
 
-// An option that becomes a Setting as it is keeps its references to variables, so that EXPLAIN shows
-// no secret. Package config expands them. This file serves the options whose values decide something here.
+// Most options are copied into a Setting with their references to environment variables, so that
+// EXPLAIN shows no secret. Package config expands them later. But this package must know the values
+// of some options to decide what they mean. This file expands those.
 
 // Expand returns the value of an option with its variables replaced. It reports false after an error.
 func Expand(o syntax.Option, report *syntax.Report) (string, bool) {
 	text, err := envref.Expand(o.Value)
 	if errors.Is(err, envref.ErrSyntax) {
-		err = envref.ErrSyntax // the whole error quotes a part of the value
+		err = envref.ErrSyntax // the original error quotes the value, which may be a secret
 	}
 	if err != nil {
 		report.Errorf(o.Pos, "'%s': %v", o.Key, err)

@@ -16,13 +16,13 @@ type Op uint8
 
 // The operations.
 const (
-	// Literal has its value in Name, as syntax.Expr.Text has.
+	// Literal has its value in Name, in the same spelling as in syntax.Expr.Text.
 	Literal Op = iota
 	// Field reads the field Name of the record's value as Type.
 	Field
 	// Part reads another part of the record as Type. Name is KEY, VALUE, METADATA or
-	// implied.KafkaMetadata. A literal in Args selects an element of the key from 1, a member of the
-	// key, or the kind of metadata.
+	// implied.KafkaMetadata. A literal in Args selects a part of the key, by its position (the
+	// first is 1) or by its name, or else names the kind of metadata.
 	Part
 	// Cast converts its argument to Type. Name is CAST, TRY_CAST or a name of package implied.
 	Cast
@@ -118,8 +118,9 @@ func New(op Op, name string, t types.Type, args ...*Expr) *Expr {
 		e.Traits |= FromRemainder
 	}
 
-	// Text leaves out the site of a user call, and spells an implied conversion as the explicit
-	// one. FullText has both.
+	// Text leaves out the position in the script that a call of a user's function may have as its
+	// third argument (see Site), and spells an implied conversion as the explicit one. FullText has
+	// both.
 	if Site(e) != "" {
 		e.Traits |= abridged
 		texts = texts[:2]
@@ -151,7 +152,7 @@ func IntLiteral[T int | int64](n T) *Expr {
 // Stored returns the expression with which a later step reads the result of e, after an earlier
 // step has put it into the record. op, name and args tell where: (Field, "total") is a field, and
 // (Part, "KEY", 1) the first element of the key. The result inherits the type, the weight and the
-// Truncation of e, and the traits that pass through views.
+// Truncation of e, and its traits FromClock and FromRemainder.
 func Stored(e *Expr, op Op, name string, args ...*Expr) *Expr {
 	switch {
 	case e.Has(HasError):
@@ -209,7 +210,8 @@ func KeyParts(values []*Expr) []*Expr {
 	return slices.DeleteFunc(slices.CompactFunc(sorted, SameText), (*Expr).Constant)
 }
 
-// FirstItem returns the expression that reads a field if its value is the only element of an array.
+// FirstItem returns an expression that reads the given field as an array, and takes the first
+// element. It is for a value that is stored as an array of one element.
 func FirstItem(field *Expr) *Expr {
 	return New(Call, "ITEM", field.Type, New(Field, field.Name, types.ArrayOf(field.Type)), IntLiteral(1))
 }

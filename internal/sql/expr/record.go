@@ -26,7 +26,9 @@ var MetadataKinds = map[string]types.Kind{
 	Headers: types.Map,
 }
 
-// MetadataType returns the type in which a column of the declared type gets metadata of a kind.
+// MetadataType returns the type in which a METADATA column reads an attribute. kind is the
+// attribute's entry in MetadataKinds, and declared is the type of the column. Only the headers are
+// a map. Their values are read as BYTES if the column declares that, and otherwise as STRING.
 func MetadataType(kind types.Kind, declared types.Type) types.Type {
 	if kind == types.Map && declared.Holds(types.Bytes) {
 		return types.Nest(kind, types.Member{Type: types.Of(types.Bytes)})
@@ -45,7 +47,8 @@ func KafkaTimestamp(t types.Type) *Expr {
 // IsKafkaTimestamp reports whether e is a result of KafkaTimestamp.
 func IsKafkaTimestamp(e *Expr) bool { return e.Op == Part && e.Name == implied.KafkaMetadata }
 
-// The fields that UNNEST_ROWS adds to those of the parent.
+// UNNEST_ROWS makes a row for each element of a collection. That row has the fields of the input
+// row, and these two for the element and its position.
 const (
 	ElementField  = "element"
 	PositionField = "position"

@@ -26,13 +26,15 @@ func Later(t *Expr, millis int64) *Expr {
 	return New(Call, "+", t.Type, t, New(Literal, strconv.FormatInt(millis, 10), types.Of(types.Millis)))
 }
 
-// ProcTime returns PROCTIME(). The cast tells its text from that of a METADATA column.
+// ProcTime returns the expression for PROCTIME(), which reads the record's timestamp. The cast
+// changes no value. It only makes the canonical text differ from that of a METADATA column.
 func ProcTime() *Expr {
 	t := types.Of(types.TimestampLTZ)
 	return New(Cast, "CAST", t, New(Part, "METADATA", t, StringLiteral("timestamp")))
 }
 
-// MillisOf returns the value of an interval literal, and reports whether e is one without months.
+// MillisOf returns the milliseconds of an interval literal. It reports false if e is no such
+// literal, or is an interval of months or years.
 func MillisOf(e *Expr) (int64, bool) {
 	n, err := strconv.ParseInt(e.Name, 10, 64)
 	return n, err == nil && e.Op == Literal && e.Type.Kind == types.Millis

@@ -39,7 +39,8 @@ func aggregates() Group {
 	}}, slices.Concat(derivedAggregates(), groupAggregates())...)}
 }
 
-// derivedAggregates are those of other SQL systems. Package bind computes each with another aggregate.
+// derivedAggregates returns aggregates that users know from other SQL systems. They have no
+// implementation of their own: package bind rewrites each to the one named in its field Aggregate.
 func derivedAggregates() []Function {
 	return []Function{{
 		Name: "COUNT_IF", Params: "boolean", result: gives(types.BigInt), Aggregate: "count",

@@ -7,13 +7,15 @@ import (
 	"github.com/weirstream/weir/internal/sql/types"
 )
 
-// This file declares the further aggregates of GROUP BY, and the generated functions that turn a
-// collected list into the result of an aggregate such as LISTAGG. It has nothing to do with the
-// type Group.
+// This file declares the aggregates of GROUP BY that aggregates.go does not list, and the generated
+// functions that turn a collected list into the result of an aggregate such as LISTAGG. It has
+// nothing to do with the type Group.
 
-// MaxListed is the highest limit on the number of values that collect takes in the verb aggregate.
-// With the setting compiler.whole_lists, that limit stands for any number of values. MaxCopies
-// limits the equal rows in the result of EXCEPT ALL and INTERSECT ALL.
+// MaxListed is the highest limit that a pipeline file can give to collect, the aggregate function
+// that gathers values into a list. If compiler.whole_lists is set, a collect with exactly this
+// limit keeps any number of values, up to 2 MiB.
+//
+// MaxCopies is the most copies of one row that the result of EXCEPT ALL or INTERSECT ALL may have.
 const (
 	MaxListed = 1000
 	MaxCopies = 10_000
@@ -58,8 +60,9 @@ func groupAggregates() []Function {
 	}}
 }
 
-// SelectedValues is the function that computes a subquery over an array. Two of its arguments are
-// expressions in quotes, so package bind derives the type of its result.
+// SelectedValues is the function that computes a subquery over an array. The subquery's condition
+// and value are passed as string literals. A type rule does not parse them, so package bind
+// replaces the result type that is declared here by an array of the value's type.
 const SelectedValues = "SELECTED_VALUES"
 
 // groupFunctions are the generated functions for lists and for repeated rows.
@@ -103,9 +106,10 @@ func groupFunctions() []Function {
 	}}
 }
 
-// sortedValues is the type rule of SORTED_VALUES(rows, count, directions). directions has one
-// letter for each sort field. Those are the last fields of a row, and must not be nested. The
-// result is an array of the first field.
+// sortedValues is the type rule of SORTED_VALUES(rows, count, directions). count is how many rows
+// the group has, which reveals whether the array was cut at its limit. directions has one letter
+// for each sort field. The sort fields are the last fields of a row, and must not be an ARRAY, a
+// MAP or a ROW. The result is an array of the first field.
 func sortedValues(args []Arg) (types.Type, error) {
 	list := args[0].Type
 	if list.Kind != types.Array || list.Element().Kind != types.Struct {

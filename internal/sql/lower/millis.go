@@ -31,14 +31,17 @@ func inMillis(text syntax.Source, known catalog.Catalog, p *Pipeline) *Pipeline 
 // its time column.
 func firstByAllDigits(o section, k *relation.Rank) {
 	i := slices.IndexFunc(k.By, func(t relation.Term) bool { return t.Value.Type.Fine })
-	// With the option order, the operator does not sort by event time, and so has no such ties.
+	// If the operator has the YAML key "order", as in order: arrival, it does not sort by event
+	// time, and so has no such ties.
 	if k.Kind == relation.First && i >= 0 && o.index("order") < 0 {
 		o.sub("deduplicate").setList("then_by", expression(k.By[i].Value.FullText()))
 	}
 }
 
-// mayExceedDigits reports whether the schema or the destination of t may keep fewer digits of a second
-// than the job writes.
+// mayExceedDigits reports whether the schema or the destination of t may keep fewer digits of a
+// second than the job writes. The caller then tells the sink to cut off the excess digits, instead
+// of refusing the record. For an Avro table, that depends on the declared column types. For a
+// destination, it depends on the expressions that compute the columns.
 func (l *lowering) mayExceedDigits(t *tabledef.Table) bool {
 	if t.Format == connector.Avro || t.KeyFormat == connector.Avro {
 		return slices.ContainsFunc(t.Columns, func(c syntax.ColumnDef) bool { return c.Type.HoldsFine() })

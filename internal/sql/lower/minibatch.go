@@ -10,15 +10,16 @@ import (
 // checkpoint. That saves work, but is wrong if a reader needs the intermediate rows or their times.
 // This file decides which aggregates may do it.
 
-// batches reports whether a group without a window emits only at checkpoints. The verb cannot do that
-// over a table.
+// batches reports whether a group without a window emits only at checkpoints. That applies only to
+// a job, not to a local run. The input must be a stream, because the aggregate operator does not
+// support it over a table.
 func (l *lowering) batches(r *relation.Relation) bool {
 	return l.Script.Session.MiniBatch && l.Local == nil && isStream(r.Query.Input) && !slices.Contains(l.unbatched, r)
 }
 
-// readStepByStep returns the relations that must not use mini-batches, because their intermediate
-// rows can change a final table. The rows of a mini-batch have no event time, and no order among
-// their keys.
+// readStepByStep returns the relations that must not use mini-batches, because skipping their
+// intermediate rows could change the rows that an output has in the end. The rows of a mini-batch
+// have no event time, and no order among their keys.
 func (l *lowering) readStepByStep() (list []*relation.Relation) {
 	for _, out := range l.Outputs {
 		// The operators of a pipeline file may read these rows by their event time.
@@ -42,7 +43,7 @@ func (l *lowering) readStepByStep() (list []*relation.Relation) {
 	return list
 }
 
-// readsByTime reports whether the rows with which r ends depend on when, or in which order, the
+// readsByTime reports whether the rows that r has in the end depend on when, or in which order, the
 // rows of its inputs change. That holds for a step that measures time, for an aggregate such as
 // LAST_VALUE, for the step that picks the latest of several rows with one key in a sink, and for a
 // query that stores PROCTIME() with each row.

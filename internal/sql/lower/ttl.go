@@ -16,22 +16,24 @@ import (
 
 // expiry tells what the TTLs of a script do to the relations with changing rows.
 type expiry struct {
-	// ttl has the TTL of each group, top-N, last row and union whose keys expire.
+	// ttl has the TTL of each relation whose keys expire: a group, a top-N, a deduplication that
+	// keeps the last row, or a union.
 	ttl map[*relation.Relation]string
-	// final has, for each relation whose rows become final, the TTL that causes that. If no later step
-	// needs its old rows, a step over a stream stores none, and so has none to make final.
+	// final has, for each relation whose rows become final, the TTL that causes that. It is empty
+	// for a step with a TTL that stores no copy of its results; see omitsTable.
 	final map[*relation.Relation]string
 	// rest has the option left_rest of each join that computes a correlated subquery: how long the
 	// join keeps a left row that has become final; see setRest.
 	rest map[*relation.Relation]string
-	// retracted are the relations whose old rows a later step needs.
+	// retracted are the relations whose old rows a later step needs. An old row is the one that an
+	// update or a deletion replaces.
 	retracted []*relation.Relation
 	// versions are the relations that a join or a window reads by event time.
 	versions []*relation.Relation
-	// session is the TTL of the script.
+	// session is the TTL that the script sets with table.exec.state.ttl.
 	session string
-	// windows has the steps that become final with a window. ifAsked has those for which a message
-	// recommends weir.final_windows.
+	// windows has the steps whose rows become final when a window ends. ifAsked has the steps that
+	// would do so if the script set weir.final_windows. Messages recommend that setting for them.
 	windows, ifAsked *analysis.FinalWindows
 }
 
@@ -43,6 +45,7 @@ func newExpiry(outputs []*relation.Output, session connector.Session) *expiry {
 		rest: map[*relation.Relation]string{}, session: session.TTL,
 	}
 	for _, out := range outputs {
+		// These rows go to operators of a YAML pipeline file, which may need the old rows too.
 		if isOfPipeline(out.Target) {
 			e.retracted = upstream(e.retracted, out.Relation)
 		}
@@ -140,13 +143,14 @@ func combinesRows(r *relation.Relation) bool {
 
 func isStream(r *relation.Relation) bool { return !r.Updating }
 
-// needsOldRows reports whether the results of a group or a rank must be a table, even with a TTL.
+// needsOldRows reports whether a group or a rank must store a copy of its results as a table, even
+// if it has a TTL. It must if its input rows change, or if a later step needs its old rows.
 func (e *expiry) needsOldRows(r *relation.Relation) bool {
 	return r.Inputs()[0].Updating || slices.Contains(e.retracted, r)
 }
 
-// omitsTable reports whether r has a TTL and stores no copy of its results. That saves state and
-// changes no final table.
+// omitsTable reports whether r has a TTL and stores no copy of its results. That saves state, and
+// the outputs still have the same rows in the end.
 func (e *expiry) omitsTable(r *relation.Relation) bool {
 	return e.ttl[r] != "" && r.Union == nil && !e.needsOldRows(r)
 }
@@ -158,14 +162,15 @@ func (e *expiry) grows(r *relation.Relation) bool {
 	return !in.Updating || e.final[in] != ""
 }
 
-// century is a TTL that never ends.
+// century is a TTL that in practice never ends.
 const century = "36500d"
 
 // ofGroup gives a group its TTL, and returns that TTL if it makes rows final.
 //
 // A group without a key has a single total, which must not expire and start again from zero. If the
-// script has a TTL and no reader needs the old rows, it gets a TTL of a century. The plans of
-// running jobs have that TTL, and with it no table of the results.
+// script has a TTL and no reader needs the old rows, it gets a TTL of a century. That TTL expires
+// nothing, but a group with a TTL stores no copy of its results (see omitsTable). Running jobs
+// already have their state in that form, so the plan must keep it.
 func (e *expiry) ofGroup(r *relation.Relation) string {
 	ttl := r.Query.Group.TTL
 	if len(r.Key) == 0 {
@@ -244,7 +249,8 @@ func (e *expiry) writeAggregate(o section, r *relation.Relation) {
 	}
 }
 
-// readsOnlyKey reports whether e has the same value for all rows with one key, as rn > 3 has.
+// readsOnlyKey reports whether e has the same value for all rows with one key, because it reads
+// only the key. An example is a condition on the row number of a top-N, which is a part of its key.
 func readsOnlyKey(e *expr.Expr) bool {
 	if e.Op == expr.Part {
 		return e.Name == "KEY"

@@ -1,5 +1,6 @@
-// Package outline prepares a script for the web page. It hides whatever may be a secret, and tells
-// which nodes of the graph each statement defines.
+// Package outline prepares a SQL script for display on the job's web page. It hides whatever may be
+// a secret, and tells which nodes of the job's graph, such as sources, operators and sinks, each
+// statement defines.
 package outline
 
 import (
@@ -70,7 +71,8 @@ var plainOptions = strings.Fields(`
 	weir.mysql.create`)
 
 var (
-	// plainValue matches no URL, no login and no default of a variable.
+	// plainValue allows none of the characters that a secret could come with: those of a URL, of a
+	// login such as user:password, or of a variable with a default value.
 	plainValue   = regexp.MustCompile(`^[\w .;/+-]*$`)
 	onlyVariable = regexp.MustCompile(`^\$\{\w+\}$`)
 )

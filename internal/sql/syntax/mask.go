@@ -9,8 +9,8 @@ import (
 type Masked struct {
 	// From is the position of the statement's first token.
 	From Pos
-	// Before is the white space since the previous statement. With Text, it has all line breaks of
-	// the original.
+	// Before is the white space since the previous statement, and Text is the masked statement.
+	// Together they keep all line breaks of the original, so line numbers stay the same.
 	Before, Text string
 }
 
@@ -23,9 +23,10 @@ var (
 	optionKey    = regexp.MustCompile(`^[\w.#-]+$`)
 )
 
-// Mask splits a script into statements, removes its comments and hides its strings. Nothing tells a
-// salt or a token from another string, so it keeps only times, intervals, the keys of options, and
-// the values for which isPlain reports true. statements is the result of Parse.
+// Mask splits a script into statements, removes its comments and hides its strings. Any string may
+// be a secret, such as a salt or an access token. So it keeps only the strings of times and
+// intervals, the keys of options, and the values of the options for which isPlain reports true.
+// statements is the result of Parse.
 func Mask(text Source, statements []Statement, isPlain func(Option) bool) []Masked {
 	tokens, ends := withoutHints(lexLeniently(text))
 	shown := shownStrings(tokens, optionsByPos(statements), isPlain)

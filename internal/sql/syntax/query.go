@@ -149,7 +149,8 @@ func (p *parser) aliased() *From {
 	if p.is("QUALIFY") || p.is("FETCH") || p.is("OFFSET") || p.atWindowClause() {
 		return f
 	}
-	// Some of these words are not reserved, and would pass as an alias.
+	// Refuse the constructs that cannot follow here before reading the alias. Some of them begin
+	// with a word that is not reserved, which would otherwise be taken for the alias.
 	p.refuse(unsupportedAfterInput)
 	p.refuse(unsupportedClauses)
 	p.refuse(misplacedRecognize)

@@ -12,6 +12,7 @@ type Drop struct {
 	View, IfExists bool
 }
 
+// statement is the marker method that makes a type a Statement, as for Unset and Show below.
 func (*Drop) statement() {}
 
 // Unset is RESET in a script. Key is empty for all keys.
@@ -37,7 +38,8 @@ func (p *parser) skipShow() {
 }
 
 // statement reads one statement, without its semicolon. It returns several for a statement set, and
-// none for a statement that only the parser needs, such as USE.
+// none for a statement that only the parser needs, such as USE. Each statement starts new labels
+// for calls such as RAND(), which tell those calls apart; see callSites.
 func (p *parser) statement() []Statement {
 	p.refuse(unsupportedStatements)
 	p.restartSites()
@@ -50,7 +52,9 @@ func (p *parser) statement() []Statement {
 	case p.accept("USE"):
 		p.namespace.current = p.database()
 		return nil
-	case p.accept("ADD JAR"): // connectors are built in, and CREATE FUNCTION has its own error
+	// ADD JAR is ignored. The connectors are built in, and a function from a JAR gets an error at
+	// its CREATE FUNCTION.
+	case p.accept("ADD JAR"):
 		p.text()
 		return nil
 	case p.accept("ALTER TABLE"):
@@ -272,7 +276,8 @@ func (p *parser) primaryKey(t *CreateTable, columns []Name) {
 	p.accept("NOT ENFORCED")
 }
 
-// wordsSince returns the keys of the tokens from an index up to the next token, each after a space.
+// wordsSince returns the tokens that were read since the index first, each in its normalized
+// spelling (token.key) and after a space.
 func (p *parser) wordsSince(first int) string {
 	var words strings.Builder
 	for i := first; i < min(p.at, len(p.tokens)); i++ {
@@ -290,6 +295,8 @@ func (p *parser) columnDef(t *CreateTable) ColumnDef {
 		return c
 	}
 	first := p.at
+	// While dataType reads the type, it collects numbers such as the 20 of VARCHAR(20) in these
+	// fields.
 	p.lengths, p.timeDigits = nil, nil
 	c.Type = p.dataType()
 	c.Lengths, c.TimeDigits = p.lengths, p.timeDigits

@@ -1,11 +1,12 @@
 package syntax
 
-// The Text of a Subquery is one of these, or the comparison of Args with ANY row. IN is = ANY, and
-// ALL is the negation of ANY with the opposite comparison.
+// In an Expr of the kind Subquery, Text tells how the rows of the query are used. It is one of
+// these constants, or a comparison operator. x < ANY (SELECT ...) has the Text "<", and x in Args.
+// IN is stored as = ANY, and x < ALL (...) as NOT (x >= ANY (...)).
 const (
 	Scalar = "SELECT"
 	Exists = "EXISTS"
-	// AsArray is ARRAY(SELECT ...), which is always an ArrayQuery.
+	// AsArray is ARRAY(SELECT ...), which always has the kind ArrayQuery; see subqueryExpr.
 	AsArray = "ARRAY"
 )
 
@@ -45,9 +46,11 @@ func (p *parser) atSubquery(ahead int) bool {
 	return true
 }
 
-// subqueryExpr reads a query in parentheses. A ROW stands for its values as the operands. text is
-// Scalar, Exists, AsArray or a comparison. The result is an ArrayQuery if the query reads only
-// UNNEST of a value of the row, or only UNNEST inside ARRAY(...).
+// subqueryExpr reads a query in parentheses. text is Scalar, Exists, AsArray or a comparison
+// operator, and operands has the left side of that comparison.
+//
+// The result has the kind ArrayQuery, which needs no join, if the whole FROM of the query is UNNEST
+// of an array. That array must be computed from a column, unless the query stands in ARRAY(...).
 func (p *parser) subqueryExpr(at Pos, text string, operands ...*Expr) *Expr {
 	// (a, b) IN (SELECT ...) has the operands a and b.
 	if len(operands) == 1 && operands[0].Kind == Call && operands[0].Text == "ROW" && text == "=" {
@@ -67,6 +70,8 @@ func (p *parser) subqueryExpr(at Pos, text string, operands ...*Expr) *Expr {
 }
 
 // unnested returns the argument of UNNEST if that is the whole FROM of s, and otherwise nil.
+// From.Unnest also holds the call of a table function in TABLE(...), which has InFrom set and does
+// not count.
 func unnested(s *Select) *Expr {
 	if f := s.From; f != nil && f.Unnest != nil && !f.Unnest.InFrom && f.AsOf == nil {
 		return f.Unnest

@@ -11,8 +11,9 @@ import (
 	"github.com/weirstream/weir/internal/sql/types"
 )
 
-// A record of the format avro does not name its schema. Both sides derive the schema from the columns,
-// so the binary encoding of each type here is that of Flink, and must never change.
+// A record of the format avro does not name its schema. Its writer and its reader, either of which
+// may be Flink, derive the schema from the columns, so the binary encoding of each type here is
+// that of Flink, and must never change.
 var avroScalars = map[types.Kind]string{
 	types.Boolean: `"boolean"`, types.TinyInt: `"int"`, types.SmallInt: `"int"`, types.Int: `"int"`,
 	types.BigInt: `"long"`, types.Double: `"double"`, types.String: `"string"`, types.Bytes: `"bytes"`,
@@ -23,9 +24,9 @@ var avroScalars = map[types.Kind]string{
 	types.TimestampLTZ: `{"type":"long","logicalType":"timestamp-millis"}`,
 }
 
-// changesEncoding matches the words of ColumnDef.Spelling that change the binary encoding, and that
-// types.Type does not keep. FLOAT and REAL have the kind Double, but take 32 bits. NOT NULL occurs
-// in a spelling only for a member of a nested type.
+// changesEncoding matches the words in a type as it was declared (ColumnDef.Spelling) that change
+// the binary encoding, and that types.Type does not keep. FLOAT and REAL have the kind Double, but
+// take 32 bits. NOT NULL occurs in a spelling only for a member of a nested type.
 var changesEncoding = regexp.MustCompile(`\b(FLOAT|REAL|NOT NULL)\b`)
 
 // isUndeclared reports whether the type of a column comes from a query, a schema or a sample.
@@ -42,9 +43,10 @@ func (t *Table) DeriveAvroSchemas(report *syntax.Report) {
 	}
 }
 
-// avroSchema returns the schema of a record with columns, whose names lose prefix. A column is
-// nullable unless it is NOT NULL or in the primary key of an upsert table. options names the table
-// options that give a schema, for the advice in an error.
+// avroSchema returns the schema of an Avro record with a field for each column. A field has the
+// name of its column without the given prefix. A column is nullable unless it is NOT NULL or in the
+// primary key of an upsert table. options names the table options that give a schema, for the
+// advice in an error.
 func (t *Table) avroSchema(report *syntax.Report, columns []syntax.ColumnDef, prefix, options string) string {
 	nameOne := "give the schema in " + options
 	if slices.ContainsFunc(columns, isUndeclared) {

@@ -59,7 +59,7 @@ func (t *Table) RoundsInKey(i int) bool {
 	return isBinary && fixedFormat(t.Columns[i]) == fixedwidth.Float32
 }
 
-// HasTextKey reports whether the key of a record that is read is the text of one column.
+// HasTextKey reports whether the Kafka key of an input record is the plain text of one column.
 func (t *Table) HasTextKey() bool {
 	return t.KeyFormat == connector.Raw && t.KeyEncoding() == "" && t.Destination == nil
 }
@@ -80,6 +80,8 @@ func (t *Table) TypeOfKey() string {
 
 // CheckKeyFormat reports the columns that the key of a topic cannot hold.
 func (t *Table) CheckKeyFormat(report *syntax.Report) {
+	// The format debezium-json defines its keys itself, so it allows neither a key encoding nor a
+	// prefix.
 	if t.Format == connector.Debezium && t.KeyEncoding()+t.KeyPrefix != "" {
 		report.Errorf(t.Pos, "debezium-json has its own keys; use 'connector' = 'kafka' without the options for keys")
 	}
@@ -104,7 +106,8 @@ func (t *Table) KeyNames() (names []string) {
 
 // KeyPart returns the expression that reads column i from the key of a Kafka record.
 func (t *Table) KeyPart(i int) *expr.Expr {
-	// Debezium's keys are decoded, which replaces an object with one member by that member.
+	// A text key is the value of the column itself. So is a Debezium key with one column, because
+	// the source's decoder turns an object such as {"id": 7} into 7. Other keys have named members.
 	if t.HasTextKey() || t.Format == connector.Debezium && len(t.KeyIndexes) == 1 {
 		return expr.New(expr.Part, "KEY", t.Columns[i].Type)
 	}

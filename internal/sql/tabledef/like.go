@@ -32,12 +32,13 @@ type likeMerger struct {
 
 // inherits reports whether the new table takes a part of the base table. feature is the word by
 // which LIKE selects the part, and part describes it for an error. redefined is true if the new
-// table has its own version of that part. That is an error with INCLUDING, which inherits adds to
-// the report.
+// table has its own version of that part. If LIKE has the mode INCLUDING for the feature, that is a
+// conflict, and an error is reported.
 func (m likeMerger) inherits(feature, part string, redefined bool) bool {
 	mode := m.like.Mode(feature)
 	if redefined && mode == syntax.Including {
 		fix := syntax.Overwriting
+		// The grammar has no OVERWRITING for these two features.
 		if feature == "CONSTRAINTS" || feature == "PARTITIONS" {
 			fix = syntax.Excluding
 		}

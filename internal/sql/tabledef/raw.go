@@ -16,8 +16,10 @@ var fixedFormats = map[types.Kind]string{
 	types.BigInt: fixedwidth.Int64, types.Double: fixedwidth.Float64, types.Boolean: fixedwidth.Bool,
 }
 
-// fixedFormat returns the format of package fixedwidth in which raw holds a column, or "".
+// fixedFormat returns the format of package fixedwidth in which the format raw stores the column
+// def, or "" if def is not a number or a BOOLEAN of fixed width.
 func fixedFormat(def syntax.ColumnDef) string {
+	// FLOAT and REAL have the kind Double too. Only the declared name shows that they take 32 bits.
 	if def.Type.Kind == types.Double && changesEncoding.MatchString(def.Spelling) {
 		return fixedwidth.Float32
 	}
@@ -32,7 +34,8 @@ func (t *Table) RawEncoding() string {
 	return fixedFormat(t.Fields[0])
 }
 
-// RawType returns the type in which expressions get a raw value that holds the column def.
+// RawType returns the type that expressions see for a record's undecoded value, if the format raw
+// stores the column def in it. That is BYTES for a column of fixed width, which ReadRaw decodes.
 func RawType(def syntax.ColumnDef) types.Type {
 	if fixedFormat(def) != "" {
 		return types.Of(types.Bytes)
@@ -75,9 +78,9 @@ func (t *Table) CheckRaw(report *syntax.Report) {
 	}
 }
 
-// checkRawColumns reports the message unfit unless columns is a single column of one of rawTypes.
-// It also refuses a DOUBLE that was not declared, because only the declaration tells whether the
-// value has 32 or 64 bits.
+// checkRawColumns reports an error unless columns is a single column of one of rawTypes. The
+// argument unfit is the text of that error. It also refuses a DOUBLE that was not declared, because
+// only the declaration tells whether the value has 32 or 64 bits.
 func checkRawColumns(report *syntax.Report, at syntax.Pos, columns []syntax.ColumnDef, unfit string) {
 	switch {
 	case len(columns) != 1, columns[0].Type.Kind != types.String && RawType(columns[0]).Kind != types.Bytes:

@@ -14,8 +14,9 @@ type Table struct {
 	connector.Table
 	Name string
 	Pos  syntax.Pos
-	// File is the table's entry in Catalog.Files, a topic that is read like a file, or empty. With a
-	// Generator or InMemory it is the name of the table.
+	// File names the input of a table that is read like a file, and is otherwise empty. It is the
+	// table's entry in Catalog.Files, or the name of a topic that is read in that way. For a table
+	// with generated rows (Generator) or with InMemory, it is the name of the table.
 	File string
 	// InMemory is true if the table has only the rows that the script inserts; see Catalog.InMemory.
 	InMemory bool
@@ -55,6 +56,8 @@ func MetadataField(attribute string) string { return "__weir_" + attribute }
 func (t *Table) TimeColumn() string { return t.Definition.TimeColumn.Text }
 
 // IsFilled reports whether a job copies the rows of the table to a topic in order to read them.
+// That applies to the connectors JDBC and Filesystem, which set Destination even if the table is
+// only read, unless File supplies the rows.
 func (t *Table) IsFilled() bool { return t.Destination != nil && t.File == "" }
 
 // OnLines reports whether the records are the lines of a file, which have no keys. That is also

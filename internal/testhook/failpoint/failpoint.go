@@ -1,8 +1,8 @@
 // Package failpoint names the points at which a test can kill the process.
 //
-// A point has no effect unless the main package has called Arm. The binary that ships never does, so
-// no variable can kill it. The tests run tests/cmd/testweir instead. That needs no build tag, which
-// would compile most packages a second time.
+// A point has no effect unless the main package has called Arm. The released binary never calls it,
+// so no environment variable can make that binary kill itself. The tests run tests/cmd/testweir
+// instead. A build tag would also do, but would make Go compile most packages a second time.
 package failpoint
 
 // Point names a moment in the life of a job at which the process can be killed.
@@ -28,7 +28,8 @@ const (
 	WitnessWritten Point = "witness-written"
 	// TransactionCommitted is when Kafka has committed and the job does not know yet.
 	TransactionCommitted Point = "transaction-committed"
-	// ManifestsRemoved is while old checkpoints are collected: their manifests are gone, their files are not.
+	// ManifestsRemoved is during the deletion of old checkpoints: their manifests are gone, and
+	// their files are not.
 	ManifestsRemoved Point = "manifests-removed"
 	// Fenced is in a recovery, when the transactional ids are fenced and nothing else is done.
 	Fenced Point = "fenced"
@@ -40,8 +41,8 @@ const (
 const (
 	// SavepointFilesStored is when the files of a savepoint are in the store, and savepoint.json is not.
 	SavepointFilesStored Point = "savepoint-files-stored"
-	// SavepointPublished is when savepoint.json is in the store, and the pins are not released. A pin
-	// is a file that keeps a checkpoint from being collected; see package checkpoint.
+	// SavepointPublished is when savepoint.json is in the store, and the pins are not released. A
+	// pin is a file that keeps a checkpoint from being deleted; see package checkpoint.
 	SavepointPublished Point = "savepoint-published"
 	// SavepointUnlisted is when a deletion has removed savepoint.json, and none of the files.
 	SavepointUnlisted Point = "savepoint-unlisted"

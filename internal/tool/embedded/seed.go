@@ -11,7 +11,8 @@ import (
 // Seed adds a version to a subject, with the ID and the version number of e. The registry must have
 // the references of e already. Seed does not check compatibility.
 func (r *Registry) Seed(subject string, e registry.Entry) (err error) {
-	defer func() { // srfake has no other way to report a conflict
+	// r.schemas is franz-go's fake registry (srfake), which reports a conflict by panicking.
+	defer func() {
 		if cause := recover(); cause != nil {
 			err = fmt.Errorf("the embedded schema registry refuses version %d of subject %s: %v", e.Version, subject, cause)
 		}

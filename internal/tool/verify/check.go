@@ -48,8 +48,8 @@ type Checker struct {
 // Progress is how far a check is.
 type Progress struct {
 	// Input counts the records read from the input. Effects counts the effects that were seen, and
-	// Outstanding those that are still to come. Wrong counts the findings so far that are Duplicated,
-	// Disordered, Invented, Wrong or Torn in a Verdict.
+	// Outstanding those that are still to come. Wrong is the sum of the Verdict fields Duplicated,
+	// Disordered, Invented, Wrong and Torn so far.
 	Input, Effects, Outstanding, Wrong int64
 	// Transactions counts the committed transactions, and Ledger is the offset after the last
 	// committed record of the ledger.
@@ -83,7 +83,8 @@ func (c *Checker) Unaligned() { c.verifier.Unaligned = true }
 // Close ends the connections.
 func (c *Checker) Close() error { return errors.Join(c.input.Close(), c.output.Close()) }
 
-// Reconnect goes on with new connections, as a reader that was restarted.
+// Reconnect replaces the connections and continues at the same offsets, as a restarted consumer
+// would.
 func (c *Checker) Reconnect() error {
 	return errors.Join(c.input.Reconnect(c.brokers, c.conf), c.output.Reconnect(c.brokers, c.conf))
 }
@@ -150,8 +151,8 @@ func (c *Checker) Follow(ctx context.Context) error {
 }
 
 // Drain polls until nothing is outstanding and every last stable offset has met its high watermark,
-// or until ctx ends, and returns the verdict. The input must be complete. An error says that the
-// job did not get there in time: the verdict then tells what is missing.
+// or until ctx ends, and returns the verdict. Nothing may write to the input topic any more. An
+// error means that ctx ended first, or that a poll failed. The verdict then tells what is missing.
 func (c *Checker) Drain(ctx context.Context) (Verdict, error) {
 	start := time.Now()
 	for {

@@ -16,9 +16,10 @@ type Feeder struct {
 	producer sarama.AsyncProducer
 	// Sent and Acknowledged count records.
 	Sent, Acknowledged atomic.Int64
-	// Backlogged may be set before Feed. While it reports true, Feed writes only one view per
-	// feedTick, and does not make up for that later. It does not pause, because an idle job takes no
-	// checkpoints.
+	// Backlogged reports whether the job under test or its checker has fallen too far behind. It is
+	// optional, and must be set before Feed. While it reports true, Feed writes only one view per
+	// feedTick, and does not make up for that later. It does not pause, because an idle job takes
+	// no checkpoints.
 	Backlogged func() bool
 	// failed delivers the first error of a write, once the producer is closed.
 	failed chan error
@@ -78,11 +79,14 @@ func (f *Feeder) acknowledge() {
 const feedTick = 10 * time.Millisecond
 
 // Feed writes rate views per second from g, until ctx ends or count views are sent. 0 means no
-// limit for either. It returns nil once all sent views are acknowledged.
+// limit for either. It then closes the producer, and returns nil once all sent views are
+// acknowledged.
 func (f *Feeder) Feed(ctx context.Context, g *Generator, rate, count int) error {
 	start, tick := time.Now(), time.NewTicker(feedTick)
 	defer tick.Stop()
-	before := 0 // the views that do not count towards the rate since start
+	// The rate is measured from start, which a backlog resets. before is the number of views that
+	// were sent up to that reset.
+	before := 0
 	for sent := 0; count == 0 || sent < count; sent++ {
 		if f.Backlogged != nil && f.Backlogged() {
 			<-tick.C

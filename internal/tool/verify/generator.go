@@ -23,7 +23,8 @@ type Workload struct {
 	QuietFor int
 }
 
-// DefaultWorkload is a lively web site.
+// DefaultWorkload returns a workload with some hot keys, a few invalid views, and users that are
+// quiet at first.
 func DefaultWorkload() Workload {
 	return Workload{Seed: 1, Users: 1000, Pages: 40, Hot: 0.2, Invalid: 0.02, QuietFor: 5000}
 }
@@ -37,7 +38,8 @@ type Generator struct {
 	seqs   []int64
 	made   int
 	poison int
-	// letters has the texts of all users: each begins one letter after the one before.
+	// letters is one random string from which the texts of all users are cut. The text of user i is
+	// the Workload.Text bytes from index i.
 	letters string
 }
 

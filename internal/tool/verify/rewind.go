@@ -31,7 +31,8 @@ type Recording struct {
 	ends map[int32]int64
 }
 
-// Record reads the topics until the job has committed the whole input, which must be complete.
+// Record reads the topics until the job has committed the whole input. Nothing may write to the
+// input topic any more.
 func Record(ctx context.Context, brokers []string, conf *sarama.Config, t Topics) (r *Recording, err error) {
 	tail, err := NewTail(brokers, conf, append(slices.Collect(maps.Keys(t.branches())), t.Input)...)
 	if err != nil {
@@ -61,7 +62,7 @@ func (r *Recording) add(b Batch) {
 		case r.topics.Input:
 			r.ends[b.Partition] = b.FirstOffset + record.OffsetDelta + 1
 		case r.topics.Ledger:
-			if w, err := decodeWitness(record.Value, r.topics.Input); err == nil { // the Verifier reports others
+			if w, err := decodeWitness(record.Value, r.topics.Input); err == nil { // the Verifier reports the error
 				r.witnesses[b.Txn], r.last = w, w
 			}
 		}
@@ -80,8 +81,8 @@ func (r *Recording) committed() bool {
 
 // Judge checks a claim. A rollback gives the job two histories, and each must be exactly-once.
 // abandoned is the verdict on the checkpoints up to Until, for the input below To. kept is the
-// verdict on all checkpoints but those after Savepoint and up to Until, for the whole input. Judge
-// fails if the ledger has other positions than From and To.
+// verdict on the checkpoints up to Savepoint together with those after Until, for the whole input.
+// Judge fails if the ledger has other positions than From and To.
 func (r *Recording) Judge(claim Rewind) (abandoned, kept Verdict, err error) {
 	abandoned = r.history(Rewind{}, claim.To, func(n int64) bool { return n <= claim.Until })
 	kept = r.history(claim, r.ends, func(n int64) bool { return n <= claim.Savepoint || n > claim.Until })
@@ -100,9 +101,9 @@ func (r *Recording) hasPositions(checkpoint int64, want map[int32]int64) error {
 	return fmt.Errorf("the ledger has no checkpoint %d", checkpoint)
 }
 
-// history judges the transactions of the checkpoints that includes accepts, against the input below
-// the offsets ends. gap is the rollback whose checkpoints are left out, or zero. A transaction
-// without a witness counts as checkpoint 0.
+// history judges one history of the job. The function includes selects its checkpoints, and their
+// transactions are compared with the input below the offsets in ends. gap is the rollback whose
+// checkpoints are left out, or zero. A transaction without a witness counts as checkpoint 0.
 func (r *Recording) history(gap Rewind, ends map[int32]int64, includes func(checkpoint int64) bool) Verdict {
 	branches := r.topics.branches()
 	v := NewVerifier(slices.Collect(maps.Values(branches))...)

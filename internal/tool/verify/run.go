@@ -29,13 +29,15 @@ type Plan struct {
 	Unaligned bool
 	// Drain bounds the time from the last view to its last effect.
 	Drain time.Duration
-	// Restart, where it is set, is about how often the readers pause for a moment and start again.
+	// Restart, unless it is 0, makes the readers of the output pause and reconnect from time to
+	// time. It is the average time for which they read between two pauses.
 	Restart time.Duration
 	// OnPoll is told of the progress; it may be nil.
 	OnPoll func(Progress)
 }
 
-// Run carries out the plan. The verdict is worth something even where there is an error: it tells what is missing.
+// Run carries out the plan. Even with an error, the verdict tells which effects were missing at
+// that point.
 func Run(ctx context.Context, p Plan) (Verdict, error) {
 	c, err := NewChecker(p.Brokers, p.Config, p.Topics)
 	if err != nil {
@@ -112,7 +114,7 @@ func (p Plan) follow(ctx context.Context, c *Checker) error {
 		case <-ctx.Done():
 		case <-time.After(time.Duration(random.Int64N(int64(p.Restart)))):
 		}
-		_ = c.Reconnect() // where the cluster is away, the old connections stay, and heal by themselves
+		_ = c.Reconnect() // if the brokers are down, the old connections stay and recover later
 	}
 	return nil
 }
@@ -157,8 +159,8 @@ func DeleteTopics(brokers []string, conf *sarama.Config, names ...string) error 
 	return errors.Join(err, admin.Close())
 }
 
-// Empty fails where a topic has records. Views of an earlier run have the numbers of those that
-// this one would feed, and would count as repeated.
+// Empty returns an error if the topic has records. Call it before feeding: views of an earlier run
+// have the same sequence numbers as the new ones, which would then count as repeated.
 func Empty(brokers []string, conf *sarama.Config, topic string) error {
 	client, err := sarama.NewClient(brokers, conf)
 	if err != nil {

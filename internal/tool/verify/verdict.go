@@ -28,7 +28,8 @@ type Verdict struct {
 	// record in the ledger, and Reordered ones come in another order in some partition than in the
 	// ledger.
 	Torn, Unwitnessed, Reordered int64
-	// Contradicted counts witnesses that say something else than the results, or than the witness before.
+	// Contradicted counts the witnesses that disagree with the results of their transaction, for
+	// example about the input offsets, or that do not continue from the previous witness.
 	Contradicted int64
 	// Transactions is the number of transactions seen.
 	Transactions int64
@@ -47,12 +48,15 @@ func (v Verdict) OK() bool {
 
 // Unfinished reports whether the only problem is missing effects that may still arrive.
 func (v Verdict) Unfinished() bool {
+	// Pretend that the effects which may still arrive have arrived, and test whether all is OK
+	// then.
 	late := v.Lost - v.Skipped
 	v.Lost, v.Effects = v.Skipped, v.Effects+late
 	return late > 0 && v.OK()
 }
 
-// String is the verdict in one line: the counts that always matter, then those of the faults that there are.
+// String returns a summary line, followed by the examples. The line always has the lost, duplicated
+// and disordered effects, and has the other kinds of findings only if they occurred.
 func (v Verdict) String() string {
 	var b strings.Builder
 	word := "exactly once"
@@ -93,8 +97,8 @@ func (v *Verdict) find(count *int64, format string, args ...any) {
 	}
 }
 
-// Totals returns, by key, the totals of ByUser or ByPage as of all that was fed: what the job's own
-// state must hold, where nothing is outstanding.
+// Totals returns, by key, the expected totals of the branch ByUser or ByPage for all input read so
+// far. Once no effect is outstanding, the job's own state must hold the same totals.
 func (c *Checker) Totals(b Branch) map[string]Total {
 	totals := map[string]Total{}
 	if b == ByPage {

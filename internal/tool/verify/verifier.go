@@ -16,7 +16,7 @@ const (
 	ByUser
 	// ByPage holds a Total for each valid view, keyed by page: the views of many users, and input partitions, meet there.
 	ByPage
-	// DeadLetters holds what is no view, as it is.
+	// DeadLetters holds the input records that are not views (poison records), unchanged.
 	DeadLetters
 	// Ledger holds one record for each transaction.
 	Ledger
@@ -37,15 +37,16 @@ type Txn struct {
 // Verifier compares outputs with inputs, both fed to it as they are read. An output waits for the
 // input that it comes from (see Output). Views whose effects are all there are forgotten.
 type Verifier struct {
-	// Topic is the input topic. The ledger's positions in other topics are ignored. If Topic is
-	// empty, all positions count.
+	// Topic is the input topic. Each ledger record has the input offsets of its checkpoint, called
+	// its positions. Those in other topics are ignored, unless Topic is empty.
 	Topic string
 	// Unaligned is true if checkpoints may be unaligned. A view's effect may then commit later in
 	// one branch than in another. A checkpoint's positions may be ahead of its results, but never
 	// behind them.
 	Unaligned bool
 
-	// rewind names the checkpoints that are left out, if any.
+	// rewind describes a rollback, if there was one. The numbers of the checkpoints may then jump
+	// from rewind.Savepoint to the one after rewind.Until.
 	rewind Rewind
 	// has tells which branches the job writes.
 	has   [branches]bool
@@ -58,7 +59,7 @@ type Verifier struct {
 	ledger map[Txn]int64
 	// order lists the transactions in the order in which each output partition shows them.
 	order map[partition][]Txn
-	// witnesses are those of the ledger, in its order.
+	// witnesses are the decoded records of the ledger, in its order.
 	witnesses []witness
 	// spans has, for each transaction and input partition, the offsets that have results in it.
 	spans map[Txn]map[int32]span
@@ -93,13 +94,13 @@ type pending struct {
 	txn  Txn
 }
 
-// letter is an input record that is no view.
+// letter is a poison record. seen is true once its dead letter has been read.
 type letter struct {
 	at   place
 	seen bool
 }
 
-// running is the fold for one key of ByUser or ByPage.
+// running is the expected running total for one key of ByUser or ByPage.
 type running struct{ views, time int64 }
 
 // NewVerifier returns a verifier of a job that writes the given branches.
@@ -160,7 +161,7 @@ func (v *Verifier) Output(b Branch, at int32, txn Txn, key, value []byte) bool {
 	}
 }
 
-// Invented takes an output whose input never came.
+// Invented counts an error for an output record that matches no input, after all input was fed.
 func (v *Verifier) Invented(b Branch, value []byte) {
 	v.verdict.find(&v.verdict.Invented, "%v: %q comes from no input", b, value)
 }
@@ -239,7 +240,7 @@ func (v *Verifier) total(b Branch, txn Txn, key string, value []byte) (known boo
 		v.verdict.find(&v.verdict.Wrong, "%v: %s has %d views of %d ms after %s, want %d of %d",
 			b, key, t.Views, t.Time, t.Last,
 			r.views, r.time)
-		r.views, r.time = t.Views, t.Time // one fault is counted once
+		r.views, r.time = t.Views, t.Time // or every later total would count as wrong too
 	}
 	return true
 }
@@ -291,7 +292,8 @@ func (v *Verifier) effect(b Branch, txn Txn, name string, seq int64) (view *pend
 	return &found, true
 }
 
-// forget drops the oldest views as far as all their effects are there.
+// forget drops the user's oldest pending views, up to the first one that still lacks an effect.
+// want has a bit for each branch in which an effect is expected.
 func (u *user) forget(want uint8) {
 	n := 0
 	for n < len(u.pending) && u.pending[n].seen == want {
@@ -302,7 +304,8 @@ func (u *user) forget(want uint8) {
 	}
 }
 
-// Outstanding is the number of effects that the input has and the output not yet.
+// Outstanding returns the number of effects that the input so far should have, and that have not
+// been seen in the output yet.
 func (v *Verifier) Outstanding() int64 {
 	expected := v.expected()
 	return expected - v.verdict.Effects
@@ -343,7 +346,8 @@ func (v *Verifier) Verdict() Verdict {
 	return d
 }
 
-// lost adds to d each effect that the view p still lacks.
+// lost counts each effect that the view p still lacks as Lost. If the ledger's last position is
+// already past the view, the effect can no longer arrive, and also counts as Skipped.
 func (v *Verifier) lost(d *Verdict, name string, p pending) {
 	for b := Passed; b <= ByPage; b++ {
 		if v.has[b] && p.seen&(1<<b) == 0 {

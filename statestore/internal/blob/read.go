@@ -12,7 +12,8 @@ import (
 )
 
 // This file reads a large value. Its location comes from the index in memory, or else from the
-// key's entry in the database.
+// key's entry in the database. To save memory, the index has no exact record size, but only a size
+// class, which stands for a range of sizes (index.go).
 
 // find returns the reference to the newest value of key. If the index does not have the key, find
 // calls entry for the database entry, which is nil for an absent key. The caller holds Readers
@@ -45,9 +46,9 @@ func (v *Files) resolve(location uint64, entry func() ([]byte, error)) (r Refere
 	}, true, nil
 }
 
-// Get appends the newest value of key to buffer, and returns both. If the index does not have the
-// key, Get calls entry for the database entry, which is nil for an absent key. The caller holds
-// Readers.
+// Get appends the newest value of key to buffer, and returns the extended buffer and the value. If
+// the index does not have the key, Get calls entry for the database entry, which is nil for an
+// absent key. The caller holds Readers.
 func (v *Files) Get(buffer, key []byte, entry func() ([]byte, error)) (grown, value []byte, found bool, err error) {
 	r, found, err := v.find(key, entry)
 	if found {
@@ -60,8 +61,9 @@ func (v *Files) Get(buffer, key []byte, entry func() ([]byte, error)) (grown, va
 // Readers.
 func (v *Files) FindAll(keys []multiget.Key, slots []Slot) { v.index.findAll(keys, slots) }
 
-// GetAt appends the newest value of a key that FindAll has looked up to buffer, and returns both.
-// It uses the database entry only if the slot is not Known. The caller holds Readers.
+// GetAt is Get for a key that FindAll has already looked up in the index, with the result slot. It
+// uses the database entry only if the index does not have the key (see Slot.Known). The caller
+// holds Readers.
 func (v *Files) GetAt(buffer, key []byte, slot Slot, entry []byte) (grown, value []byte, found bool, err error) {
 	r, found, err := v.resolve(slot.rest&locationMask, func() ([]byte, error) { return entry, nil })
 	if found {
@@ -70,9 +72,9 @@ func (v *Files) GetAt(buffer, key []byte, slot Slot, entry []byte) (grown, value
 	return buffer, value, found, err
 }
 
-// value appends the value that r refers to, as Get does. A reference from the index has only a size
-// class, which can be too small for a very large record. The record is then read again, with the
-// size in its header.
+// value appends the value that r refers to, as Get does. A reference from the index has the largest
+// size of its class, but a record in the last class can be larger still. The record is then read
+// again, with the size in its header.
 func (v *Files) value(buffer, key []byte, r Reference) (grown, value []byte, err error) {
 	at := len(buffer)
 	if r.File == 0 { // a small value, which the database entry holds itself
@@ -137,7 +139,7 @@ func (v *Files) read(f *File, b []byte, at int64) error {
 	return nil
 }
 
-// damage reports the file of r as corrupt to the callback, and returns an error that wraps
+// damage reports the file of r as corrupt to v.damaged, and returns an error that wraps
 // layout.ErrCorrupt.
 func (v *Files) damage(r Reference, details error) error {
 	path := v.path(r.File)

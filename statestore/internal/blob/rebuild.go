@@ -22,8 +22,10 @@ func (v *Files) Restore(group record.KeyGroup, all []Located, epoch int) bool {
 	}
 	slots := make([]Slot, 0, len(all))
 	for _, one := range all {
-		// A missing file was collected, and the index already has the new location. For a file
-		// without a handle, lookups keep asking the database.
+		// Skip a value whose file is gone: garbage collection has moved it, and the index already
+		// has the new location. The index names a file by its handle, a small number of which there
+		// are only so many. A file that got none cannot be indexed, so its keys keep being looked
+		// up in the database.
 		if f := v.files[one.file]; f != nil && f.handle > 0 {
 			one.slot.rest |= uint64(f.handle) << fileShift //nolint:gosec // a small number
 			slots = append(slots, one.slot)

@@ -18,7 +18,8 @@ type Reference struct {
 	inline []byte
 	// File is the number of the blob file.
 	File uint64
-	// at is the offset of the record. size is at least its length.
+	// at is the offset of the record in its file, and size is its length. In a Reference that comes
+	// from the index, size is only the bound of a size class; see Files.value.
 	at, size uint64
 	// Stamp is the value's TTL stamp, if its table has a TTL.
 	Stamp []byte

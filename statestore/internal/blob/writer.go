@@ -25,11 +25,11 @@ type Writer struct {
 	// written is the file once it is complete.
 	written *File
 	// The Writer samples bytes of the file at equal distances; see valueSamples. samples has the
-	// offsets of the records that contain those bytes. The field every is the distance, and due is
-	// the offset of the next sampled byte.
+	// offsets of the records that contain those bytes.
 	samples []uint64
-	due     uint64
-	every   uint64
+	// due is the offset of the next sampled byte, and every is the distance between two of them.
+	due   uint64
+	every uint64
 }
 
 // NewWriter returns a Writer for the next blob file, which it creates with create.
@@ -66,8 +66,8 @@ func (w *Writer) add(stored []byte) (Reference, error) {
 }
 
 // sample adds the offset of the next record, which has size bytes, once for each sampled byte in
-// that record. A large record therefore has more weight. At twice valueSamples, every second sample
-// is dropped.
+// that record. A large record therefore has more weight. When the list has 2*valueSamples entries,
+// every second one is dropped and the distance doubles, so the samples stay few and evenly spread.
 func (w *Writer) sample(size uint64) {
 	for ; w.due < w.at+size; w.due += w.every {
 		if len(w.samples) == 2*valueSamples {

@@ -28,16 +28,19 @@ type Config struct {
 	DeltaBytes int64
 	// TailBytes limits the tail. With 0, all changes go into files.
 	TailBytes int
-	// FreeRequests is true if the checkpoint store does not charge for each request. Changes above
-	// tinyDelta bytes then stay out of the tail, unless Volume is not nil and shows that the whole
-	// process has few changes. See tailLimit.
+	// FreeRequests is true if the checkpoint store does not charge for each request. The tail then
+	// saves only fsyncs, so changes of more than tinyDelta bytes go into a delta file instead. They
+	// still go into the tail while Volume, which adds up the changes of all stores of the process,
+	// shows few changes. Volume may be nil. See tailLimit.
 	FreeRequests bool
 	Volume       *Volume
-	// Compression, if not nil, selects the compressed format for deltas.
+	// Compression, if not nil, selects the compressed format for deltas, and limits how many bytes
+	// are compressed per second.
 	Compression *snapfile.Allowance
 	// BackgroundFlushBytes is the size from which a flush may run in the background; 0 means never.
 	BackgroundFlushBytes int64
-	// Window, if not nil, returns the bytes that a snapshot can upload in good time.
+	// Window, if not nil, returns how many bytes a snapshot may upload, so that a slow checkpoint
+	// store does not delay the checkpoint for too long; see statestore.Pace.
 	Window func() int64
 	// Ahead, if not nil, uploads state that is restored entry by entry while the store opens.
 	Ahead Uploader
@@ -64,9 +67,11 @@ type Backend struct {
 
 	// hasBase is true if the chain holds all that the databases have: it has a base, or nothing
 	// was restored. complete is true if the chain also holds what memory has besides. It is false
-	// after a rescale that loaded the deltas of other subtasks. The background sets both.
+	// after a rescale that loaded the deltas of other subtasks. The goroutine that persists
+	// snapshots sets both.
 	hasBase, complete atomic.Bool
-	// flushing is true from the Freeze that plans a flush in the background until its job ends.
+	// flushing is true while a background flush is planned or running: from the call of Freeze that
+	// chooses it until its goroutine ends.
 	flushing atomic.Bool
 	// newCopy is the checkpoint at which the chain last moved to a new local copy. It is 0 once
 	// Committed has removed the older copies.
@@ -103,7 +108,8 @@ type snapshot struct {
 	mergeIsWasted bool
 	// reviewed is true once the snapshot has advanced the reclaim.
 	reviewed bool
-	// held is the view for the flush that follows a snapshot of kind flushedLater.
+	// held keeps the frozen memory alive for the background flush that follows a snapshot of kind
+	// flushedLater (see plan.go for the kinds).
 	held *memtable.Frozen
 	// written is true once the snapshot's delta or SSTables are on disk. flushed is true once
 	// lookups in the databases find its entries. A retry skips the steps that are done.
@@ -147,8 +153,9 @@ func (b *Backend) learnIngested(t lsm.SSTable) {
 // Opened ends the opening of the store: it turns on fsync and compactions.
 func (b *Backend) Opened() { b.dbs.Opened() }
 
-// Freeze freezes the cache as the state of checkpoint n. The caller releases the view after the
-// function has succeeded. Freeze also chooses the kind of file that the returned function stores.
+// Freeze freezes the cache as the state of checkpoint n, and chooses the kind of file that will
+// store it. It returns the frozen memory and the function that stores it. The caller releases the
+// frozen memory after that function has succeeded.
 func (b *Backend) Freeze(n record.CheckpointID) (*memtable.Frozen, PersistFunc) {
 	u := b.usage()
 	s := &snapshot{n: n, kind: b.planner.next(u)}
@@ -202,9 +209,9 @@ func (b *Backend) usage() usage {
 // persist stores a snapshot as the kind of file that the planner has chosen. It first puts the
 // results of finished background jobs into the chain, so that this checkpoint refers to them.
 func (b *Backend) persist(ctx context.Context, s *snapshot, up Uploader) error {
-	// uploadAhead pauses compactions, so that the files it has uploaded still exist for the first
-	// base. Snapshots are persisted in order, so one of another kind shows that this base is
-	// stored.
+	// After a restore, uploadAhead may have paused compactions, so that the files it has uploaded
+	// still exist for the first snapshot, a base. Snapshots are persisted in order. If s is not a
+	// base, that first one is therefore stored, and compactions can resume.
 	if s.kind != base {
 		b.dbs.ResumeCompactions()
 	}

@@ -19,10 +19,11 @@ import (
 // either as the snapshot itself (persistBase), or in the background to replace a chain that has
 // grown long (nextBase).
 
-// ingestedPerBase is how many times the upload of a base the ingested SSTables must hold before a
-// base is made. It limits the extra uploads to a third of the changes, and the SSTables in the
-// checkpoint store to three times the state. SSTables of separated tables do not count: they hold
-// only references and are ingested late, so what they add to a base is not known in advance.
+// ingestedPerBase decides when a new base is worth its upload: the ingested SSTables must be this
+// many times as large as what the base would upload. That limits the extra uploads to a third of
+// the changes, and the SSTables in the checkpoint store to three times the state. SSTables of
+// separated tables do not count: they hold only references to blob files and are ingested late, so
+// what they add to a base is not known in advance.
 const ingestedPerBase = 3
 
 // nextBase is a base that is uploaded in the background. It may have several GB, and a checkpoint
@@ -80,13 +81,16 @@ func (b *Backend) persistBase(ctx context.Context, s *snapshot, up Uploader) err
 // three reasons for a base:
 //
 //   - The ingested SSTables have reached Config.SSTableLimit for each database.
-//   - A reclaim has reached its last phase.
+//   - A reclaim has reached its last phase, rebasing. The base ends it, so the phase returns to
+//     surveying, in which no reclaim runs.
 //   - The ingested SSTables hold ingestedPerBase times what the base would upload. Computing that
 //     cost lists the directories of the databases, so it is repeated only after the SSTables have
 //     grown by an eighth.
 func (b *Backend) considerNextBase(ctx context.Context, s *snapshot, up Uploader) error {
 	count, size := b.chain.ingestedAfter(0)
-	due := count >= b.config.SSTableLimit*b.dbs.Len() // a checkpoint has one or a few per database
+	// Each flush adds one or a few SSTables for each database, so the limit grows with their
+	// number.
+	due := count >= b.config.SSTableLimit*b.dbs.Len()
 	if b.next == nil && b.reclaim.phase == rebasing {
 		b.reclaim.phase = surveying
 		due = true
@@ -136,7 +140,7 @@ func (b *Backend) installNextBase(ctx context.Context, s *snapshot) error {
 		return err
 	}
 	if errors.Is(next.err, durable.ErrSync) {
-		return next.err // as if a checkpoint had waited for it
+		return next.err // no retry: a second fsync may succeed although the data is lost
 	}
 	if next.err != nil {
 		b.warnNoBase(next.after, next.err)

@@ -31,8 +31,9 @@ type restorer struct {
 	copied []record.StateHandle
 	// sourced are the key groups whose state is in the adopted databases.
 	sourced layout.GroupSet
-	// diverged is true if the databases differ from the files of the chain: they have lost stale
-	// entries, or have gained flushed ones.
+	// diverged is true if the restore has changed the databases, so that they differ from the files
+	// of the chain. assignGroups does so when it removes outdated entries of key groups that
+	// another store has owned since, and apply does so when it flushes the cache.
 	diverged bool
 	// deltas is the size and number of the deltas that were read. A tail counts as one delta.
 	deltas growth
@@ -71,7 +72,8 @@ func (b *Backend) Restore(ctx context.Context, handles []record.StateHandle, rea
 		}
 	}
 	if len(r.copied) == 0 && !r.diverged {
-		r.resume(whole && len(r.tail.blocks) <= b.config.TailBytes) // the next snapshot replaces a longer tail
+		// A tail above Config.TailBytes cannot be continued, so the next snapshot must replace it.
+		r.resume(whole && len(r.tail.blocks) <= b.config.TailBytes)
 		return nil
 	}
 	if !b.dbs.HasDatabase() && b.cache.DirtyBytes() < int64(b.config.TailBytes) { // too little for a base
@@ -137,8 +139,9 @@ func (r *restorer) adopt(ctx context.Context, from record.StateHandle) (db *lsm.
 		return nil, false, err
 	}
 	for _, file := range from.Paths {
-		// The WAL is empty. Pebble would replay it, and rewrite the MANIFEST endlessly if the disk
-		// failed just then.
+		// Skip the WAL file, which is empty. If it were there, Pebble would replay it while
+		// opening, and a disk failure at that point would make Pebble retry writing its MANIFEST
+		// forever.
 		if filepath.Ext(file) == ".log" {
 			continue
 		}
@@ -238,9 +241,10 @@ func (r *restorer) readDeltas(ctx context.Context, whole bool, apply snapfile.Vi
 	return nil
 }
 
-// apply puts a stored entry into the cache. The dirty limit does not apply to a restore, so apply
-// flushes when memory is three quarters full, which leaves room for changes. Memory stays that
-// full, so each flush also waits for enough new entries to be worth an SSTable.
+// apply puts a stored entry into the cache. The limit on unflushed bytes is not enforced during a
+// restore, so apply itself flushes when the cache is three quarters full, which leaves room for
+// later changes. Flushed entries stay cached, so the cache remains that full. To avoid a flush for
+// each further entry, apply also waits until an eighth of the cache is unflushed.
 func (r *restorer) apply(ctx context.Context, e snapfile.Entry) error {
 	err := r.cache.Apply(e)
 	if err != nil || r.cache.Bytes() < r.config.CacheBytes/4*3 || r.cache.DirtyBytes() < r.config.CacheBytes/8 {
@@ -264,8 +268,10 @@ func (r *restorer) resume(whole bool) {
 	r.complete.Store(whole || r.deltas.deltas == 0)
 }
 
-// uploadAhead uploads the SSTables that the first base will have, and pauses compactions until
-// then. Whatever fails here is left to that base.
+// uploadAhead uploads the SSTables that the first base will have. It pauses compactions until that
+// base is stored, because they would replace those files. If the upload fails, the base uploads
+// what is missing. A failed fsync is returned as an error instead, because a second fsync may
+// succeed although the data is lost.
 func (r *restorer) uploadAhead(ctx context.Context) error {
 	if r.config.Ahead == nil {
 		return nil
@@ -276,7 +282,7 @@ func (r *restorer) uploadAhead(ctx context.Context) error {
 		return errors.Join(err, os.RemoveAll(dir))
 	}
 	if _, err := r.uploads.uploadDir(ctx, r.config.Ahead, 0, dir, uploadsAtOnce); errors.Is(err, durable.ErrSync) {
-		return err // a retry would appear to succeed
+		return err
 	} else if err != nil {
 		r.config.Log.Warn("early upload of restored state failed; the first checkpoint will upload it and take longer",
 			"error", err)

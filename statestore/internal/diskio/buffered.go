@@ -8,8 +8,9 @@ import (
 )
 
 // BufferSize is the size of one write to an SSTable or a blob file. Pebble writes 4 KiB at a time,
-// where the system call costs more than the bytes. Linux also keeps one write as one piece of its
-// page cache, and finds pieces of this size one step faster when single values are read.
+// and at that size the system call costs more than copying the bytes. Large writes also speed up
+// later reads of single values: Linux caches one write as one block of pages (a folio), and needs
+// one step less to look up a block of this size in its page cache.
 const BufferSize = 256 << 10
 
 // buffered is a file that is written sequentially through a buffer.
@@ -58,7 +59,8 @@ const eagerBytes = 4 << 20
 // start at the fsync, for which a checkpoint waits.
 type eager struct {
 	vfs.File
-	// written is the bytes written so far. Writeback has been started for the first begun of them.
+	// written is the number of bytes written so far. begun is the file offset up to which writeback
+	// has been started.
 	written, begun int64
 }
 

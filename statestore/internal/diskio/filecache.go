@@ -65,8 +65,9 @@ type LazyFile struct {
 }
 
 // tryEvict detaches and returns the open file, if there is one. free is false if f is being read,
-// or was read since the last call. It never blocks, because the caller holds the lock of another
-// file.
+// or was read since the last call. It never waits for f's lock: the caller holds the cache's lock,
+// and a reader that is opening f holds f's lock and waits for the cache's, so the two would
+// deadlock.
 func (f *LazyFile) tryEvict() (open vfs.File, free bool) {
 	if f.recent.Swap(false) || !f.mu.TryLock() {
 		return nil, false

@@ -18,7 +18,7 @@ import (
 var ErrSync = fmt.Errorf("%w: local state files may be incomplete, so the process must restart", durable.ErrSync)
 
 // GuardedFS is a file system that reports failed fsyncs. Use it by pointer, because Pebble compares
-// file systems.
+// vfs.FS values with ==, which panics for a struct with a func field.
 type GuardedFS struct {
 	vfs.FS
 	// Fail receives an error that wraps ErrSync. Any goroutine may call it.
@@ -26,7 +26,9 @@ type GuardedFS struct {
 	// Opening, while true, turns fsync off: files written while a store opens are discarded after
 	// a crash. It may be nil.
 	Opening *atomic.Bool
-	// Closing, once true, makes writes to SSTables and to Weir's blob files fail. It may be nil.
+	// Closing, once true, makes writes to SSTables and to Weir's blob files fail, so that closing
+	// the database need not wait for them. Weir's blob files hold large values outside of Pebble;
+	// see layout.BlobSuffix. It may be nil.
 	Closing *atomic.Bool
 }
 
@@ -96,9 +98,10 @@ func (f guardedFile) sync(call func() error) error {
 }
 
 // check marks the store as failed when an fsync fails: the kernel may have dropped the pages, and
-// the next fsync would succeed. A file on a full disk is an exception: it is discarded, and a retry
-// writes a new one. A directory gets no such exception. Pebble panics if it cannot sync one, and
-// package lsm recovers from that panic only if the failure was reported.
+// the next fsync would succeed. If the fsync of a file fails because the disk is full, check only
+// returns the error: that file is discarded, and a retry writes a new one. A directory gets no such
+// exception. Pebble panics if it cannot sync one, and package lsm recovers from that panic only if
+// the failure was reported.
 func (f guardedFile) check(err error) error {
 	if full := vfs.IsNoSpaceError(err) || errors.Is(err, syscall.EDQUOT); err != nil && (f.dir || !full) {
 		err = fmt.Errorf("%w: %w", ErrSync, err)

@@ -1,9 +1,10 @@
 // Package handlescan reads the entries of a stored state handle one by one, whichever backend wrote
-// it.
+// it. A handle (record.StateHandle) describes the state of one store in a checkpoint: it lists the
+// files, and may hold some entries itself.
 //
 // This is the general way to restore, and the only one for the memory and fs backends. The Pebble
-// backend (package chain) reuses the databases of a checkpoint where it can, and comes here for the
-// deltas and for everything else.
+// backend (package chain) reuses the databases of a checkpoint where it can, and uses this package
+// for all other parts of a handle.
 //
 // Package layout defines the parts of a handle. A Pebble handle has a base (copies of databases),
 // deltas (snapshot files with later changes) and a tail (tail.go).
@@ -34,7 +35,8 @@ type Reader struct {
 	// Owned reports whether a key group belongs to the store. Entries of others are skipped.
 	Owned func(record.KeyGroup) bool
 
-	// journal are the journal files in journalDir, which is "" before the first one.
+	// journal lists the journal files (see tail.go) that were downloaded into journalDir.
+	// journalDir is "" until the first download.
 	journal    []record.Blob
 	journalDir string
 }

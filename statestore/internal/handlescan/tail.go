@@ -15,12 +15,13 @@ import (
 )
 
 // Uploading a file for every small checkpoint would cost many requests. So the newest small changes
-// of a store, its tail, are kept apart: the latest inside the handle, and earlier ones in journal
-// files that all stores of the job share. An extent is one store's range in such a file. This file
-// reads a tail back.
+// of a store, its tail, get no file of their own. The latest are inside the handle, and earlier
+// ones are in journal files that all stores of the job share. An extent is one store's range in
+// such a file. This file reads a tail back.
 
 // ReadTail calls visit for the owned entries in the tail of a Pebble handle, and returns the whole
-// tail. The journal files stay on disk until Close, because the next handle needs the same ones.
+// tail, including the entries that are not owned. The journal files stay on disk until Close,
+// because they are shared, and another handle that this Reader reads may need them too.
 func (r *Reader) ReadTail(ctx context.Context, h record.StateHandle, visit snapfile.Visitor) (snapfile.Page, error) {
 	extents := layout.ExtentsOf(h)
 	if err := r.downloadJournal(ctx, extents); err != nil {

@@ -1,10 +1,11 @@
 // Package journal stores the tails of all stores of a job together, so that a checkpoint with few
 // changes writes at most one file beside its manifest.
 //
-// A tail is the changes of a store since its last file. Each handle that a store reports has only the
-// new part, and the Journal has the rest in memory. The newest few bytes stay inline, in the manifest.
-// When they are more, they go into a journal file. That file has no header, and one range of bytes,
-// called an extent, for each store.
+// A store has the keyed state of one operator in one subtask. Its tail is the changes since it last
+// wrote a file. At each checkpoint, a store reports a record.StateHandle with only the new part of
+// its tail, and the Journal has the rest in memory. The newest bytes stay inline, in the manifest.
+// Once they exceed maxInline, they go into a journal file. That file has no header, and one range
+// of bytes, called an extent, for each store.
 //
 // A new file also takes the content of the newest files, unless they are much larger. So the number
 // of files grows with the logarithm of the size, and so does the number of times that a byte is
@@ -27,9 +28,9 @@ const (
 	// maxInline limits the bytes of all tails in one manifest.
 	maxInline = 4 << 10
 	// A new file absorbs an older one, and all files between them, if the result is at least growth
-	// times as large as the extents of that older file. freeGrowth replaces growth with
-	// Journal.FreeRequests. The journal then writes about half as many bytes, and has about twice
-	// as many files.
+	// times as large as the extents of that older file. If Journal.FreeRequests is true, freeGrowth
+	// applies instead. The journal then writes about half as many bytes, and has about twice as
+	// many files.
 	growth, freeGrowth = 1.5, 4.0
 )
 
@@ -38,8 +39,8 @@ type PutFunc = func(ctx context.Context, name string, content []byte) (record.Bl
 
 // Journal holds the tails of one attempt. Any goroutine may call its methods.
 type Journal struct {
-	// FreeRequests tells that a restore pays nothing for reading more files. Set it before the first
-	// Append.
+	// FreeRequests is true if the checkpoint store, unlike S3, does not charge for each request, so
+	// that more files cost a restore little. Set it before the first Append.
 	FreeRequests bool
 
 	put PutFunc

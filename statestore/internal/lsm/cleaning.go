@@ -12,12 +12,14 @@ import (
 // with each. This file lets a store ask for a whole pass over its dead data, and chooses the blob
 // files whose live values a flush moves.
 
-// cleaning is a series of flushes that removes dead data. The first flushes take TTL cleanup once
-// through all tables. The others collect blob files, which until then would copy expired values.
+// cleaning is a series of flushes that removes dead data. It has two phases. In the first, the
+// flushes delete expired entries, until TTL cleanup has visited all tables once. In the second,
+// they collect blob files: they copy the live values out of a file and delete it. In the opposite
+// order they would also copy values that have expired.
 type cleaning struct {
 	// expiring is true until TTL cleanup has been through all tables.
 	expiring bool
-	// collections is the number of flushes that are left for blob files.
+	// collections is the number of flushes that remain in the second phase.
 	collections int
 }
 
@@ -38,15 +40,17 @@ func (f *Flusher) advanceCleaning() {
 		f.cleaning.collections--
 	case f.cleaning.expiring && f.expiry == expiryCursor{}:
 		files := len(f.set.BlobFiles())
-		f.cleaning = cleaning{collections: (files + 1) / 2} // a flush takes two files that are a third live
+		// Allow one flush for every two files. A flush can collect two files if only a third of
+		// their bytes are live.
+		f.cleaning = cleaning{collections: (files + 1) / 2}
 	}
 }
 
 // pickForGC selects the blob files whose live values the next SSTable of d will rewrite.
 func (f *Flusher) pickForGC(d *DB) (blob.LiveValues, error) {
 	// Finding the live values takes a lookup for each. While lookups are slow, as after a restart,
-	// that would cost the checkpoint a minute. While a cleaning is still deleting expired entries,
-	// their values would be copied in vain.
+	// that could delay the checkpoint by a minute. While a cleaning is still deleting expired
+	// entries, their values would be copied in vain.
 	if d.settling() || f.cleaning.expiring {
 		d.blobs.SkipGC()
 		return blob.LiveValues{}, nil

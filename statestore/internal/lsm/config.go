@@ -19,7 +19,8 @@ const (
 	// MaxSSTables limits the ingested SSTables between two bases. Each is a file to open in a
 	// restore, and is named in every manifest.
 	MaxSSTables = 256
-	// MaxDatabases limits the databases of one store. A restore copies the entries of the rest.
+	// MaxDatabases limits the databases of one store. If a restore after a rescale would exceed it,
+	// the entries of the further databases are copied into the store instead.
 	MaxDatabases = 8
 	// Reserve is the free disk space, in bytes, below which no snapshot is written. Weir's own
 	// files fail cleanly on a full disk, but Pebble cannot continue once a write to its MANIFEST

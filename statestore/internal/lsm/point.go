@@ -10,7 +10,8 @@ import (
 // This file speeds up the lookup of a single key while many SSTables are not yet compacted.
 
 // manyTables is the number of overlapping SSTables from which package multiget finds a single key
-// faster than Pebble. Pebble opens an iterator on each SSTable, but it also caches data blocks.
+// faster than Pebble. With fewer, Pebble wins because it caches data blocks. With more, it loses
+// because it opens an iterator on each SSTable.
 const manyTables = 4
 
 // pointReader is the scratch memory for looking up single keys. It belongs to the owner goroutine.

@@ -29,7 +29,7 @@ type arena struct {
 	size   int // bytes of all chunks
 }
 
-// alloc returns n bytes of zeroed memory and their ref; grown tells that a chunk was added.
+// alloc returns n bytes of zeroed memory and their ref; grown reports whether a chunk was added.
 func (a *arena) alloc(n int) (ref uint32, b []byte, grown bool, err error) {
 	n = roundUp(n)
 	if len(a.chunks) == 0 || n > len(a.chunks[len(a.chunks)-1])-a.next {
@@ -58,6 +58,7 @@ func (a *arena) grow(n int) error {
 	if next+n > size {
 		size = next + n
 	}
+	// Wait for a garbage collection if a large allocation would exceed the memory limit.
 	headroom.Await(size)
 	// A very large entry gets a chunk of its own. attach counts that chunk as full, but alloc has
 	// yet to take the entry from it, so a.next is reset.
@@ -91,7 +92,8 @@ func (a *arena) end() int {
 	if len(a.chunks) == 0 {
 		return 0
 	}
-	return (len(a.chunks)-1)<<chunkShift + min(a.next/unit, 1<<chunkShift) // a chunk may be larger than that
+	// The chunk of one large entry exceeds the range of refs that a chunk has, so cap the offset.
+	return (len(a.chunks)-1)<<chunkShift + min(a.next/unit, 1<<chunkShift)
 }
 
 // used returns the bytes of all chunks, without the free end of the last one.

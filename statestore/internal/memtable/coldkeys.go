@@ -8,11 +8,13 @@ package memtable
 // not in memory is new. It needs no lookup, which would test the filter of every SSTable. The zero
 // value means that memory has all keys.
 type coldKeys struct {
-	// known has each key that was evicted, or that WarmUp has left in the cold tier. It may be nil.
+	// known has each key that was evicted, or that Cache.WarmUp, the scan after a restore, has seen
+	// in the cold tier and not loaded. It may be nil.
 	known *fingerprints
 	// unscanned is true from a restore until WarmUp has seen all keys of the shard.
 	unscanned bool
-	// untracked is true once known was given up. Every miss then asks the cold tier.
+	// untracked is true once known was discarded as too large or useless; see noteCold. Every key
+	// that is not in memory is then looked up in the cold tier.
 	untracked bool
 	// wasted measures how little the fingerprints help. It rises by one with each test of known
 	// that finds the key, so that a lookup follows. It falls by testsPerSaving with each test that
@@ -21,7 +23,7 @@ type coldKeys struct {
 }
 
 const (
-	// fingerprintShare is the inverse of the share of Config.CacheBytes that fingerprints may take.
+	// The fingerprints of all shards may take Config.CacheBytes / fingerprintShare bytes.
 	fingerprintShare = 8
 	// Fingerprints are worth their memory if one of testsPerSaving tests saves a lookup. They are
 	// given up once wasted exceeds both their number and leastWasted.
@@ -48,8 +50,9 @@ func (k *coldKeys) mayHave(hash uint32) bool {
 	return found
 }
 
-// noteCold adds the fingerprints in c.marks to the cold keys of s. It gives up the fingerprints of
-// s if those of all shards take too much memory, or if those of s save too few lookups.
+// noteCold records keys that only the cold tier has. The caller has put their fingerprints into
+// c.marks. noteCold discards all fingerprints of s if those of all shards take too much memory, or
+// if those of s save too few lookups.
 func (c *Cache) noteCold(s *shard) {
 	k := &s.coldKeys
 	if len(c.marks) == 0 || k.untracked {

@@ -35,13 +35,14 @@
 //
 // In every other case the owner writes a new entry and points the index at it. All snapshots except
 // deltas also read entries of older generations, so case 3 does not apply while one of those is
-// pending (Cache.walked). A flush in the background keeps Cache.persisted below its own generation,
-// although later snapshots are stored meanwhile (hold.go).
+// pending (Cache.walked). A large flush runs in the background, and reads its frozen entries while
+// later snapshots are stored. Until it ends, Cache.persisted stays below the flush's generation, so
+// that the owner does not change those entries (hold.go).
 //
-// The entry that was copied goes on the shard's free list, and a later copy reuses its memory.
-// Snapshots from before the copy may still read the entry, so reuse waits until they are persisted.
-// Later snapshots have the entry on their free list and skip it without reading it. A value that
-// grows may also move into a dead entry of the current generation, which is case 1 (outgrown.go).
+// The old entry then goes on the shard's free list, and a later copy reuses its memory. Snapshots
+// from before the copy may still read the entry, so reuse waits until they are persisted. Later
+// snapshots have the entry on their free list and skip it without reading it. A value that grows
+// may also move into a dead entry of the current generation, which is case 1 (outgrown.go).
 //
 // The structures around the entries are safe too. A snapshot holds the slices of chunks, dirty list
 // and free list as they were at the freeze. Appends go beyond their length, and a rebuild allocates
@@ -51,7 +52,7 @@
 // snapshot does walk the index, so the owner copies the index before it first changes a slot after
 // such a freeze (shard.walker).
 //
-// # Why a miss may ask the cold tier
+// # Why the cold tier is current for a key that is not in memory
 //
 // An entry is evicted only after the cold tier has its generation (Cache.flushed). So for a key
 // that is not in memory the cold tier has the newest value, however far the background lags. A
@@ -67,5 +68,6 @@
 // Both are one operation, the rebuild of a shard, which Maintain runs between two batches when
 // memory has grown. A clock hand visits the shards, and the rebuild drops the entries that were not
 // used since its last visit. Entries whose TTL has expired are dropped in the same way (expire.go).
-// A cache that has stopped growing gives up the memory of a backlog too (shrink.go).
+// After a backlog, a shard may be mostly garbage and not grow again for hours. Such a shard is
+// rebuilt too (shrink.go).
 package memtable

@@ -7,9 +7,10 @@ import (
 
 // fingerprints is an approximate set of keys, which takes two bytes for each.
 //
-// A fingerprint is the upper 24 bits of the key's hash. The first eight choose a bucket, and the
-// bucket lists the other 16 in ascending order. Unlike a Bloom filter, the set can therefore grow
-// without its keys. With 100,000 keys in the set, it also seems to have 0.6% of all others.
+// A fingerprint, called a mark in the code, is the upper 24 bits of the key's hash. The first eight
+// choose a bucket, and the bucket lists the other 16 in ascending order. A Bloom filter would have
+// to be rebuilt from the original keys in order to grow, and this set does not. With 100,000 keys
+// in the set, 0.6% of all other keys are false positives.
 type fingerprints struct {
 	// rests has the lower 16 bits of all fingerprints, bucket after bucket. starts has the index in
 	// rests at which each bucket begins, and finally the length of rests.

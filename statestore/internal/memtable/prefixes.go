@@ -6,14 +6,15 @@ import (
 )
 
 // An SSTable stores the common prefix of neighbouring keys only once, whereas a delta stores each
-// key whole. This file estimates how much that would save.
+// key whole. This file estimates how many bytes an SSTable would save. Package chain uses the
+// estimate to decide when to flush instead of writing another delta.
 
 // SharedKeyBytes looks at no more than sampledSlots slots of one index for each table.
 const sampledSlots = 2048
 
 // SharedKeyBytes estimates how many bytes the unflushed keys would share with their predecessors in
-// sorted order. It leaves out the first overhead bytes that each key shares. The shard with the
-// most keys stands for all shards of its table.
+// sorted order. overhead is the extra size of an entry in an SSTable, so only the shared bytes
+// beyond it count. The shard with the most keys stands for all shards of its table.
 func (c *Cache) SharedKeyBytes(overhead int) (total int64) {
 	for _, t := range c.tables {
 		shards := slices.DeleteFunc(slices.Clone(t.shards), func(s *shard) bool { return s == nil })

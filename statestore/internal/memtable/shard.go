@@ -25,7 +25,7 @@ type shard struct {
 	// dirty lists the entries of the current generation in the order in which they were first changed.
 	dirty []uint32
 	// spare is the dirty list from the last freeze, or nil. Its memory is reused once the
-	// generation in the field changed is persisted.
+	// generation shard.changed is persisted.
 	spare []uint32
 	freed freeList
 	// outgrown lists dead entries of the current generation that Splice may reuse, oldest first.
@@ -34,8 +34,9 @@ type shard struct {
 	// ref.
 	frozen int
 	// Table.Warm loads the keys of the next records from the cold tier. round is the Cache.round of
-	// the last such call that concerned this shard, and the entries that it loaded have a ref of at
-	// least brought. Cache.touch does not mark those as recently used during that round.
+	// the last such call that concerned this shard, and brought is where the arena ended before
+	// that call, so the entries that it loaded have that ref or a higher one. Cache.touch does not
+	// mark those as recently used during that round, because most are not needed again soon.
 	brought int
 	round   uint32
 	// changed is the newest frozen generation that changed an entry here.
@@ -61,7 +62,7 @@ func slotHash(slot uint64) uint32 { return uint32(slot>>32) & hashMask }
 // home returns the first slot to probe for hash. It works for any index length, so the index need
 // not be rounded up to a power of two.
 //
-//nolint:gosec // below the length
+//nolint:gosec // the result is below len(s.index), so it fits into an int
 func (s *shard) home(hash uint32) int { return int(uint64(hash) * uint64(len(s.index)) >> hashBits) }
 
 // find returns the place of key in the index and its ref, or a free place and ref 0. The index must have a free place.
@@ -82,8 +83,9 @@ func (s *shard) find(hash uint32, key []byte) (place int, ref uint32) {
 	}
 }
 
-// likely returns the first slot with a matching hash, or a free slot, without reading any entry. A
-// third of the keys are not in their home slot.
+// likely returns the place where a key with the given hash probably is, for prefetching: the first
+// slot with that hash, or a free one. It reads no entry. The home slot alone would be a poor guess,
+// because a third of the keys are elsewhere.
 func (s *shard) likely(hash uint32) int {
 	for i := s.home(hash); ; i++ {
 		if i == len(s.index) {
@@ -156,11 +158,13 @@ func (s *shard) bytes() int { return s.arena.size + 8*len(s.index) }
 type keeper func(slot uint64, e entry, exists bool) bool
 
 // rebuild copies what is kept into a new arena and a new index; snapshots go on reading the old
-// ones. The entries of the current generation are always kept, in their order, the others as keep
-// says. What has expired is as good as deleted.
+// ones. The entries of the current generation are always kept, in their order, and the callback
+// keep decides on the others. An expired entry is treated like a tombstone.
 //
-// A value that gets a new entry moves to the end of the dirty list. Only the last quarter of that
-// list keeps its spare capacity, and trimmed is the number of bytes that the rest has lost.
+// A growing value may have spare capacity (splice.go). Whenever it outgrows its entry, it moves to
+// the end of the dirty list, so the values near that end are probably still growing. Those in the
+// last quarter of the list keep their spare capacity. trimmed is the number of bytes that the rest
+// of the list has lost.
 func (s *shard) rebuild(t *Table, keep keeper) (trimmed int, err error) {
 	generation := t.cache.generation
 	fresh := shard{
@@ -231,8 +235,9 @@ func (s *shard) mayMove(c *Cache, ref uint32, e entry) bool {
 
 // adopt adds an entry of the old shard to s, the new shard of a rebuild, and returns its ref. If
 // exists is true, it copies e, with capacity for a value of room bytes. Otherwise it adds a
-// tombstone for the key. movable is the result of mayMove. Such an entry keeps its chunk if its
-// size stays the same, because copies of large entries outrun the garbage collector.
+// tombstone for the key. If movable is true (see mayMove) and the size stays the same, the entry's
+// chunk is moved to s without a copy. Copying large entries would allocate memory faster than the
+// garbage collector frees it.
 func (s *shard) adopt(hash uint32, e entry, room int, exists, movable bool) (ref uint32, err error) {
 	if !exists {
 		room = 0

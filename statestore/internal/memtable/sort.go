@@ -40,8 +40,8 @@ type sorter struct {
 	flushed uint32 // the newest generation that the cold tier has
 	// generation is that of the snapshot.
 	generation uint32
-	// order lists the entries being sorted. spare is scratch memory of the radix sort, and key of
-	// the key that the Sink gets.
+	// order lists the entries being sorted. spare is scratch memory for the radix sort. key is the
+	// buffer in which the key for the Sink is built.
 	order, spare []sortable
 	key          []byte
 }
@@ -97,14 +97,16 @@ func (o *sorter) gather(p frozenShard) {
 	}
 }
 
-// A radix sort pays from radixFrom entries on. maxRounds limits its recursion.
+// A radix sort is used for at least radixFrom entries, below which a comparison sort is faster.
+// maxRounds limits its recursion.
 const radixFrom, maxRounds = 48, 8
 
 // sort puts the list in the order of keys.
 func (o *sorter) sort(chunks [][]byte) { o.sortPart(o.order, chunks, maxRounds) }
 
-// sortPart sorts entries by their words, and then each run of equal words in the same way. Composite
-// keys form long runs, because they begin with the record key.
+// sortPart sorts entries by their words, and then each run of equal words in the same way. Such
+// runs are long if an operator stores many entries for one record key, because their keys all begin
+// with it.
 func (o *sorter) sortPart(part []sortable, chunks [][]byte, rounds int) {
 	if len(part) < 2 {
 		return
@@ -177,8 +179,8 @@ func sortByByte(to, from []sortable, shift int) {
 	}
 }
 
-// firstBytes are the first eight bytes of a key, filled up with zeros. Where those of two keys
-// differ, they are in the order of the keys.
+// firstBytes returns the first eight bytes of a key as a big-endian number, padded with zeros. If
+// the numbers of two keys differ, they have the same order as the keys.
 func firstBytes(key []byte) uint64 {
 	var b [8]byte
 	copy(b[:], key)

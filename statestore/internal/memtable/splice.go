@@ -19,9 +19,10 @@ func spareFor(key, value int) int {
 // Splice replaces the bytes [from, to) of an existing value with a copy of insert, which must not be
 // memory of the table. It works in place unless a snapshot reads the value or its entry is too small.
 //
-// A value that outgrows its entry after another change in the same generation gets spare capacity,
-// unless this one change is over a third of its new length (spareShare). That capacity counts as
-// memory of the cache, and a rebuild removes it unless the value has moved recently.
+// If a value outgrows its entry and has already been changed in this generation, it probably keeps
+// growing. Its new entry therefore gets spare capacity, unless this one change adds over a third of
+// the new length (spareShare). That capacity counts as memory of the cache. A rebuild removes it,
+// except from the values that got their entries most recently (see shard.rebuild).
 func (t *Table) Splice(group record.KeyGroup, key []byte, from, to int, insert []byte) error {
 	s, err := t.writable(group)
 	if err != nil {
@@ -51,8 +52,9 @@ func (t *Table) Splice(group record.KeyGroup, key []byte, from, to int, insert [
 		if e.generation() == t.cache.generation {
 			e, err = t.outgrow(s, place, hash, size, size-len(old))
 		} else {
-			// Table.update is not used here. It would ask mayChange again, and could clear the old
-			// value if the snapshot has ended in between.
+			// Table.update is not used here. It would call mayChange again. If the snapshot that
+			// reads the entry has ended since the call above, update could reuse the entry and zero
+			// the old value, which is still to be copied below.
 			e, err = t.relocate(s, place, hash, size, free)
 		}
 		if err != nil {

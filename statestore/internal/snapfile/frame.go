@@ -92,8 +92,9 @@ func (f *frameWriter) Write(block []byte) (int, error) {
 }
 
 // flushIfLarge is called before the last block of the file is written. It ends the current frame if
-// that is large. CopyBlocks must decompress the frame with the last block, but can copy a large
-// frame before it without doing so.
+// that is large, so that the last block gets a frame of its own. This helps Writer.CopyBlocks,
+// which merges files. It copies frames of at least keptFrame compressed bytes as they are, but must
+// decompress the frame with the last block, in order to leave that block out.
 func (f *frameWriter) flushIfLarge() error {
 	if len(f.blocks) < 2*keptFrame {
 		return nil
@@ -235,8 +236,8 @@ func (f *frameReader) decodePage() (p Page, last bool, err error) {
 	return p, false, nil
 }
 
-// readPages calls visit with each frame of a compressed file and its place. The header must have
-// been read.
+// readPages calls visit for each frame of a compressed file, with the frame's byte range in the
+// file and its uncompressed blocks. The header must have been read.
 func (f *frameReader) readPages(visit func(Place, Page) error) error {
 	for offset := int64(fileHeader); ; {
 		page, last, err := f.nextPage()
@@ -251,7 +252,8 @@ func (f *frameReader) readPages(visit func(Place, Page) error) error {
 	}
 }
 
-// CheckFrame verifies a frame of a compressed file that was read again, and returns its page.
+// CheckFrame verifies and decompresses one frame, and returns its blocks. b has the bytes at a
+// Place that an earlier pass over the file has reported.
 func CheckFrame(b []byte) (Page, error) {
 	f := frameReader{in: bufio.NewReader(bytes.NewReader(b))}
 	page, _, err := f.nextPage()

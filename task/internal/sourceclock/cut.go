@@ -8,13 +8,13 @@ import (
 )
 
 // A rebuild or a rollback replays the input up to the offsets that the job had reached, which are
-// called the cut. Two runs that reach the same cut must have made the same results, so no quiet
-// period counts. A partition that is read to its end instead takes the watermark that the job had
-// for it at the cut, and the front passes all records.
+// called the cut. Two runs that reach the same cut must have made the same results, so the results
+// must not depend on how long a partition has been quiet. A partition that is read to its end
+// instead takes the watermark that the job had for it at the cut, and the front passes all records.
 //
 // The command weir rebuild also replays beside the running job, and stops at interim cuts while it
-// catches up. Those must not change its results. At an interim cut, a partition that still gets
-// records therefore holds the front back.
+// catches up. Where it stops must not affect the results of the replay. At an interim cut, a
+// partition that still gets records therefore holds the front back.
 
 // cutEnd is the part of a partition that serves a cut.
 type cutEnd struct {
@@ -25,7 +25,8 @@ type cutEnd struct {
 	active, interim bool
 }
 
-// follows reports whether the partition was idle when the cut was made, and has no watermark there.
+// follows reports whether the partition follows the times of other partitions at the cut. It does
+// if it was idle when the cut was made, which the cut marks with the watermark record.EndOfTime.
 func (e *cutEnd) follows() bool { return e.clock.Watermark == record.EndOfTime }
 
 // allows reports whether the last record before the cut may raise the partition to a watermark,
@@ -81,9 +82,9 @@ func (p *partition) leadToCut() record.Lead {
 	return lead
 }
 
-// readProgressToCut adjusts the progress of a partition whose input ends at a cut. A quiet
-// partition counts as active until it is at the cut, so the job has an active one until all are
-// there.
+// readProgressToCut adjusts the progress of a partition whose input ends at a cut. Even a quiet
+// partition counts in slowestActive until it is at the cut. The job's slowestActive therefore
+// becomes record.EndOfTime only when all partitions are there, which frontAtCut tests.
 func (p *partition) readProgressToCut(r readProgress) readProgress {
 	r.slowestActive = p.greatest()
 	if p.cut.reached {
@@ -114,7 +115,9 @@ func (p *partition) raiseToCut(wall time.Time) {
 	if p.cut.interim {
 		return
 	}
-	for i := range p.shared.followers { // no checkpoint has these, so both runs take the table as quiet
+	// A table that several joins read has a further watermark for each join (reader.go). No
+	// checkpoint stores those, so every run raises them fully, as if the table had been quiet.
+	for i := range p.shared.followers {
 		p.shared.followers[i].watermark = record.MaxTime
 	}
 }

@@ -23,15 +23,17 @@ import (
 const (
 	// defaultQuiet is the period of Front.Settled for a source without an idle period of its own.
 	defaultQuiet = 10 * time.Second
-	// releaseDelay is how long Front.Released follows the quiet period.
+	// releaseDelay is how long Front.Released waits after the quiet period before it rises.
 	releaseDelay = 3 * time.Second
-	// staleAfter is the time since a partition was read to its end from which it has a backlog.
+	// A partition that has not been read to its end for staleAfter counts as having a backlog.
 	staleAfter = 3 * time.Second
 	// maxUnseen replaces staleAfter while no unread record is known, as while a broker is down.
 	maxUnseen = 5 * time.Minute
 	// currentStep is the precision of Front.Current. Each change of it costs a message on every channel.
 	currentStep = 250 * time.Millisecond
-	// noRecords is the greatest time of sources without records. It lets the front pass record.Initial.
+	// noRecords stands in as the greatest time of sources that have no records. It lies just after
+	// record.Initial, the due time of a table's initial rows, so that the front can pass those rows
+	// even then.
 	noRecords = record.Initial + 1
 )
 
@@ -130,6 +132,7 @@ func (p *partition) updateFront(now instant, feed Feed) {
 	if g.job.greatest > noRecords {
 		next.Greatest = g.job.greatest
 	}
+	// Reading the files of an offline run counts as taking no time, so they are never a backlog.
 	if p.hasBacklog(now.watch) && feed != Files {
 		next.Current = record.NoTime
 	} else if !p.finished {
@@ -149,6 +152,8 @@ func (p *partition) updateFront(now instant, feed Feed) {
 		next.Released = max(next.Settled, p.released())
 		next.Read = max(next.Released, g.sightings.before(p.reach.watch.Add(-feed.grace())).greatest+1)
 	}
+	// The input of a scripted offline run has a given order. Let every record pass at once, so that
+	// no step with a TTL changes that order.
 	if feed == Script {
 		next.Read, next.Released = record.EndOfTime, record.EndOfTime
 	}
@@ -167,7 +172,10 @@ func (p *partition) settled() int64 {
 	g := s.backlogGroup
 	reached := min(g.job.slowestActive, g.sightings.before(p.reach.watch.Add(-period)).greatestOfStreams)
 	own, present := max(p.clock.Greatest, p.latest), p.reach.wall.UnixMilli()+s.tolerated
-	if own != record.NoTime && own <= present { // another partition may have only a fast clock
+	// All records of another partition may come from a clock that runs fast. So do not follow it
+	// beyond the wall clock plus the tolerance, unless this partition has no times of its own or
+	// they are that far ahead too.
+	if own != record.NoTime && own <= present {
 		reached = min(reached, present)
 	}
 	return max(reached, p.greatest()) + 1

@@ -33,8 +33,8 @@ type partition struct {
 	hold *hold
 	// cut is nil unless the input ends at given offsets, as it does during a repair.
 	cut *cutEnd
-	// counted is how much of the time for which the consumer has had the partition in sight is
-	// already included in quiet.
+	// The consumer reports for how long it has had the partition in sight. counted is the part of
+	// that time which quiet already includes, so that it is not added twice.
 	counted time.Duration
 	// first is the first event time in the last batch, or record.NoTime.
 	first int64
@@ -65,12 +65,13 @@ type pacing struct {
 	// onKafkaTime is true after an edit has given the source an event time, for as long as Kafka
 	// timestamps still count; see handover.go.
 	onKafkaTime bool
-	// kafkaTimes has the rest of the current batch if onKafkaTime is true.
+	// kafkaTimes has the Kafka timestamps of the remaining records of the current batch, because
+	// event times replace them in the records. It is used only if onKafkaTime is true.
 	kafkaTimes []kafkaTime
 	// wall is the wall clock when the last batch was read.
 	wall int64
-	// latest is the greatest Kafka timestamp of a partition without event time, apart from those of
-	// a fast clock.
+	// latest is used in a partition without event time. It is the greatest Kafka timestamp, not
+	// counting those from a producer whose clock runs fast.
 	latest int64
 	// greatestKafkaTime is the greatest Kafka timestamp that was read, but no later than the wall
 	// clock. A partition without unread records raises it to that of its backlog group.
@@ -87,7 +88,9 @@ type pacing struct {
 // span is a run of batches, with the partition's watermark after the last one.
 type span struct{ watermark, bytes int64 }
 
-// preloading reports whether the partition belongs to a table whose initial content is not read yet.
+// preloading reports whether the partition belongs to a table whose initial content is not read
+// yet. That content ends at the offset clock.InitialEnd, which is known once clock.Measured is
+// true.
 func (p *partition) preloading() bool {
 	return p.source.loads && (!p.clock.Measured || p.offset < p.clock.InitialEnd)
 }
@@ -98,9 +101,10 @@ func (p *partition) loading() bool {
 	return p.preloading() || p.source.awaited && (p.startEnd < 0 || p.offset < p.startEnd)
 }
 
-// watermark returns the time that the partition reports. A partition without a clock, or a finished
-// one, holds nothing back. A preloaded table reports no time until its initial rows are read. Those
-// are due at record.Beginning, so its watermark then lies at least just after that.
+// watermark returns the time that the partition reports. A partition whose source has no time
+// settings, or a finished one, reports record.EndOfTime, and so delays no other watermark. A
+// preloaded table reports no time until its initial rows are read. Those are due at
+// record.Beginning, so its watermark then lies at least just after that.
 func (p *partition) watermark() int64 {
 	switch {
 	case p.source.time == nil || p.finished:
@@ -152,9 +156,10 @@ func (p *partition) count(bytes, budget int64) {
 // tooFarAhead reports whether the partition should pause. It first drops from partition.ahead the
 // batches that the slowest partition has caught up with, and then compares the rest with budget.
 //
-// loading is true while any table of the job is loading. A stream then drops no batch, because a
-// join buffers all its records. A partition that is itself loading never pauses, because it would
-// wait for the streams that wait for it.
+// loading is true while any table of the job is loading. All batches of a stream then go on
+// counting against the budget, because a join buffers their records until the table is loaded. A
+// partition that is itself loading never pauses, because it would wait for the streams that wait
+// for it.
 func (p *partition) tooFarAhead(loading bool, budget int64) bool {
 	waits, lowest := loading && !p.source.table, record.EndOfTime
 	// A partition with a hold does not pause for slower ones, because its relay must read it to its
@@ -162,8 +167,8 @@ func (p *partition) tooFarAhead(loading bool, budget int64) bool {
 	if g := p.source.group; g != nil && g.buffers && p.hold == nil {
 		lowest = g.job.Watermark
 	}
-	// If a source without event time is involved, the slowest partition with a backlog sets the
-	// pace.
+	// If the backlog group has a source without event time, watermarks alone cannot decide which
+	// partitions pause. The time of the slowest partition with a backlog then counts too.
 	if g := p.source.backlogGroup; g != nil && g.hasEstimates && p.hold == nil {
 		lowest = min(lowest, g.job.slowestBacklog)
 	}

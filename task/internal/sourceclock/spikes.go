@@ -2,13 +2,17 @@ package sourceclock
 
 import "github.com/weirstream/weir/record"
 
-// A fast clock usually sets the Kafka timestamp too. In a backlog, the wall clock has passed that
-// timestamp, and only the records after it show that it was ahead.
+// A producer whose clock runs fast usually puts the wrong time into both the event time and the
+// Kafka timestamp, so comparing the two reveals nothing. In a backlog the wall clock reveals
+// nothing either, because it has passed that time. Only the earlier timestamps of the records that
+// follow show the error. This file finds such spikes, so that they do not advance the clock.
 
 const (
-	// minSpike is the least height of a spike in milliseconds.
+	// minSpike is the number of milliseconds that a jump of the timestamp must exceed to begin a
+	// spike.
 	minSpike = 60_000
-	// maxSpikeRecords is its greatest length. spikeWitnesses records must follow it.
+	// A spike has at most maxSpikeRecords records. At least spikeWitnesses records with normal
+	// timestamps must follow it in the same batch.
 	maxSpikeRecords, spikeWitnesses = 64, 8
 )
 
@@ -16,7 +20,8 @@ const (
 type spike struct {
 	// first and last are offsets.
 	first, last int64
-	// written is the timestamp of the next record.
+	// written is the Kafka timestamp of the first record after the spike. It serves as the time at
+	// which the records of the spike were really written.
 	written int64
 }
 

@@ -16,7 +16,8 @@ type logicalType uint8
 const (
 	logicalNone logicalType = iota
 	logicalDecimal
-	// logicalBigDecimal is bytes that hold the unscaled bytes and the scale.
+	// logicalBigDecimal is a value of type bytes that contains the unscaled integer and then the
+	// scale.
 	logicalBigDecimal
 	// logicalVariableDecimal is Debezium's record of the scale and the unscaled bytes.
 	logicalVariableDecimal
@@ -61,8 +62,8 @@ func annotationOf(n *node, attributes object) annotation {
 	return annotation{}
 }
 
-// standardAnnotation reads Avro's attribute logicalType. Among the times and timestamps,
-// time-millis must be an int, and all others must not be.
+// standardAnnotation reads Avro's attribute logicalType. The underlying type of time-millis must be
+// int, and that of all other times and timestamps must be long.
 func standardAnnotation(n *node, attributes object) annotation {
 	name, _ := attributes["logicalType"].(string)
 	switch name {

@@ -16,8 +16,9 @@ var (
 	errTooLarge = fmt.Errorf("the value becomes larger than %d MiB", schema.MaxDecodedBytes>>20)
 )
 
-// decoder turns a payload into JSON by running the steps that plan.go has compiled. Its methods
-// return no errors: the first one stays in the cursor.
+// decoder turns a payload into JSON by running the steps that plan.go has compiled. The embedded
+// cursor is the read position in the payload. The methods that read values return no errors: the
+// cursor keeps the first one, and Decode reports it.
 type decoder struct {
 	root *step
 	cursor
@@ -25,8 +26,9 @@ type decoder struct {
 	limit int
 	// last is the step of the last top-level value.
 	last *step
-	// key is true for the key of a record. Its infinite and zoned times stay as the writer gave
-	// them, because state is stored under the key's text.
+	// key is true if the payload is the key of a Kafka record. In a value, a date or timestamp that
+	// stands for infinity becomes a word, and a time with a zone is converted to UTC. A key gets
+	// neither conversion, because state is stored under the key's text, which must not change.
 	key bool
 }
 
@@ -52,7 +54,8 @@ func (d *decoder) Decode(dst, payload []byte) ([]byte, error) {
 	return out, nil
 }
 
-// Branch returns the full name of the last decoded value's type. It is empty if the type has none.
+// Branch returns the full name of the type of the last decoded value. If the schema is a union,
+// that tells which branch the payload used. It is empty if the type has no name.
 func (d *decoder) Branch() string {
 	if d.last == nil {
 		return ""
@@ -278,7 +281,8 @@ func (d *decoder) skip(n *node, depth int) {
 		if i, ok := d.index(len(n.branches)); ok {
 			d.skip(n.branches[i], depth)
 		}
-	// A record with a logical type becomes a number in JSON, and adds no level.
+	// The only record with a logical type is Debezium's VariableScaleDecimal. It becomes a number
+	// in JSON, so it does not count as a level of nesting.
 	case depth >= schema.MaxDepth && n.logical == logicalNone:
 		d.fail(errTooDeep)
 	case n.kind == kindRecord:

@@ -33,7 +33,8 @@ var kindNames = [...]string{
 	"fixed", "enum", "array", "map", "record", "union",
 }
 
-// variableWidth is the width of a type whose values differ in size. They have at least one byte.
+// variableWidth is the width of a type whose values differ in size. Each such value takes at least
+// one byte.
 const variableWidth = -1
 
 // node is one type of a schema. Nobody changes a node once its schema is parsed.
@@ -50,11 +51,13 @@ type node struct {
 	element  *node    // of an array or a map
 	branches []*node  // of a union
 	fields   []*field // of a record
-	// encoded has the types of the fields that have bytes. Skipping visits only those, so its time
-	// depends on the size of the payload alone.
+	// encoded has the types of a record's fields, without those that take zero bytes, such as null.
+	// Skipping a record visits only these types, so its cost is bounded by the size of the payload,
+	// however many empty fields the schema has.
 	encoded []*node
 	symbols []string
-	// defaultSymbol replaces the symbols that an enum lacks. It may be empty.
+	// defaultSymbol is the default of an enum, or "". A decoder emits it in place of a writer's
+	// symbol that this enum lacks.
 	defaultSymbol string
 	// positions has the index of each field or symbol.
 	positions map[string]int

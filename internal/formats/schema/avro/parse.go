@@ -13,13 +13,15 @@ import (
 
 type object = map[string]any
 
-// parser builds the nodes of a schema and its references. It does not restrict the characters of
-// names, because writers and registries differ in what they allow.
+// parser builds the nodes of a schema and its references, which are the other schemas whose types
+// it uses. The text of each one is called a document. It does not restrict the characters of names,
+// because writers and registries differ in what they allow.
 type parser struct {
 	// named has the named types of all documents so far, by their full names. The root of a
 	// referenced document is also there under the name of the reference.
 	named map[string]*node
-	// defined has the names of the current document. Two documents may both spell out a type.
+	// defined has the names that the current document defines. Defining a name twice is an error
+	// only within one document, because two documents may both contain the definition of a type.
 	defined  map[string]bool
 	defaults *defaults
 }
@@ -251,8 +253,8 @@ func (p *parser) record(attributes object, namespace string) (*node, error) {
 	return n, nil
 }
 
-// addField parses a field and appends it to record. Its default is only noted, for
-// defaults.encodeAll.
+// addField parses a field and appends it to record. Its default value is queued, and
+// defaults.encodeAll converts it once all types are complete.
 func (p *parser) addField(record *node, attributes object) error {
 	name, _ := attributes["name"].(string)
 	if name == "" {

@@ -7,7 +7,8 @@ import "slices"
 // one of the writer's. An alternative is a branch of a union, or the type itself if it is no union.
 
 // maxResolutionWork bounds the types, fields and branches that are looked at to compare two
-// schemas. Their product can be far larger than either.
+// schemas. Each type of one schema may be compared with many of the other, so a limit on the size
+// of each schema is not enough.
 const maxResolutionWork = 1 << 22
 
 // pair is a writer's type and a reader's type.
@@ -22,7 +23,8 @@ const (
 	exactMatch
 )
 
-// counterpart returns the alternative of reader that reads writer, which is no union, or nil.
+// counterpart returns the alternative of reader that best matches writer, or nil if none matches.
+// writer must not be a union.
 func counterpart(writer, reader *node) (best *node) {
 	bestDegree := noMatch
 	for _, candidate := range reader.alternatives() {
@@ -34,7 +36,8 @@ func counterpart(writer, reader *node) (best *node) {
 }
 
 // decodedAs returns the alternative of reader that reads writer, or nil. Unlike counterpart, it
-// also follows the aliases of the writer.
+// also follows the aliases of the writer, so that a type which a producer has renamed still matches
+// its old name in the reader's schema.
 func decodedAs(writer, reader *node) *node {
 	if found := counterpart(writer, reader); found != nil || len(writer.aliases) == 0 {
 		return found
@@ -73,8 +76,9 @@ func promotes(from, to kind) bool {
 		from == kindString && to == kindBytes || from == kindBytes && to == kindString
 }
 
-// matchFields pairs the fields of two records. It returns the reader's field for each field of
-// writer, or nil, and the reader's fields that writer lacks. A name counts before an alias.
+// matchFields pairs the fields of two records. matched has the reader's field for each field of
+// writer, or nil. missing has the reader's fields that writer lacks. Fields are paired by name
+// first, and the remaining ones by the reader's aliases.
 func matchFields(writer, reader *node) (matched, missing []*field) {
 	matched = make([]*field, len(writer.fields))
 	for i, f := range writer.fields {
@@ -96,7 +100,8 @@ func matchFields(writer, reader *node) (matched, missing []*field) {
 }
 
 // decodedFields pairs the fields of two records. Unlike matchFields, it also follows the aliases of
-// the writer. A producer may rename a field after the reader has loaded its schema.
+// the writer. A producer may rename a field after the job has loaded its schema, and only the
+// writer's alias then links the new name to the old one.
 func decodedFields(writer, reader *node) (matched, missing []*field) {
 	matched, missing = matchFields(writer, reader)
 	// open has the reader's fields that are still unpaired, by name.

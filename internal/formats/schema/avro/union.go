@@ -12,8 +12,9 @@ import (
 // A value in JSON does not say which branch of an Avro union it belongs to. The encoder ranks the
 // branches by how well they suit the value, and takes the first that can encode it.
 
-// Nested unions could try exponentially many branches. The encoder therefore reads at most
-// minRetryBytes, plus retryFactor times the size of the value, in branches beyond the first.
+// Nested unions could try exponentially many branches. Each branch that a union tries after its
+// first therefore takes the length of its value from a budget, encoder.retries. The budget is
+// minRetryBytes, plus retryFactor times the size of the whole value.
 const (
 	minRetryBytes = 1 << 20
 	retryFactor   = 256
@@ -72,7 +73,8 @@ func (s shape) preferenceFor(n *node) preference {
 	return unfit
 }
 
-// preferenceForString keeps text as text, even if it looks like a time or like base64.
+// preferenceForString ranks a branch for a JSON string. Enums and strings come first, so a text is
+// written as text even if it could also be parsed as a time or as base64.
 func preferenceForString(n *node) preference {
 	switch {
 	case n.kind == kindEnum:
@@ -175,7 +177,8 @@ func (e *encoder) branch(dst []byte, index int, n *node, value []byte, depth int
 
 // failed notes the error of a branch, if the branch got deeper into the value than all before it.
 func (c *choice) failed(branch *node, err error) {
-	// A field that the branch lacks suggests that another branch was meant.
+	// The longer the path of the error, the more of the value has fitted. At equal length, an
+	// unknown field ranks lower than other errors, since it suggests that another branch was meant.
 	closeness := func(err error) int {
 		if errors.Is(err, errUnknownField) {
 			return 2*pathLength(err) - 1
@@ -188,8 +191,8 @@ func (c *choice) failed(branch *node, err error) {
 }
 
 // result returns nil if a branch has taken the value, and otherwise the most helpful error. The
-// error of the closest branch stands alone if no other was tried, or if it lies within a nested
-// field.
+// error of the closest branch is returned unchanged if no other was tried, or if it lies within a
+// nested field. Otherwise the message also says that no branch fits.
 func (c *choice) result(union *node, value []byte) error {
 	switch {
 	case c.chosen != nil:

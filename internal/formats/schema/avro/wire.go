@@ -16,8 +16,8 @@ var (
 	errVarint    = errors.New("a number has more than 64 bits")
 )
 
-// cursor reads the binary encoding. The first fault stays in err, and later reads return zeros, so
-// callers check only where they loop.
+// cursor reads the binary encoding. The first error stays in err, and later reads return zeros, so
+// callers need not check err after each read. A loop must check it in order to end.
 type cursor struct {
 	data []byte
 	at   int
@@ -71,7 +71,7 @@ func (c *cursor) index(count int) (i int, ok bool) {
 	return int(n), c.err == nil
 }
 
-// take returns the next size bytes, or nil after a fault.
+// take returns the next size bytes, or nil if the payload has too few.
 func (c *cursor) take(size int) []byte {
 	if size > len(c.data)-c.at {
 		c.fail(errTruncated)
@@ -92,13 +92,14 @@ func (c *cursor) sized() []byte {
 	return c.data[c.at-int(size) : c.at]
 }
 
-// skipShort steps over a string or bytes whose length has one byte, and reports whether it did. Most
-// skipped fields are like that, and the compiler inlines this method.
+// skipShort steps over a string or bytes whose length prefix is a single byte, and reports whether
+// it did. Most skipped fields are like that, and the compiler inlines this method.
 func (c *cursor) skipShort() bool {
 	if c.at >= len(c.data) {
 		return false
 	}
-	// The high bit continues the length, and the low bit is its sign.
+	// The length is a zigzag varint: the high bit means that more bytes follow, and the low bit
+	// means that it is negative.
 	b := c.data[c.at]
 	if end := c.at + 1 + int(b>>1); b&0x81 == 0 && end <= len(c.data) {
 		c.at = end

@@ -11,7 +11,8 @@ import (
 )
 
 // derivedKeywords gives the type of each kind in JSON Schema, and its further keywords. The formats
-// time and date-time need an offset, so Time and LocalTimestamp have none.
+// "time" and "date-time" require a UTC offset, which Time and LocalTimestamp lack, so those kinds
+// get no format.
 var derivedKeywords = map[schema.Kind]struct{ typ, more string }{
 	schema.Bool:           {"boolean", ""},
 	schema.Int:            {"integer", ""},
@@ -29,17 +30,19 @@ var derivedKeywords = map[schema.Kind]struct{ typ, more string }{
 	schema.Record:         {"object", `"additionalProperties":false`},
 }
 
-// Derive implements schema.Format. Records are closed, because a property cannot be added to open
-// content compatibly. The schema accepts what was written with the earlier one: a new field is
-// optional, a field that t has lost stays as an optional one, and a field that was nullable stays
-// so.
+// Derive implements schema.Format. Records are closed, so that a later version can add a property.
+// With open content, old values could already have that property with any type, and declaring it
+// would be an incompatible change. The schema accepts what was written with the earlier one: a new
+// field is optional, a field that t has lost stays as an optional one, and a field that was
+// nullable stays so.
 func (f format) Derive(name string, t *schema.Type, earlier schema.Message) (string, error) {
 	var d deriver
 	var before all
 	if m, ok := earlier.(*message); ok {
 		d.earlier, before = m.newWalker(), all{m.selected}
 	}
-	// A decimal's own title would replace the name.
+	// A decimal has a title of its own (decimalKeywords). At the top level the title must be the
+	// schema's name, so drop that one.
 	keywords := slices.DeleteFunc(d.keywords(t, before), func(k string) bool { return strings.HasPrefix(k, `"title":`) })
 	text := object(append([]string{`"$schema":"http://json-schema.org/draft-07/schema#"`, `"title":` + quoted(name)},
 		keywords...))

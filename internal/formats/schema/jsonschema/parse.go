@@ -6,8 +6,8 @@
 //
 // "The library" is the imported validator. Types, comparisons and derived schemas work on variants.
 // A variant is one way to satisfy a schema, with one choice from each oneOf and anyOf (variant.go).
-// The type all is a list of schemas that a value must all satisfy. An object is closed if it allows
-// only its declared properties, and otherwise has open content.
+// The Go type named "all" is a list of schemas that a value must all satisfy. An object is closed
+// if it allows only its declared properties, and otherwise has open content.
 package jsonschema
 
 import (
@@ -29,7 +29,7 @@ var Format schema.Format = format{}
 
 type format struct{}
 
-// maxQuotedBytes is the most that an error repeats of a path, a name or the library's words.
+// maxQuotedBytes limits how much of a path, a name or a message of the library an error quotes.
 const maxQuotedBytes = 400
 
 // Parse implements schema.Format.
@@ -97,7 +97,8 @@ type parsed struct {
 func (p *parsed) At([]int) (schema.Message, error) { return p.message(p.root), nil }
 
 // Named implements schema.Schema. The names are the titles of the schema and of its alternatives. A
-// schema without any title answers to every name.
+// name also matches the end of a title after a dot, if only one title ends that way. If the schema
+// has no title at all, every name selects its root.
 func (p *parsed) Named(name string) (schema.Message, error) {
 	if name == "" {
 		return p.At(nil)

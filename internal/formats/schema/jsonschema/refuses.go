@@ -48,8 +48,9 @@ func typesOf(t *schema.Type) jsonTypes {
 }
 
 // refuses returns the reasons why schemas do not take the values of the stream's type t. It finds
-// none if t is unknown, if there are no schemas, or if the walk has used up its steps. If several
-// variants allow the JSON type of t, it checks only the names of fields.
+// none if t is unknown, if there are no schemas, or if the walker has exceeded maxSteps, its limit
+// of work for one schema. If several variants allow the JSON type of t, it checks only the names of
+// fields.
 func (w *walker) refuses(path string, schemas all, t *schema.Type) []string {
 	if t == nil || t.Kind == schema.Any || len(schemas) == 0 || w.exhausted() {
 		return nil
@@ -58,7 +59,8 @@ func (w *walker) refuses(path string, schemas all, t *schema.Type) []string {
 	if t.Kind == schema.Decimal && t.Scale == 0 {
 		types = integers
 	}
-	// An enum of fractions allows no integer, and can still take a float.
+	// For a float, or a decimal with a scale, require only that the schema allows fractions.
+	// Requiring integers too would refuse an enum such as [0.5, 1.5], which can take such values.
 	if types == numbers {
 		types = fractions
 	}

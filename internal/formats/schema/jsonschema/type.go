@@ -23,7 +23,8 @@ const (
 func anyType() *schema.Type { return &schema.Type{Kind: schema.Any, Nullable: true} }
 
 // typeOf returns the type of the values that satisfy schemas, which is the union of the types of
-// all variants. It is Any where a schema recurs, and beyond the limits of the walk.
+// all variants. It is Any for a schema that is reached again inside itself, and once the walk has
+// exceeded maxSteps or schema.MaxDepth.
 func (w *walker) typeOf(schemas all, depth int) *schema.Type {
 	key := schemas.key()
 	if len(schemas) == 0 || w.open[key] || w.exhausted() || depth >= schema.MaxDepth {
@@ -35,7 +36,9 @@ func (w *walker) typeOf(schemas all, depth int) *schema.Type {
 	nullable := false
 	for _, v := range w.variants(schemas) {
 		types := v.types()
-		// A variant that restricts no type says nothing about null.
+		// A variant without any restriction of its type allows null only implicitly. That is not
+		// counted here. variantType decides: it returns a record if the variant lists properties,
+		// and otherwise Any, which is nullable.
 		nullable = nullable || types&nulls != 0 && types != anyTypes
 		if types != nulls {
 			t = union(t, w.variantType(v, depth))

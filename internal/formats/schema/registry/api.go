@@ -52,6 +52,9 @@ type Entry struct {
 	Version int    `json:"version"`
 }
 
+// complete reports whether the response has the members that every registry sends. Each response
+// type in this file has this method. The function call uses it to refuse JSON from something other
+// than a registry, which would otherwise decode to an empty result.
 func (e Entry) complete() bool { return e.Text != "" }
 
 // ByID returns the schema with the given ID.
@@ -153,7 +156,9 @@ func (v verdict) complete() bool { return v.Compatible != nil }
 func (c *Client) Check(ctx context.Context, subject string, s Schema) error {
 	ctx, path := sr.WithParams(ctx, sr.Verbose), "/compatibility"+subjectPath(subject)+"/versions"
 	v, err := call[verdict](ctx, c, http.MethodPost, path, s)
-	if lacksRoute(err) { // older registries need a version, and a proxy may take the path for a registration
+	// Older registries offer this check only with a version in the path. A proxy may also refuse
+	// the path, because it ends like that of a registration. Then check against the latest version.
+	if lacksRoute(err) {
 		v, err = call[verdict](ctx, c, http.MethodPost, path+"/latest", s)
 	}
 	switch {

@@ -49,8 +49,8 @@ type Options struct {
 	Timeout time.Duration
 }
 
-// Client calls a registry, with at most 16 requests in flight to each server. Any goroutine may use
-// it.
+// Client calls a registry, and keeps up to 16 idle connections to each server. Any goroutine may
+// use it.
 type Client struct {
 	options   Options
 	servers   []*server
@@ -155,8 +155,9 @@ func (c *Client) URL() string { return strings.Join(c.options.URLs, ",") }
 func (c *Client) Close() { c.transport.CloseIdleConnections() }
 
 // call sends a request to one server after another, beginning with the one that last succeeded,
-// until one succeeds or refuses the schema. After ErrNotFound it goes on, because that server may be
-// a replica that lags. From then on, only a success changes the result.
+// until one succeeds or refuses the schema. After ErrNotFound it goes on, because that server may
+// be a replica that lags. If no later server succeeds, it returns that ErrNotFound, and not the
+// errors of the later servers.
 func call[T response](ctx context.Context, c *Client, method, path string, body any) (T, error) {
 	var result error
 	first := int(c.preferred.Load())

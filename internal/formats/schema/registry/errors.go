@@ -44,7 +44,8 @@ func Unavailable(err error) bool {
 	return ok
 }
 
-// lacksRoute reports whether err is the response of a server that does not offer a path or a method.
+// lacksRoute reports whether err is the response of a server that does not offer a path or a
+// method. The status 403 counts too, because a proxy may forbid just that path.
 func lacksRoute(err error) bool {
 	e, ok := errors.AsType[*UnavailableError](err)
 	return ok && slices.Contains([]int{
@@ -62,8 +63,9 @@ type RefusedError struct {
 // Error implements error.
 func (e *RefusedError) Error() string { return e.Message }
 
-// Unavailablef returns an [*UnavailableError] with the given cause, for answers that contradict
-// each other.
+// Unavailablef returns an [*UnavailableError] with the given cause, for a caller that finds the
+// registry's answers inconsistent. For example, a replica may not yet show a schema that was just
+// registered.
 func (c *Client) Unavailablef(format string, args ...any) error {
 	return &UnavailableError{URL: c.URL(), Cause: fmt.Errorf(format, args...)}
 }
@@ -92,8 +94,9 @@ func isNotFoundCode(code int) bool {
 	return code == sr.ErrSchemaNotFound.Code || code == sr.ErrSubjectNotFound.Code || code == sr.ErrVersionNotFound.Code
 }
 
-// hasErrorCode reports whether body is an error in the registry's form. Apicurio's code for an
-// incompatible schema is 0.
+// hasErrorCode reports whether body is an error in the registry's form. It tests whether error_code
+// is present, and not whether it is nonzero, because Apicurio Registry uses the code 0 for an
+// incompatible schema.
 func hasErrorCode(body []byte) bool {
 	var e struct {
 		Code *int `json:"error_code"`

@@ -7,12 +7,14 @@ import (
 	"github.com/weirstream/weir/internal/formats/schema"
 )
 
-// maxKeptBytes limits the schemas that a Keeper holds. It fetches further ones each time.
+// maxKeptBytes limits the schemas that a Keeper holds. A schema that does not fit is not cached,
+// and is fetched again for each call.
 const maxKeptBytes = 4 * schema.MaxSchemaBytes
 
-// Keeper remembers the numbered versions that it has fetched, so that a start which the registry has
-// interrupted continues where it stopped. A running job does not use it, because a version can be
-// deleted and its number used again. Any goroutine may use it.
+// Keeper caches schema versions by subject and number while a job starts. If the registry becomes
+// unavailable during the start, the next try need not fetch those versions again. A running job
+// does not use it, because a version can be deleted and its number used again. Any goroutine may
+// use it.
 type Keeper struct {
 	client *Client
 
@@ -34,7 +36,8 @@ type keptVersion struct {
 // NewKeeper returns an empty Keeper of the schemas that c fetches.
 func NewKeeper(c *Client) *Keeper { return &Keeper{client: c, entries: map[keptVersion]Entry{}} }
 
-// Version is [Client.Version]. It always fetches Latest.
+// Version is like [Client.Version], but uses the cache. A request for Latest always goes to the
+// registry, because the latest version can change.
 func (k *Keeper) Version(ctx context.Context, subject string, version int) (Entry, error) {
 	if version == Latest {
 		return k.client.Version(ctx, subject, version)

@@ -14,9 +14,9 @@ import (
 // MaxReferences limits the direct and indirect references of a schema.
 const MaxReferences = 1000
 
-// Source fetches the references of s. A missing reference counts as unavailability: a registry
-// does not delete a schema that is referred to, so its data is incomplete. Any error that is not
-// [Unavailable] means that the schema is unusable.
+// Source returns s with all its references, which it fetches. A registry does not delete a schema
+// that another refers to. If a reference is missing, the registry's data is therefore incomplete,
+// and the error is [Unavailable]. Any other error means that the schema itself is unusable.
 func (c *Client) Source(ctx context.Context, s Schema) (schema.Source, error) {
 	return Resolve(s, func(r Reference) (Schema, error) {
 		entry, err := c.Referenced(ctx, r)

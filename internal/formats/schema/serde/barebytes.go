@@ -21,6 +21,8 @@ type bareBytesDecoder struct {
 	sized schema.Decoder
 	buf   []byte
 	// warn is called for the first payload that begins with its own length, and is nil after that.
+	// Its producer, such as an earlier release of Weir, may have written Avro's length, which would
+	// then end up in the decoded value.
 	warn func()
 }
 
@@ -34,8 +36,8 @@ func (d *bareBytesDecoder) Decode(dst, payload []byte) ([]byte, error) {
 	return d.sized.Decode(dst, d.buf)
 }
 
-// hasLength reports whether payload is valid as Avro's bytes. A payload without a length can be so
-// by chance, so the two forms cannot be told apart.
+// hasLength reports whether payload begins with an Avro length that matches the rest of it. A
+// payload without a length can look like that by chance, so the two forms cannot be told apart.
 func hasLength(payload []byte) bool {
 	length, size := binary.Varint(payload)
 	return size > 0 && length == int64(len(payload)-size)

@@ -22,7 +22,7 @@ type timing struct {
 }
 
 // Catalog provides the schemas of one registry and of local files. Any goroutine may use it. Its
-// only goroutines are the lookups of schema IDs.
+// only goroutines are the lookups, each of which fetches the schema for an ID that a record has.
 type Catalog struct {
 	registry *registry.Client
 	// kept caches the versions that are fetched while readers and writers are loaded. The lookups of
@@ -30,7 +30,8 @@ type Catalog struct {
 	kept   *registry.Keeper
 	log    *slog.Logger
 	timing timing
-	// remotes has the catalogs of other Kafka clusters, by their names.
+	// remotes has a catalog for each other Kafka cluster that sources read, by the cluster's name.
+	// Each may have a registry of its own.
 	remotes map[string]*Catalog
 
 	ctx     context.Context //nolint:containedctx // it is the lifetime of the lookups
@@ -41,10 +42,11 @@ type Catalog struct {
 	// about unknown schema IDs.
 	outageLog, unknownLog seldom.Log
 
-	// mu guards the fields below, and orders the start of a lookup before Close.
+	// mu guards the fields below. start and Close hold it too, so that no lookup can start after
+	// Close has begun to wait for the lookups.
 	mu sync.Mutex
 	// failing counts the lookups whose last try failed. cause is the latest failure, and since is
-	// when the count last left zero.
+	// when the outage began, that is, when the count rose from 0 to 1.
 	failing int
 	cause   error
 	since   time.Time
@@ -124,8 +126,8 @@ func (c *Catalog) failed(id registry.ID, cause error, first bool) {
 	c.outageLog.Warn(c.log, "records wait for the schema registry", "schema_id", id.String(), "error", cause)
 }
 
-// recovered ends the failure of one lookup. The last one logs the end of the outage, unless the
-// lookups end because the catalog is closed.
+// recovered records that one lookup is no longer failing. If none is left, it logs the end of the
+// outage, unless the lookups end because the catalog is closed.
 func (c *Catalog) recovered() {
 	c.mu.Lock()
 	c.failing--

@@ -92,7 +92,8 @@ func (l *fileLoader) load(path string) (registry.Schema, error) {
 	s := registry.Schema{Text: text, Type: l.format.registryType}
 	switch l.format.name {
 	case Avro:
-		// Consumers get the registered text, and only Java's parser accepts comments.
+		// A sink may register this text, and its consumers then parse it. Only Java's Avro parser
+		// accepts comments, so they are removed.
 		s.Text = avro.WithoutComments(text)
 		s.References = l.avroReferences(path, text)
 	case Protobuf:

@@ -53,9 +53,10 @@ type landmark struct {
 type writerSchemas struct {
 	catalog *Catalog
 	options Options
-	// subjects are the topic's subjects if the reader schema is a local file, which gives no
-	// landmark. Until a lookup has found one, the registry must have one of these subjects. With
-	// neither a landmark nor subjects, the registry is trusted.
+	// subjects are the topic's subjects. They are set if the reader schema is a local file, because
+	// no schema has then come from the registry to serve as the landmark. Until a lookup provides a
+	// landmark, the registry must have one of these subjects instead. With neither a landmark nor
+	// subjects, the registry is trusted.
 	subjects []string
 
 	// mu guards the fields below.
@@ -180,8 +181,10 @@ func (s *writerSchemas) accept(ctx context.Context, id registry.ID, found regist
 	}
 	err := s.checkRegistry(ctx, id)
 	switch {
-	// A failed check makes the records wait, with one exception: the schema is usable, and the
-	// landmark or the subjects are merely missing (errNoEvidence).
+	// A failed check makes the records wait, with one exception. If the registry only lacks the
+	// landmark or the subjects (errNoEvidence), that is too little reason to reject records, but a
+	// usable schema is still accepted. If the landmark has changed, the IDs may mean other schemas,
+	// so even a usable one is not.
 	case err != nil && (unusable != nil || !errors.Is(err, errNoEvidence)):
 		return nil, err
 	case unusable != nil:

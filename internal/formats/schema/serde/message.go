@@ -18,8 +18,9 @@ type messageDecoder struct {
 	decoder schema.Decoder
 	// err is the error of every record of this message.
 	err error
-	// loss finds the payloads that must travel with their records; see original.go. It is nil unless
-	// a sink writes these records with the same message.
+	// loss finds the payloads that decoding to JSON and encoding again would change. Such a payload
+	// is kept in a header of its record; see original.go. It is nil unless a sink writes these
+	// records with the same message.
 	loss *lossDetector
 
 	// typeField is the name of the added field that holds the record's type name. It is empty if the
@@ -58,6 +59,8 @@ func (r *Reader) newMessageDecoder(k *knownSchema, writer schema.Message, fields
 	m.decoder, m.err = writer.NewDecoder(schema.DecodeOptions{
 		Reader: r.messageFor(writer), Fields: fields, Key: r.options.Key,
 	})
+	// After a schema ID, a payload of the Avro schema "bytes" comes without the length that Avro
+	// puts first, so bareBytesDecoder adds it.
 	if m.err == nil && r.framed && isBareBytes(writer) {
 		m.decoder = &bareBytesDecoder{sized: m.decoder, warn: func() { r.warnOfLength(k.id) }}
 	}

@@ -9,10 +9,10 @@
 // payload, and select its message within the file. The framing is the place of the schema ID: before
 // the payload, in a header, or nowhere.
 //
-// A writer schema is the schema that a record was produced with. The reader schemas are those that a
-// source loads at startup, and that expressions are checked against. Their messages that the source
-// expects in the topic are its event types. A derived schema is one that a sink generates from the
-// type of its stream.
+// A writer schema is the schema that a record was produced with. The reader schemas are those that
+// a source loads at startup, and that expressions are checked against. The event types of a source
+// are those messages of its reader schemas that it expects in the topic. A derived schema is one
+// that a sink generates from the type of its stream.
 package serde
 
 import "errors"
@@ -44,9 +44,11 @@ const (
 	NoFraming     = "none"
 )
 
-// Options are the section schema or key_schema of a source or a sink, with the topic and format.
+// Options hold the section "schema" or "key_schema" of a source or a sink in a pipeline file,
+// together with the topic and the format.
 type Options struct {
-	// Format is one of Formats. A reader without one takes that of each record's schema.
+	// Format is one of Formats. If it is empty, a Reader uses the format of each record's writer
+	// schema.
 	Format string
 	Topic  string
 	// Key is true for the keys of the topic.
@@ -59,7 +61,8 @@ type Options struct {
 	// KeepsUnits limits each timestamp of a derived Avro schema to the unit that the subject's
 	// latest version has for it. A field in milliseconds then does not change to microseconds.
 	KeepsUnits bool
-	// SkipOthers makes a source return ErrSkipped, and no record error, for a record of another type.
+	// SkipOthers makes a source skip a record whose type it does not expect (ErrSkipped), instead
+	// of treating the record as invalid.
 	SkipOthers bool
 	// Version is a version of the subject, or "latest". If it is empty, a source takes the latest,
 	// and a sink without a local schema derives its schema.

@@ -1,11 +1,12 @@
 package serde
 
-// JSON cannot hold everything that an Avro or Protobuf payload can; see schema.Lossy. If a sink writes
-// a source's records with the source's schema, a payload that would change travels with its record
-// in an internal header. The header's value is record.InternalPrefix, the fingerprint of the message
-// and the payload.
+// JSON cannot hold everything that an Avro or Protobuf payload can; see schema.Lossy. Decoding such
+// a payload and encoding it again would change it. So if a sink writes a source's records with the
+// source's schema, the original payload travels with its record in an internal header. The header's
+// value is record.InternalPrefix, the fingerprint of the message and the payload.
 //
-// The header has the name of the schema ID header, which a source with a schema has removed.
+// The internal header reuses the name of the schema ID header. That name is free, because a source
+// with a schema removes the schema ID header from its records.
 
 import (
 	"bytes"
@@ -87,7 +88,8 @@ type restorer struct {
 	key     bool
 	message schema.Lossy
 	decoder schema.Decoder
-	// text is the JSON of an original. before and after are the arguments of Merge.
+	// These are scratch buffers. text is the JSON of an original payload. before is the encoding of
+	// that JSON, and after is the encoding of the edited value; see schema.Lossy.Merge.
 	text, before, after []byte
 }
 
@@ -102,7 +104,9 @@ func (w *Writer) newRestorer() (r *restorer, err error) {
 }
 
 // EncodeCopy encodes a value that comes from a source, perhaps with edited fields. headers are
-// those of its record. If they have the original payload, the unedited fields keep their bytes.
+// those of its record. If they have the original payload, the unedited fields keep their bytes. If
+// they do not, or if that payload cannot be decoded or encoded again, EncodeCopy is the same as
+// Encode.
 func (e *Encoder) EncodeCopy(dst, value []byte, headers []record.Header) ([]byte, error) {
 	r := e.restorer
 	if r == nil {

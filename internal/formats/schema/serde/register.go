@@ -16,8 +16,9 @@ import (
 // first one is written. This file first checks that the registry would accept it, which changes
 // nothing, and later registers it together with the schemas that it refers to.
 
-// draft is a schema that the registry may not have. The Subject of each of its references is a key
-// of files.
+// draft is a schema that the registry may not have. root is the schema itself, and files has the
+// schemas that it refers to, directly or not. Each reference names its schema by having that
+// schema's key in files as its Subject.
 type draft struct {
 	root  registry.Schema
 	files map[string]registry.Schema
@@ -28,7 +29,8 @@ type draft struct {
 type locator func(ctx context.Context, subject string, s registry.Schema) (registry.Entry, error)
 
 // link returns s with references to the versions that locate returns. As in Confluent's
-// serializers, the subject of a reference is its name. versions remembers them by name.
+// serializers, the subject of a reference is its name. The map versions caches the version of each
+// reference by name, so that each is located only once.
 func (d *draft) link(
 	ctx context.Context, s registry.Schema, locate locator, versions map[string]int,
 ) (registry.Schema, error) {
@@ -55,8 +57,9 @@ func (d *draft) link(
 }
 
 // propose makes d the schema that Register will add. It looks d up in the subject, and checks its
-// compatibility if it is new. The lookup comes first because an old version stays usable even if it
-// could not follow the latest one.
+// compatibility if it is new. The lookup comes first because the registry may have d as an old
+// version. That version stays usable even if d would fail the compatibility check against the
+// latest one.
 func (w *Writer) propose(ctx context.Context, d *draft) error {
 	r := w.catalog.registry
 	w.draft = d
@@ -80,6 +83,7 @@ func (w *Writer) propose(ctx context.Context, d *draft) error {
 // before NewEncoder. Calls may be repeated, also by several instances at once. Its errors are those
 // of [Catalog.Writer].
 func (w *Writer) Register(ctx context.Context) error {
+	// A writer without a subject does not use the registry.
 	if w.subject == "" {
 		return nil
 	}
@@ -101,8 +105,9 @@ func (w *Writer) Register(ctx context.Context) error {
 	return err
 }
 
-// adopt makes entry the schema whose ID records get. Apicurio 2 compares only the text of schemas,
-// so its entry may have other references than the draft, and consumers would misread the records.
+// adopt makes entry the schema whose ID the sink writes into its records. Apicurio 2 compares only
+// the text of schemas, so the entry that it returns may have other references than the draft.
+// Consumers would then misread the records, so adopt refuses such an entry.
 func (w *Writer) adopt(ctx context.Context, entry registry.Entry) error {
 	if len(w.draft.root.References) > 0 {
 		same, err := w.catalog.describes(ctx, entry.ID, w.message)
@@ -159,7 +164,8 @@ func (w *Writer) explain(ctx context.Context, err error) error {
 func (w *Writer) conflicts(ctx context.Context) string {
 	level, err := w.catalog.registry.Level(ctx, w.subject)
 	if err != nil || level == "NONE" {
-		// The level only selects the reasons to show. Apicurio says NONE if the global level applies.
+		// Apicurio reports NONE for a subject to which the global level applies. The level only
+		// selects the reasons to show, so if it is unknown, check both directions.
 		level = "FULL"
 	}
 	for v, err := range w.catalog.history(ctx, w.options.Format, w.subject) {

@@ -14,7 +14,7 @@ import (
 	"github.com/weirstream/weir/internal/report/clip"
 )
 
-// maxHistory is the number of a subject's newest versions that are searched.
+// maxHistory limits Catalog.history to that many of a subject's newest versions.
 const maxHistory = 100
 
 func optionErrorf(option, format string, args ...any) error {
@@ -33,7 +33,8 @@ func (o Options) check() error {
 	case o.File != "" && o.Version != "":
 		return optionErrorf("version", "conflicts with file, expected one of them")
 	case strings.HasPrefix(o.Subject, ":."):
-		// Each context has its own IDs, so lookups by ID must name the context too.
+		// The prefix names a schema context, which is a namespace of the registry with its own IDs.
+		// Lookups by ID must name it too, so it belongs in the registry's URL.
 		return optionErrorf("subject",
 			"names a context, expected the subject alone; end schema_registry.url with /contexts/.NAME")
 	case o.Subject == "." || o.Subject == "..":
@@ -132,8 +133,8 @@ func (c *Catalog) fetch(ctx context.Context, format, subject string, version int
 	return registered{entry, w.schema}, nil
 }
 
-// chosenVersion returns the version of a subject that o names. fixes is the advice for a subject
-// that does not exist.
+// chosenVersion returns the version of a subject that o names. The argument fixes is the advice
+// that the error gives if the subject does not exist.
 func (c *Catalog) chosenVersion(ctx context.Context, o Options, subject, fixes string) (registered, error) {
 	version, err := o.version()
 	if err != nil {

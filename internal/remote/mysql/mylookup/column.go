@@ -79,7 +79,8 @@ type column struct {
 
 	// serverZone is the zone of the times that the server sends and receives.
 	serverZone *time.Location
-	// clockZone is the zone whose clock times Weir gets, or nil for instants.
+	// clockZone is nil if Weir gets the times as instants. Otherwise Weir gets them as clock times
+	// in this zone.
 	clockZone *time.Location
 	// zeroDates tells how the date 0000-00-00 is read.
 	zeroDates mysql.ZeroDates
@@ -98,7 +99,8 @@ func (d Database) newColumn(f schema.Field, t columnType, session *mydial.Conn, 
 		serverZone: session.ClockZone, zeroDates: d.URL.Reveal().ZeroDates,
 	}
 
-	if t.family == binaries && c.declared == schema.String { // VARBINARY is a usual type for exact keys
+	// Text keys are often stored as VARBINARY, so that the server compares them byte by byte.
+	if t.family == binaries && c.declared == schema.String {
 		c.family = texts
 	}
 	// The JDBC driver reports a YEAR as a date, so scripts declare it as one.
@@ -113,7 +115,8 @@ func (d Database) newColumn(f schema.Field, t columnType, session *mydial.Conn, 
 	case t.typeName == "TIMESTAMP":
 		c.serverZone = session.Zone
 	case t.typeName == "DATE", t.typeName == "YEAR", isLocal:
-		// The value stays as it is, even in an hour that the zone skips.
+		// Using UTC on both sides passes the stored value through unchanged. Another zone would
+		// shift a time in the hour that it skips for daylight saving time.
 		c.serverZone, c.clockZone = time.UTC, time.UTC
 	}
 	return c

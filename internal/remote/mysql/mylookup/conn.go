@@ -29,12 +29,13 @@ type conn struct {
 	types []columnType
 	// columns has a converter for each of fields, and key has those of the key's columns.
 	key, columns []column
-	// prepared has the statements by their text. There are at most eight, and they end with the session.
+	// prepared has the statements by their text. They stay prepared until the session ends. There
+	// are few, because query needs only one for each power of two up to statementKeys.
 	prepared map[string]*sql.Stmt
 }
 
-// request is a key that the columns can hold. It has a parameter for each part of the key, and
-// points to the result that gets the key's rows.
+// request is one key to look up. It has a parameter for each part of the key, and points to the
+// result that gets the key's rows.
 type request struct {
 	parameters []any
 	result     *dblookup.Result
@@ -45,7 +46,9 @@ func (c *conn) Close() { c.session.Close() }
 
 // Find implements dblookup.Conn.
 func (c *conn) Find(ctx context.Context, keys []dblookup.Key) ([]dblookup.Result, error) {
-	if !c.session.ZoneIsCurrent() { // a view may use NOW()
+	// After a change of daylight saving time, the session still has the old offset. If the table is
+	// a view that uses NOW(), it could then return wrong rows.
+	if !c.session.ZoneIsCurrent() {
 		return nil, errors.New("the offset of the time zone has changed")
 	}
 
@@ -100,7 +103,9 @@ func (c *conn) queryComparable(ctx context.Context, requests []request, size *db
 	switch {
 	case !slices.Contains(conversionErrors, mydial.Number(err)):
 		return err
-	case len(requests) == 1: // the key is the cause only if the statement works without it
+	// Run the statement once without the key. If it still fails, the key was not the cause, and the
+	// error is returned.
+	case len(requests) == 1:
 		return c.query(ctx, nil, size)
 	}
 

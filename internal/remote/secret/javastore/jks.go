@@ -15,7 +15,8 @@ import (
 // isJKS reports whether content begins with the magic number of JKS.
 func isJKS(content []byte) bool { return bytes.HasPrefix(content, []byte{0xfe, 0xed, 0xfe, 0xed}) }
 
-// jksAuthorities trusts what Java does: each trusted certificate, and the certificate of each key.
+// jksAuthorities implements Authorities for JKS. It returns the certificates that Java would trust:
+// each trusted certificate entry, and the first certificate in the chain of each private key.
 func jksAuthorities(content []byte, password string) (text []byte, err error) {
 	if password == "" {
 		content = withEmptyPassword(content)
@@ -36,8 +37,10 @@ func jksAuthorities(content []byte, password string) (text []byte, err error) {
 	return text, nil
 }
 
-// withEmptyPassword replaces the digest at the end of a store. The password of a truststore protects only that
-// digest, and Java skips the check if it gets no password. The library has no such mode.
+// withEmptyPassword returns a copy of a store that opens with the empty password. The password of a
+// truststore only enters the integrity digest at its end, and Java skips that check if it gets no
+// password. The library keystore-go always checks, so the digest is computed again for the empty
+// password.
 func withEmptyPassword(content []byte) []byte {
 	const salt = "Mighty Aphrodite" // a constant of the format
 

@@ -29,9 +29,11 @@ func pkcs12Authorities(content []byte, password string) (text []byte, err error)
 }
 
 // trustedInKeystore returns the certificates that Java trusts if a keystore is used as a
-// truststore. It returns nil unless content is a keystore. An issuer of the key's certificate is
-// trusted only if it also has an entry of its own. The file then has it twice, so one copy of each
-// issuer is removed.
+// truststore. It returns nil unless content is a keystore.
+//
+// Java does not trust an issuer that is only part of the key's certificate chain. The library
+// returns all certificates in one list, where an issuer that also has a trusted entry of its own
+// appears twice. Removing one copy of each issuer in the chain therefore leaves the trusted ones.
 func trustedInKeystore(content []byte, password string) []*x509.Certificate {
 	key, certificates, err := decodeKeystore(content, password)
 	if err != nil {

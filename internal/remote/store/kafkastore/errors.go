@@ -10,7 +10,8 @@ import (
 	"github.com/weirstream/weir/internal/broker/kafka"
 )
 
-// ErrNoTopic means that the first request of a store without Prepare has found no topic.
+// ErrNoTopic means that the topic did not exist at the first request of a store. Only Store.Prepare
+// creates the topic.
 var ErrNoTopic = errors.New("there is no topic")
 
 // Error is a failure of the store's topic or of its brokers.
@@ -37,8 +38,9 @@ func isTemporary(err error) bool {
 	return ok && !failed.Refused
 }
 
-// missingError replaces the usual advice for a missing topic, because a new topic has no checkpoints.
-// It is temporary: a broker that has just started may not know the topic yet.
+// missingError means that a broker does not know the checkpoint topic. It has its own text, because
+// creating the topic again would not bring the checkpoints back. The error is temporary: a broker
+// that has just started may not know the topic yet.
 type missingError struct{ topic string }
 
 func (e *missingError) Error() string {
@@ -55,6 +57,8 @@ type damagedError struct{ text string }
 func (e *damagedError) Error() string { return e.text }
 
 // OperatorDecides reports that a restart cannot fix the error: an administrator must act.
+// failure.NeedsIntervention tests for this method, and the job then stops instead of starting
+// another attempt.
 func (*damagedError) OperatorDecides() bool { return true }
 
 func damagedf(format string, args ...any) error {
@@ -67,7 +71,8 @@ func lost(topic string, partition int32, reason string) error {
 		"a backup with --from-savepoint", partition, topic, reason)
 }
 
-// retryPeriod covers the election of a leader. After it, the job reports the store as failing.
+// retryPeriod is long enough for Kafka to elect a new partition leader. If an error lasts longer,
+// the job reports the store as failing.
 const retryPeriod = 15 * time.Second
 
 // retry calls try again after a random pause while it fails with a temporary error.

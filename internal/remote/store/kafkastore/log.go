@@ -20,7 +20,8 @@ type topicLog interface {
 	// append sends one record batch, and returns its first offset once all in-sync replicas have it.
 	// After an error, the batch may have been written, or may be written at any later time.
 	append(ctx context.Context, partition int32, records ...record.Record) (int64, error)
-	// fetch reads at least one batch, if there is one. A deposed leader may answer.
+	// fetch reads at least one batch, if there is one. The response may be out of date, because it
+	// may come from a broker that no longer leads the partition.
 	fetch(ctx context.Context, partition int32, offset int64, maxBytes int32) (page, error)
 	// start returns the log start offset of a partition. Compaction does not move it.
 	start(ctx context.Context, partition int32) (int64, error)
@@ -60,7 +61,9 @@ type brokerLog struct {
 
 func newBrokerLog(o Options) (*brokerLog, error) {
 	o.Connection.Remotes = nil
-	o.Connection.History = cmp.Or(o.Connection.History, new(kafka.History)) // it must outlast disconnect
+	// disconnect replaces the client. All clients share one History, so that the new one keeps what
+	// the old one has learned about the cluster.
+	o.Connection.History = cmp.Or(o.Connection.History, new(kafka.History))
 	cluster, err := kafka.New(o.Connection)
 	if err != nil {
 		return nil, err
@@ -74,7 +77,9 @@ func newBrokerLog(o Options) (*brokerLog, error) {
 
 func (l *brokerLog) cluster() *kafka.Cluster { return l.client.Load() }
 
-// disconnect closes all connections. A later request opens new ones, if the TLS files are still valid.
+// disconnect closes all connections. It replaces the client with an unconnected one, so that a
+// later request can connect again. If no client can be created, as when the TLS files have become
+// invalid, the closed one stays.
 func (l *brokerLog) disconnect() {
 	old := l.cluster()
 	if unconnected, err := kafka.New(l.options); err == nil {
@@ -207,8 +212,10 @@ func askLeader[T any](ctx context.Context, l *brokerLog, purpose kafka.Purpose, 
 	if err != nil {
 		return nil, err
 	}
+	// Entries use the connections that are meant for the ledger, so that they do not queue behind
+	// large chunks.
 	if partition < firstChunkPartition {
-		purpose = kafka.Ledger // entries do not wait behind chunks
+		purpose = kafka.Ledger
 	}
 
 	var response *T

@@ -26,9 +26,11 @@ type Mode int
 
 // The modes. Create and Remove work in both.
 const (
-	// Inspecting reads write nothing, and so may miss the latest changes while a leader is replaced.
+	// Inspecting is for a process that only looks at the store. A read in this mode writes no sync
+	// record, and so may miss the latest changes while a partition leader is replaced.
 	Inspecting Mode = iota
-	// Deciding reads prove that they are current, which needs the Write ACL.
+	// Deciding is for a process that acts on what it reads. A read in this mode writes a sync
+	// record to prove that it is current, which needs the Write ACL.
 	Deciding
 )
 
@@ -49,8 +51,8 @@ type Store struct {
 	written atomic.Int64
 	// uploadRate is the recent size of all new files, in bytes per second.
 	uploadRate atomic.Int64
-	// seen has the files that the last successful call of Missing knew to be whole. It is nil
-	// before.
+	// seen has the files whose chunks were all present at the last successful call of Missing, so
+	// that the next call need not check each of them again. It is nil before the first such call.
 	seen atomic.Pointer[seenFiles]
 	// stopWatching ends the goroutine of Prepare, and waits for it.
 	stopWatching func()
@@ -83,8 +85,9 @@ func newStore(name string, log topicLog, mode Mode) (*Store, error) {
 	return s, nil
 }
 
-// Close ends the checks of the topic and closes the connections. A later request connects again, so
-// a savepoint stays readable after the function that created it has returned.
+// Close ends the checks of the topic and closes the connections. The store remains usable, because
+// a later request connects again. So a function that creates a savepoint can close its store, and
+// the caller can still read the savepoint's files.
 func (s *Store) Close() {
 	s.stopWatching()
 	s.brokers.disconnect()

@@ -42,9 +42,11 @@ type view struct {
 	end atomic.Int64
 	// refreshes counts the refreshes that have begun.
 	refreshes atomic.Int64
-	// liveBytes and changed are copies from the index. addedBytes is the size of all files ever read.
+	// liveBytes and changed are copies of index.bytes and index.changed, which can be read without
+	// the lock. addedBytes is the size of all files ever read.
 	liveBytes, changed, addedBytes atomic.Int64
-	// damage is set once the partition has lost records. Later writes would hide that.
+	// damage is set once the partition has lost records. The error is kept, because later writes
+	// move the end of the log past the lost offsets, and the loss could then not be detected again.
 	damage atomic.Pointer[error]
 	// sent has the entries of this process whose writer waits to learn whether they count.
 	sent sentEntries
@@ -73,7 +75,8 @@ func newView(log topicLog, partition int32, topic *atomic.Pointer[topicInfo]) *v
 	}
 }
 
-// age returns the time since t. The monotonic clock pauses while a machine is suspended.
+// age returns the time since t. It takes the greater of the monotonic and the wall-clock
+// difference, because the monotonic clock pauses while a machine is suspended.
 func age(t time.Time) time.Duration { return max(time.Since(t), time.Since(t.Round(0))) }
 
 // use updates the index and calls f with it. If prove is false it writes nothing, and so has to
@@ -132,11 +135,13 @@ func (v *view) refresh(ctx context.Context, prove bool) (err error) {
 	return nil
 }
 
-// marker returns a sync or swept record. Its value repeats its key.
+// marker returns a sync record, or a swept record, which tells when unused chunks were last deleted
+// (rule 8). Its value repeats its key.
 func marker(key string) record.Record { return record.Record{Key: []byte(key), Value: []byte(key)} }
 
-// catchUp reads up to the highest high watermark of any response, because compaction may have
-// replaced a removal by a later duplicate (rule 5).
+// catchUp reads the partition up to v.end, and on to the highest high watermark that any response
+// reports (rule 5). Stopping at v.end could miss the removal of a file: if the removal was written
+// twice, compaction may have kept only the later copy, which lies beyond v.end.
 func (v *view) catchUp(ctx context.Context) error {
 	for end := v.end.Load(); v.index.next < end; {
 		p, err := v.fetchOnce(ctx, end)
@@ -176,7 +181,10 @@ func (v *view) fetchOnce(ctx context.Context, end int64) (page, error) {
 	for i := range p.records {
 		v.apply(&p.records[i], topic)
 	}
-	if v.counted < p.next && p.next < p.end { // the sync record of a retry is no progress
+	// Restart the caller's timeouts if the page has new records and more follow. The last page does
+	// not count, because each retry writes a new sync record, and a call that keeps failing would
+	// never time out.
+	if v.counted < p.next && p.next < p.end {
 		progress.Note(ctx)
 	}
 	v.index.next = p.next
@@ -200,7 +208,9 @@ func (v *view) apply(r *record.Record, topic *topicInfo) {
 		v.addedBytes.Add(e.Size)
 	}
 
-	// Only an entry that counted is ever removed, and its removal stays in partition 0.
+	// Tell a waiting writer that its entry counts. A removal record proves that too, even if
+	// compaction has deleted the entry: only an entry that counted is ever removed, and in
+	// partition 0 the removal record never expires.
 	if e != nil || string(r.Value) == removedValue {
 		v.sent.markCounted(r.Key)
 	}

@@ -12,9 +12,9 @@ import (
 	"github.com/weirstream/weir/internal/sql/types"
 )
 
-// NumberingOf describes the order of s, which is its ORDER BY or the OVER of its rank column. It
-// adds the values that s partitions and sorts by to the columns of r, unless r has them already. It
-// returns nil if s has no order.
+// NumberingOf describes the order of s, which is its ORDER BY or the OVER of its column with
+// ROW_NUMBER, RANK or DENSE_RANK. It adds the values that s partitions and sorts by to the columns
+// of r, unless r has them already. It returns nil if s has no order.
 func NumberingOf(b *clause.Builder, r *relation.Relation, names clause.Scope, s *syntax.Select) *relation.Numbering {
 	n := &relation.Numbering{Order: s.Order, Number: -1, Ranks: map[int]*relation.Relation{}}
 	for i, column := range r.Columns {
@@ -69,8 +69,9 @@ func columnFor(r *relation.Relation, value *expr.Expr) int {
 	return len(r.Columns) - 1
 }
 
-// Limited applies the ORDER BY, LIMIT and OFFSET of r, which may be nil. It leaves a ROW_NUMBER to
-// the reader of r. It returns nil after an error.
+// Limited applies the ORDER BY, LIMIT and OFFSET of r, which may be nil. If r has a ROW_NUMBER, it
+// returns r unchanged, because that limit comes from the query that reads r. It returns nil after
+// an error.
 func Limited(b *clause.Builder, r *relation.Relation) *relation.Relation {
 	if r == nil || r.Numbering == nil || r.Numbering.Number >= 0 {
 		return r
@@ -107,6 +108,9 @@ func withoutRows(b *clause.Builder, ordered *relation.Relation) *relation.Relati
 // of r, or numbers all rows by time. It reports a ROW_NUMBER or a window that cannot be finished,
 // and then returns nil.
 func Complete(b *clause.Builder, r *relation.Relation) *relation.Relation {
+	// r reads a window table function, and no GROUP BY has followed. For a SESSION, SessionRows
+	// returns each row with the bounds of its session. Any other window that is still Pending is an
+	// error.
 	if r != nil && r.SessionRows != nil {
 		return r.SessionRows()
 	}
@@ -119,6 +123,8 @@ func Complete(b *clause.Builder, r *relation.Relation) *relation.Relation {
 		if all := withoutLimit(b, r); all != nil {
 			return all
 		}
+		// RANK and DENSE_RANK without a limit can be computed with a join instead. That is a
+		// fallback for a statement that would otherwise be refused.
 		if r.Numbering.ByJoin != nil && b.Forms.FallBack() {
 			return r.Numbering.ByJoin()
 		}
@@ -185,8 +191,8 @@ func upperLimit(e, number *expr.Expr) (most int, exact bool) {
 	}
 }
 
-// Sorted returns all rows of the query r with ORDER BY, for a caller that sorts them itself. A
-// further last column has a ROW of the values to sort by.
+// Sorted returns all rows of the query r with ORDER BY, for a caller that sorts them itself. It
+// appends one column, whose value is a SQL ROW of the values to sort by.
 func Sorted(b *clause.Builder, r *relation.Relation) *relation.Relation {
 	n, all := r.Numbering, r.Numbering.Candidates
 	var values []*expr.Expr

@@ -22,7 +22,9 @@ func inTimeOrder(b *clause.Builder, ordered *relation.Relation) *relation.Relati
 
 	numbered := *ordered
 	numbered.Numbering, numbered.Columns = &n, ordered.Numbering.Candidates.Columns
-	// A rank without a limit takes only the time as its order. breakTies adds the other entries.
+	// withoutLimit accepts an ORDER BY with only one entry, the time. Further entries are cut off
+	// here, and breakTies adds them back. This is a fallback, which applies only if the statement
+	// would otherwise be refused (Forms.FallBack).
 	if len(n.By) > 1 && b.Forms.FallBack() {
 		n.By, n.SortColumns = n.By[:1], n.SortColumns[:1]
 	}

@@ -19,12 +19,12 @@ import (
 )
 
 // The verb over computes the window functions that share one partition and one order. A SELECT list
-// may use several, so this file splits it: first the query's input, then a chain with one Over for
-// each partition and order, and last the list, which reads their results.
+// may use several, so this file splits it: first the query's input, then a chain with one such step
+// (a relation.Over) for each partition and order, and last the list, which reads their results.
 
-// stageOf returns the position of an Over in that chain. Those by arrival come first, because
-// sorting by time loses the order of arrival. LEAD comes last, because its rows leave after the
-// watermark has passed them.
+// stageOf returns the position of an Over in that chain. The Overs that are ordered by arrival,
+// that is by PROCTIME(), come first, because sorting by time loses the order of arrival. LEAD comes
+// last, because its rows leave after the watermark has passed them.
 func stageOf(o *relation.Over) int {
 	switch {
 	case slices.ContainsFunc(o.Calls, func(c relation.OverCall) bool { return c.Function == "lead" }):
@@ -112,7 +112,8 @@ func planOver(b *clause.Builder, whole *relation.Relation, ttl string) *relation
 		if !column.Value.Constant() {
 			column.FromKey = nil
 		}
-		// The rows of LEAD leave after the watermark has passed them, so their times bound nothing.
+		// The rows of LEAD leave after the watermark has passed them, so no column has a known
+		// distance from the event time any more.
 		if last.Over != nil && stageOf(last.Over) == leadStage {
 			column.Timing = eventtime.Timing{}
 		}
@@ -127,7 +128,9 @@ func (p *overPlanner) inputs() (columns []relation.Column) {
 	parts := map[string]*expr.Expr{}
 	for _, column := range p.whole.Columns {
 		column.Value.Walk(func(e *expr.Expr) {
-			// PROCTIME() shares the stored field of a column with the Kafka timestamp, and must not replace it.
+			// The timestamp inside PROCTIME() has the same canonical text as a METADATA column for
+			// the Kafka timestamp, so the two share one field. That field must keep the column's
+			// expression, which gives the Kafka timestamp even if the event time has replaced it.
 			if known := parts[e.Text]; known != nil && expr.IsKafkaTimestamp(known) {
 				return
 			}
@@ -186,14 +189,16 @@ func (p *overPlanner) add(e *expr.Expr, column relation.Column) *expr.Expr {
 		return p.Refuse(e.Pos, "LEAD or FOLLOWING by PROCTIME()", "order by a column with a WATERMARK, or use LAG")
 	}
 	name := column.Field
-	if strings.Contains(column.Name, "$") { // such a name depends on the position
+	// A column without an alias has a generated name with a $ and its position in the list. A field
+	// with that name would lose its state when an edit moves the column.
+	if strings.Contains(column.Name, "$") {
 		name = f.Name + "$" + expr.ShortHash(e.Text)
 	} else if !expr.SameText(column.Value, e) || p.taken[name] {
 		name += "$" + f.Name
 	}
 	call := relation.OverCall{Aggregate: relation.Aggregate{Field: p.taken.Claim(name), Function: f.Name, Pos: e.Pos}}
 	call.Range, call.Read = e.Args[bind.OverUnit].Name == "RANGE", expr.Stored(e, expr.Field, call.Field)
-	call.Preceding, _ = strconv.ParseInt(e.Args[bind.OverPreceding].Name, 10, 64) // intLiteral has written it
+	call.Preceding, _ = strconv.ParseInt(e.Args[bind.OverPreceding].Name, 10, 64) // always a valid integer
 	// The arguments are the value, and for lag and lead an offset and a default. The nils stand for
 	// those that are absent.
 	args := append(p.rewriteAll(f.Args), nil, nil, nil)
@@ -267,7 +272,8 @@ func (p *overPlanner) chain(in *relation.Relation, results []relation.Column, tt
 			o.Retime = relation.RetimeColumns(results, by.Read, by.Timing)
 			o.Retime.From = p.rewrite(by.Value)
 		}
-		if by := results[o.Time].Value; !o.OnArrival && by.Type.Fine { // event time has only milliseconds
+		// Event time has only milliseconds, so the full timestamp breaks ties within one.
+		if by := results[o.Time].Value; !o.OnArrival && by.Type.Fine {
 			o.ThenBy = []relation.Term{{Value: p.rewrite(by)}}
 		}
 		r := &relation.Relation{Name: in.Name, Previously: in.Previously, Pos: at, Facts: in.Facts, Over: o}
@@ -284,5 +290,5 @@ func (p *overPlanner) chain(in *relation.Relation, results []relation.Column, tt
 	return in
 }
 
-// maxOverCalls is the limit of the verb.
+// maxOverCalls is the greatest number of calls that one operator with the verb over accepts.
 const maxOverCalls = 200

@@ -14,9 +14,9 @@ import (
 // top-N. Otherwise the verb over numbers every row as the watermark passes it. This file chooses
 // between the two, and builds the second.
 
-// NeedsOverVerb reports whether the window functions of s are more than a possible top-N. A top-N
-// has a single rank, which is a whole item of the SELECT list or is in QUALIFY, and has no
-// DISTINCT.
+// NeedsOverVerb reports whether s has window functions and cannot become a top-N. It can become one
+// only if it has no DISTINCT, and its only window function is a rank: ROW_NUMBER, RANK or
+// DENSE_RANK. That rank must be a whole item of the SELECT list, or be in QUALIFY.
 func NeedsOverVerb(s *syntax.Select) bool {
 	calls := s.WindowCalls
 	if len(calls) != 1 {
@@ -29,14 +29,17 @@ func NeedsOverVerb(s *syntax.Select) bool {
 
 func hasFrame(e *syntax.Expr) bool { return e.Frame != nil || slices.ContainsFunc(e.Args, hasFrame) }
 
-// CountsByTime reports whether the rank e is computed with the other window functions of s. That
-// needs an ascending order by one time: a window bound, PROCTIME(), or a column with a known
-// timing. An inferred timing counts only in the statement's second form.
+// CountsByTime reports whether e, a call of a rank function, is computed by the verb over like the
+// other window functions of s. That needs an ascending order by one time: a window bound,
+// PROCTIME(), or a column with a known timing. An inferred timing counts only in the statement's
+// second form.
 func CountsByTime(b *clause.Builder, names *clause.Scope, s *syntax.Select, e *syntax.Expr) bool {
 	if by := e.Over.By; len(by) != 1 || by[0].Descending || b.Exhausted() || !NeedsOverVerb(s) {
 		return false
 	}
-	trial := bind.Binder{Report: &syntax.Report{}} // the order of a top-N may name an alias
+	// Errors of this binding are discarded. The ORDER BY may name an alias of the SELECT list,
+	// which is unknown here but valid in a top-N.
+	trial := bind.Binder{Report: &syntax.Report{}}
 	time := trial.Bind(names, e.Over.By[0].Expr)
 	b.Weight += trial.Weight
 	_, bound := syntax.WindowCall(e.Over.By[0].Expr)

@@ -45,7 +45,9 @@ func rank(b *clause.Builder, numbered *relation.Relation, limit int) *relation.R
 	if k.Kind != relation.First {
 		readFromList(r)
 	}
-	if len(b.Errors) == 0 { // a second check of the statement must find the errors again
+	// The ranking is cached only if there is no error. The statement may be checked a second time,
+	// and a cached ranking would hide its errors from that check.
+	if len(b.Errors) == 0 {
 		n.Ranks[limit] = r
 	}
 	return r
@@ -102,8 +104,9 @@ func chooseRankKind(b *clause.Builder, r *relation.Relation, n *relation.Numberi
 		k.By = append(k.By, b.Terms(column.Read, key)...)
 	}
 	for _, i := range n.PartitionColumns {
-		// A bound that can be null closes nothing. One whose timing is only inferred counts only in
-		// the second form.
+		// A window bound that can be null cannot close the ranking. A bound whose timing was
+		// inferred, as through a union, closes it only if the statement takes its second form (see
+		// the package comment).
 		if t := columns[i].Timing; t.Window != nil && !t.Nullable && (!t.Inferred || b.Forms.Take()) {
 			closeWith(r, t)
 			k.Until = t.Deadline(columns[i].Read)
@@ -116,9 +119,10 @@ func chooseRankKind(b *clause.Builder, r *relation.Relation, n *relation.Numberi
 }
 
 // rankByTime handles the ranking of a stream whose ORDER BY may end with a time. Outside a window,
-// ROW_NUMBER() = 1 by nothing but the event time or PROCTIME() is a deduplication. In the second
-// form, so is the first row by a time near the event time, which then becomes the event time. If
-// such an order descends and stays a top-N, the later record wins a tie.
+// ROW_NUMBER() = 1 by nothing but the event time or PROCTIME() is a deduplication. If the statement
+// takes its second form, the first row by another time that lies near the event time is a
+// deduplication too, and that time becomes the event time. If the order by time is descending and
+// the ranking stays a top-N, the later record wins a tie.
 func rankByTime(b *clause.Builder, r *relation.Relation, n *relation.Numbering) {
 	k, last := r.Rank, len(n.SortColumns)-1
 	by, descending := n.Candidates.Columns[n.SortColumns[last]], n.By[last].Descending
@@ -143,7 +147,10 @@ func closeWith(r *relation.Relation, bound eventtime.Timing) {
 	r.Rank.Window = &eventtime.Window{
 		Size: w.Every, Every: w.Every, Offset: (w.Offset + w.Size + last + 1) % w.Every, Zone: w.Zone,
 	}
-	// Both windows of a repeated hour may share a deadline, which is then not the end of the first.
+	// When the clocks of a zone go back, two windows can have the same bound in local time. Their
+	// rows are then emitted together, later than the end of the first window. exact is false if
+	// that can happen, because the bound then has no fixed distance from the event time of the
+	// results.
 	exact := bound.Local == nil || w.Zone != "" || bound.Lag.Width() < w.Every
 	r.Updating, r.Key = false, nil
 	for i := range r.Columns {
@@ -172,9 +179,10 @@ func deduplicate(b *clause.Builder, r *relation.Relation, by relation.Column, la
 		return
 	}
 
-	// Earlier releases read these columns as the first item of an array. The canonical texts of
-	// those reads name the aggregates of running jobs, and order the parts of their keys. So the
-	// columns keep those texts.
+	// Earlier releases read these columns as the first item of an array. The text of that
+	// expression (expr.Expr.Text) decides the names of the stored aggregates downstream, and the
+	// order of the parts of their keys. The columns keep the old text, so that running jobs still
+	// find their state.
 	k.By = nil
 	for i, column := range r.Columns {
 		if column.Read.Op == expr.Field {
@@ -197,7 +205,9 @@ func storeVersion(b *bind.Binder, k *relation.Rank, at syntax.Pos) {
 }
 
 // readFromList updates the columns of r for rows that the ranking has stored whole. They no longer
-// count as PROCTIME(), and in a table they have no known distance from the event time.
+// count as PROCTIME(), and in a table they have no known distance from the event time. Each column
+// also gets the weight of the whole row. Weights limit how long the text of an expression can grow;
+// see expr.Weighing.
 func readFromList(r *relation.Relation) {
 	weight := 0
 	for _, field := range r.Rank.Fields {
@@ -225,7 +235,9 @@ func Regroup(b *clause.Builder, in *relation.Relation, key []relation.Column) *r
 		Kind: relation.Regroup, Input: in, Limit: 1, Fields: relation.SortedByField(in.Columns),
 		Key: b.Apply(in.Pos, "ROW", expr.KeyParts(parts)...),
 	}
-	k.TTL = "1ms" // a key leaves with its last final row
+	// Over a table, a key outlives its TTL until all its rows are final. The shortest TTL therefore
+	// removes a key as soon as its last row is final.
+	k.TTL = "1ms"
 	storeVersion(b.Binder, k, in.Pos)
 	r := &relation.Relation{Name: in.Name + "-keyed", Pos: in.Pos, Rank: k, Columns: slices.Clone(in.Columns)}
 	r.Facts = relation.Facts{Updating: true, Timed: in.Timed, Branches: in.Branches}

@@ -9,10 +9,11 @@ import (
 	"github.com/weirstream/weir/internal/sql/syntax"
 )
 
-// LimitInJoin applies a limit such as r.rn <= 3, from ON or WHERE, to a side of a join whose
-// ROW_NUMBER needs one. The condition also stays where it is. It returns r itself if that has no
-// rank, can be numbered by time without a limit, or gets no limit. The result is nil after an
-// error.
+// LimitInJoin handles a side r of a join that is a subquery with ROW_NUMBER. It looks in the join's
+// ON and WHERE for a limit on that number, such as r.rn <= 3, and returns the top-N with that
+// limit. The condition is not removed from its clause. It returns r itself if r has no ROW_NUMBER
+// column, if its rows can be numbered by time without a limit, or if no limit is found. The result
+// is nil after an error.
 func LimitInJoin(b *clause.Builder, q clause.Context, f *syntax.From, r *relation.Relation) *relation.Relation {
 	if r.Numbering.Number < 0 || withoutLimit(b, r) != nil {
 		return r

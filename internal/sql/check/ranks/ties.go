@@ -32,17 +32,17 @@ func arrivalOrder(b *clause.Builder, r *relation.Relation) []*expr.Expr {
 	return values
 }
 
-// preferLater gives the ties of k to the later row.
+// preferLater extends the sort order of k so that, of two rows that tie, the later one ranks first.
 func preferLater(b *clause.Builder, k *relation.Rank) {
 	for _, value := range arrivalOrder(b, k.Input) {
 		k.By = append(k.By, relation.Term{Value: value, Descending: true})
 	}
 }
 
-// positionsOf makes the records of r carry a text that sorts by the positions of each UNNEST before
-// r. It returns the expression that reads the text, or nil without UNNEST. It follows only the
-// steps in which each result stems from one row of a stream. After any other, such as GROUP BY or
-// an interval or a regular join, the result is nil too.
+// positionsOf makes the records of r carry a text with their array positions, one for each UNNEST
+// upstream of r, outermost first. It returns the expression that reads the text, or nil without
+// UNNEST. It follows only the steps in which each result stems from one row of a stream. After any
+// other, such as GROUP BY or an interval or a regular join, the result is nil too.
 func positionsOf(b *clause.Builder, r *relation.Relation) *expr.Expr {
 	switch {
 	case r.Query != nil && r.Query.Group == nil:

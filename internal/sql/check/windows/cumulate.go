@@ -26,7 +26,9 @@ func cumulate(b *bind.Binder, w *eventtime.Window, at syntax.Pos, millis []int64
 	start := periodOf(b, w, at, w.Of)
 	w.StartAt(start)
 	if w.NeedsGroup() {
-		end := expr.New(expr.Call, "CUMULATE_END", start.Type, start) // only GROUP BY can give its value
+		// A row is in several windows with the same start, so the end is a placeholder that has no
+		// value before GROUP BY. The trait ReadsHop marks it as such.
+		end := expr.New(expr.Call, "CUMULATE_END", start.Type, start)
 		end.Traits |= expr.ReadsHop
 		w.SetBounds(start, end)
 	}
@@ -38,12 +40,15 @@ func periodOf(b *bind.Binder, w *eventtime.Window, at syntax.Pos, time *expr.Exp
 	return b.Apply(at, "WINDOW_START", time, expr.IntLiteral(w.Size), expr.IntLiteral(w.Offset))
 }
 
-// eachStep returns the step that copies a record into each CUMULATE window that contains it, and
-// makes the bounds of w read the copy.
+// eachStep returns an UNNEST that copies a record once for each CUMULATE window that contains it.
+// Each copy has the end of its window, and eachStep changes the bounds of w to be computed from
+// that end.
 func eachStep(b *bind.Binder, w *eventtime.Window, at syntax.Pos) *relation.Unnest {
 	ends := b.Apply(at, "CUMULATE_ENDS", w.Of, expr.IntLiteral(w.Size), expr.IntLiteral(w.Offset),
 		expr.IntLiteral(w.Every))
 	end := expr.New(expr.Field, expr.ElementField, w.Start.Type)
+	// The end is exclusive and may be the start of the next period, so use the millisecond before
+	// it.
 	w.SetBounds(periodOf(b, w, at, expr.Later(end, -1)), end)
 	return &relation.Unnest{Alias: "windows", Collection: ends}
 }

@@ -10,9 +10,9 @@ import (
 	"github.com/weirstream/weir/internal/sql/syntax"
 )
 
-// A window usually runs inside an aggregate. That is not possible over rows that change, or for the
-// single rows of a session. A step of its own then stores each row until its windows close, and
-// emits it with their bounds. This file builds that step.
+// A window usually runs inside an aggregate. That is not possible over rows that change, or if the
+// query needs each row of a session and not only aggregates of them. A step of its own then stores
+// each row until its windows close, and emits it with their bounds. This file builds that step.
 
 // windowRows builds that step for the window w. It returns the columns of in followed by the bounds
 // of w, or nil after an error. The condition where is applied before the window, and may be nil. A
@@ -46,8 +46,12 @@ func windowRows(
 		s.Rows.Key = b.Apply(at, "ROW", expr.KeyParts(partition)...)
 	}
 
-	columns := relation.WithoutTiming(s.Rows.Columns) // a session has no greatest length
+	// A row is emitted when its window closes. A session has no maximum length, so the distance
+	// between a column and the new event time is unknown.
+	columns := relation.WithoutTiming(s.Rows.Columns)
 	for i := range columns {
+		// The step emits new records, so no column is still their PROCTIME() or a part of their
+		// key.
 		columns[i].IsProcTime, columns[i].FromKey = false, nil
 	}
 
@@ -64,6 +68,8 @@ func windowRows(
 	rows := &clause.Input{Relation: r, Names: clause.ScopeOf(slices.Concat(columns, bounds)), Alias: in.Alias}
 
 	time := b.Bind(names, w.Call.Time)
+	// A stream only needs the window's time as its event time. For rows that change, the step must
+	// also know how long a window still takes changes after its end.
 	if !in.Updating {
 		s.Retime = eventtime.RetimeTo(time, w.Timing)
 		return rows

@@ -14,8 +14,8 @@ import (
 // tell when no further change will fall into it. This file finds the columns that are tied to that
 // time, and how long such a window waits.
 
-// rowTime returns the timing of e, an expression over changing rows. It reports an error unless that
-// is known.
+// rowTime returns the timing of e, an expression over changing rows. It reports an error if the
+// timing is unknown.
 func rowTime(b *clause.Builder, e *expr.Expr, in *clause.Input) eventtime.Timing {
 	t := relation.TimingOf(e, rowTimes{}.of(in.Relation))
 	if e.Has(expr.HasError) {
@@ -28,8 +28,8 @@ func rowTime(b *clause.Builder, e *expr.Expr, in *clause.Input) eventtime.Timing
 	return t.ByValue()
 }
 
-// rowTimes finds the columns of changing rows that have a bounded distance from the event time at
-// which their row is new. It caches the columns of each relation.
+// rowTimes finds the columns of changing rows that have a bounded distance from the event time of
+// the change that adds their row. It caches the columns of each relation.
 type rowTimes map[*relation.Relation][]relation.Column
 
 // of returns the columns of r with their timings, and caches them. A GROUP BY, a regular join and a
@@ -73,7 +73,7 @@ func (known rowTimes) ofColumn(r *relation.Relation, i int) (t eventtime.Timing)
 	}
 
 	switch {
-	// This is the stamp that StampRows adds.
+	// The column is the time of the row's last change, which StampRows stores as its PROCTIME().
 	case r.Query != nil && r.Query.Once && relation.IsProcTime(r.Columns[i].Value, nil):
 		t = eventtime.Exactly(0)
 	case r.Query != nil && r.Query.Group == nil:
@@ -90,8 +90,8 @@ func (known rowTimes) ofColumn(r *relation.Relation, i int) (t eventtime.Timing)
 }
 
 // watermarkDelay returns by how many milliseconds the records of r can be ahead of the watermark
-// that they cause. That is the greatest disorder among its sources, apart from those behind a step
-// that waits for the watermark.
+// that they cause. That is the greatest disorder among its sources, not counting a source whose
+// records reach r through a step that holds them until the watermark (followsWatermark).
 func watermarkDelay(r *relation.Relation) (delay int64) {
 	seen := map[*relation.Relation]bool{}
 	for next := []*relation.Relation{r}; len(next) > 0; next = next[1:] {
@@ -123,8 +123,12 @@ func followsWatermark(r *relation.Relation) bool {
 }
 
 // tableWait returns how many milliseconds after its end a window over table still takes changes. A
-// window is open until the watermark reaches its end, and so it takes the changes whose own times
-// are up to the watermark's delay after that end.
+// window is open until the watermark reaches its end. The watermark trails the newest change by
+// watermarkDelay, so changes up to that long after the end arrive while the window is open. The
+// script can set another wait (Session.WindowWait).
+//
+// The window's time column can be earlier than the event time of its change, by at most Lag.Upper.
+// That is added, so that such a row still reaches its window.
 func tableWait(b *clause.Builder, w *eventtime.Window, table *relation.Relation) int64 {
 	wait := watermarkDelay(table)
 	if chosen := b.Session.WindowWait; chosen != nil {

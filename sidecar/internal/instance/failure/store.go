@@ -18,7 +18,7 @@ type StoreError struct {
 	Path, What string
 	// State is the path of state.dir if the write failed there, and "" if it failed in the store.
 	State string
-	// Tries is how often it was tried since Since.
+	// Tries counts the failed tries to write the data, and Since is when they began.
 	Tries int
 	Since time.Time
 	// Last is the error of the last try.
@@ -41,7 +41,9 @@ func (e *StoreError) Error() string {
 // Unwrap returns the error of the last try.
 func (e *StoreError) Unwrap() error { return e.Last }
 
-// Final says that writing it again, in another attempt too, would fail the same way.
+// Final reports whether the write must not be retried, even by a new attempt. Either it would fail
+// the same way, or an fsync has failed and the contents of the files are unknown. IsFinal then
+// keeps the job from starting another attempt.
 func (e *StoreError) Final() bool {
 	return storeRefused(e.Last) || errors.Is(e.Last, fs.ErrPermission) ||
 		errors.Is(e.Last, checkpoint.ErrSync) || errors.Is(e.Last, statestore.ErrSync) ||
@@ -69,7 +71,8 @@ func LacksSpace(err error) bool {
 	return errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) || errors.Is(err, statestore.ErrNoSpace)
 }
 
-// storeHint is what a person can do about an error of the store, where there is something.
+// storeHint returns advice for the administrator to append to the text of err, or "" if it has
+// none.
 func storeHint(err error) string {
 	switch {
 	case errors.Is(err, fs.ErrPermission):

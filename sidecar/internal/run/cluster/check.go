@@ -43,16 +43,18 @@ func cannotRun(err error) bool {
 type revisionCheck struct {
 	mu   sync.Mutex
 	last verdict
-	// final is true after an attempt has failed for a reason that the check did not find. A check that
-	// passes proves nothing then.
+	// final is true after an attempt has failed for a reason that the check did not find. A later
+	// check that passes then leaves the failure in force, because it may miss the same problem
+	// again. A check that finds a lasting error replaces that failure, and clears final.
 	final bool
 	// wasCurrent is true if the job has had this instance's revision while the process ran.
 	wasCurrent bool
 }
 
 // verdict returns the result to report. A failed check counts as superseded if the job has run this
-// revision before: the instance has then only been left behind by a roll. An instance that has
-// neither run the job nor finished a check reports that the check is pending.
+// revision before: a roll has moved the job to another revision, and has not restarted this
+// instance yet. An instance that has neither run the job nor finished a check reports that the
+// check is pending.
 func (r *revisionCheck) verdict() verdict {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -82,8 +84,10 @@ func (r *revisionCheck) note(err error) {
 	}
 }
 
-// attemptFailed records why this instance could not start the job. In-flight records and a missing pause
-// are no lasting obstacles, because the next takeover begins with another checkpoint.
+// attemptFailed records why this instance could not start the job. Two errors concern only the
+// checkpoint that the attempt began with: it has in-flight records that this pipeline cannot
+// process, or the previous pipeline had not paused for a rebuild. The next switch to this revision
+// begins with another checkpoint, so these errors do not set final.
 func (r *revisionCheck) attemptFailed(err error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -100,8 +104,8 @@ func (r *revisionCheck) forget() {
 
 // watchRevision keeps the verdict current until ctx ends. pipeline is the digest of the
 // coordinator's pipeline. If this instance has another one, watchRevision repeats the check, and
-// calls report to send the status to the coordinator whenever the verdict changes. A checkpoint
-// store other than the job's fails the check too.
+// calls report to send the status to the coordinator whenever the verdict changes. The check also
+// fails if this instance uses a different checkpoint store than the coordinator.
 func (c *Node) watchRevision(ctx context.Context, pipeline string, report func()) {
 	if pipeline == c.registry.pipeline {
 		c.awaitOwnRevision(ctx)

@@ -16,12 +16,16 @@ import (
 // can neither restore nor take a final checkpoint, so its attempt is aborted instead of drained. If
 // it is the coordinator, it also gives up the leadership, because the coordinator commits the
 // transactions.
+//
+// Both happen only once the job has made no progress for half of cluster.service_timeout
+// (Node.stalled). Node.compare then collects the results of the connection tests of all instances,
+// and probe.Cluster.CutOff decides whether one of them is cut off.
 
 // ErrCutOff ends an attempt in which an instance lacks a broker that another instance reaches.
 var ErrCutOff = errors.New("an instance is cut off from Kafka")
 
-// CutOff returns an error that wraps ErrCutOff if the attempt of team should be aborted because of
-// another instance.
+// CutOff returns an error that wraps ErrCutOff if the attempt of team should be aborted because a
+// worker other than the coordinator is cut off from a broker.
 func (c *Node) CutOff(team worker.Team) error {
 	if !c.stalled() {
 		return nil
@@ -64,7 +68,8 @@ func (c *Node) whileConnected(ctx context.Context, coordinate func(context.Conte
 
 var errLeaderCutOff = errors.New("the coordinator is cut off from Kafka")
 
-// handOverIfCutOff returns a *raftcoord.HandOverError if a voter reaches more brokers than this leader.
+// handOverIfCutOff returns a *raftcoord.HandOverError if this leader is cut off from some brokers,
+// and a voter reaches more of them. The error names that voter as the next leader.
 func (c *Node) handOverIfCutOff() error {
 	if !c.stalled() || c.opts.Shutdown.Requested() {
 		return nil

@@ -1,14 +1,14 @@
 // Package cluster lets several instances run one job.
 //
 // A Node takes part in Raft (package raftcoord). While it leads, it runs the function given to
-// Node.Run and provides the workers: the registry holds the connected instances, and the blocklist
-// excludes those whose attempts keep failing. While another instance leads, the follower connects
-// to that one and runs the subtasks that it assigns. In both roles, links connects the workers of
-// an attempt to each other.
+// Node.Run and selects the workers for each attempt. The type registry holds the connected
+// instances, and the type blocklist excludes those whose attempts keep failing. While another
+// instance leads, the follower connects to that one and runs the subtasks that it assigns. In both
+// roles, the type links connects the workers of an attempt to each other.
 //
 // departure.go has the rules by which instances stop, and services.go and cutoff.go those for an
-// instance that cannot reach a service, a broker or a destination. moves.go and preload.go let state
-// move before its subtasks do.
+// instance that cannot reach a service, a broker or a destination. moves.go and preload.go copy the
+// state of a subtask to another instance before the subtask moves there.
 //
 // The decisions about who takes part are pure functions in members.go. The tests explore them
 // exhaustively in a model of elections, crashes and commits.
@@ -21,10 +21,10 @@
 // records that it has processed are committed.
 //
 // A revision identifies a version of the pipeline. A roll restarts the instances one by one with a
-// new revision, while the job runs that of its coordinator. The coordinator is outvoted once
-// another revision should run, usually because most instances have it. It then transfers the
-// leadership (transfer.go). The Raft log has a record of the chosen revision, which is proven once
-// it has prepared a checkpoint.
+// new revision, while the job runs the revision of its coordinator. The coordinator is outvoted
+// once another revision should run, usually because most instances have it. It then transfers the
+// leadership (transfer.go). The Raft log records the chosen revision. That revision is called
+// proven once the job has prepared a checkpoint with it.
 //
 // A team is the workers of one attempt. A hello is the first message of a connection between two
 // instances. It has the sender's pipeline digest and its protocol level (package peer), which tells

@@ -25,12 +25,14 @@ type follower struct {
 	// missing limits the rate of the warning that the coordinator is unreachable.
 	missing    seldom.Log
 	leaderless leaderless
-	// toldOfDrains is true if the coordinator's release is recent enough to tell its workers that
-	// an attempt was drained (End.Drained). It is constant during a connection.
+	// toldOfDrains is true if the coordinator has at least peer.LevelHandover. Such a release tells
+	// its workers that an attempt was drained (End.Drained), and accepts reports on services. The
+	// field is constant during a connection.
 	toldOfDrains bool
 	// unannounced is true if the last run did not find the marker of its attempt. The coordinator
 	// puts that marker into the checkpoint store, so that workers can verify that they use the same
-	// store.
+	// store. The first miss may come from an outdated message, so only a second one counts as a
+	// failure; see mayBeLate.
 	unannounced atomic.Bool
 	// exclusion logs that the coordinators exclude this instance.
 	exclusion exclusionLog
@@ -69,7 +71,9 @@ func (f *follower) run(ctx context.Context) error {
 		changed := f.node.raft.Changed()
 		leader, address := f.node.raft.Leader()
 		f.leaderless.look(f.node, leader)
-		// During a shutdown, reconnecting would look like a new member.
+		// An instance that is shutting down does not connect again, because the coordinator would
+		// take it for a new member. stopUnconnected ends it instead, or returns false if the leader
+		// may have changed, and the loop must look again.
 		if leader != f.node.port.Instance() && f.node.opts.Shutdown.Requested() {
 			if !f.node.stopUnconnected(ctx, leader, lost) {
 				lost = ""
@@ -95,7 +99,8 @@ func (f *follower) run(ctx context.Context) error {
 	}
 }
 
-// call connects to a coordinator, unless another one is known before it answers.
+// call connects to a coordinator. It gives up if Raft reports another leader before the dial
+// completes.
 func (f *follower) call(ctx context.Context, leader, address string) (*peer.Conn, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	var watching sync.WaitGroup
@@ -109,9 +114,9 @@ func (f *follower) call(ctx context.Context, leader, address string) (*peer.Conn
 	return f.node.port.Dial(ctx, address, peer.KindControl, 0)
 }
 
-// follow works for one coordinator until it is lost (nil), or this instance cannot work any more.
-// The protocol level of the coordinator decides which reports it gets, because an older release
-// does not know those on preloads or services.
+// follow works for one coordinator. It returns nil when the connection fails or ends, and an error
+// if this instance cannot work any more. The protocol level of the coordinator decides which
+// reports it gets, because an older release does not know those on preloads or services.
 func (f *follower) follow(ctx context.Context, leader, address string) error {
 	raw, err := f.call(ctx, leader, address)
 	if err != nil {
@@ -160,7 +165,7 @@ func (f *follower) afterDisconnect(ctx context.Context, leader string, err error
 	case errors.As(err, &left):
 		f.node.end(left)
 		return nil
-	case errors.As(err, &remote), errors.Is(err, errInstance): // the job has ended, or this process must
+	case errors.As(err, &remote), errors.Is(err, errInstance): // the job has ended, or this process must exit
 		return err
 	case ctx.Err() != nil:
 		return context.Cause(ctx)
@@ -206,7 +211,10 @@ func (f *follower) watch(ctx context.Context, cancel context.CancelCauseFunc, le
 			stop = nil
 			unreleased = time.After(f.node.opts.Settings.Timeouts.Shutdown / 2)
 			f.leave(cancel)
-		case <-unreleased: // a coordinator that hangs must not make the stop of a spare fail
+		// Half of the shutdown timeout has passed, and the coordinator has not let this instance
+		// go. It may hang. An instance that runs no subtasks has nothing to lose, so it stops now
+		// instead of failing at the timeout.
+		case <-unreleased:
 			if f.current().over() {
 				cancel(gracefulStop(endingIdle))
 			}
@@ -219,9 +227,9 @@ func (f *follower) watch(ctx context.Context, cancel context.CancelCauseFunc, le
 	}
 }
 
-// leave asks the coordinator to continue without this instance. A spare asks too, because a
-// checkpoint may need its vote. The coordinator of an older release does not consider votes, so its
-// spare stops at once.
+// leave asks the coordinator to continue without this instance. A spare asks too, because Raft may
+// need its vote for the majority that records a checkpoint. The coordinator of an older release
+// (toldOfDrains is false) does not consider votes, so its spare stops at once.
 func (f *follower) leave(cancel context.CancelCauseFunc) {
 	if f.current().over() && !f.toldOfDrains {
 		cancel(gracefulStop(endingIdle))
@@ -232,7 +240,8 @@ func (f *follower) leave(cancel context.CancelCauseFunc) {
 	f.send(cancel, control.Message{Leave: &control.Leave{}})
 }
 
-// reportServices sends the results of this instance's probes until ctx ends.
+// reportServices tells the coordinator which services, brokers and destinations this instance can
+// reach. It sends a report at each change, until ctx ends.
 func (f *follower) reportServices(ctx context.Context, cancel context.CancelCauseFunc) {
 	for {
 		outages, changed := f.node.probes.Outages()

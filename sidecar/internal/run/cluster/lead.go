@@ -12,14 +12,14 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/topics/seek"
 )
 
-// This file frames one term of an instance as the coordinator: from its election until it steps
-// down, hands the job to another instance, or ends the job with an error.
+// This file runs one term of an instance as the coordinator: from its election until it steps down,
+// hands the job to another instance, or ends the job with an error.
 
 // lead coordinates the job while this instance is the Raft leader.
 //
 // When a shutdown has drained the job or has failed, this instance resigns: lead returns, and the
-// follower waits until another instance takes over. If Raft calls lead again instead, no other
-// instance has done so, and this one ends with the result of its shutdown.
+// instance stays as a follower until another one takes over. If Raft calls lead again instead, no
+// other instance has done so, and this one ends with the result of its shutdown.
 func (c *Node) lead(ctx context.Context, coordinate func(context.Context) error) error {
 	if result := c.resigned.Load(); result != nil {
 		c.end(*result)
@@ -53,8 +53,11 @@ func (c *Node) lead(ctx context.Context, coordinate func(context.Context) error)
 }
 
 // coordinateOncePaused calls coordinate, and repeats that while a rebuild cannot begin because the
-// previous pipeline has not paused for it. It waits for an instance with that pipeline. The last of
-// those may have crashed, which must not end the job.
+// previous pipeline has not paused for it. Between the calls it waits for an instance with that
+// pipeline, and transfers the leadership to it so that it can pause. The last such instance may
+// have crashed, and the job must then wait for its restart instead of failing. If this revision
+// made the last checkpoint itself (HasState), there is no previous pipeline to wait for, and the
+// error is returned.
 func (c *Node) coordinateOncePaused(ctx context.Context, coordinate func(context.Context) error) error {
 	for {
 		cause := coordinate(ctx)
@@ -76,8 +79,8 @@ func (c *Node) coordinateOncePaused(ctx context.Context, coordinate func(context
 
 // endTerm decides what follows when coordinating has ended with err while this instance still
 // leads. After a shutdown, the instance resigns. If it steps down or transfers the leadership, it
-// stays in the cluster. Any other error ends this instance, and also the others if none of them
-// could do better.
+// stays in the cluster. Any other error ends this instance, and also the others if the error would
+// keep each of them from running the job too.
 func (c *Node) endTerm(ctx context.Context, err error) error {
 	if err == nil || c.stopsSettled() && !failure.IsFinal(err) {
 		c.resign(ctx, gracefulStop(EndingDrained))
@@ -87,7 +90,9 @@ func (c *Node) endTerm(ctx context.Context, err error) error {
 		return err
 	}
 	if errors.Is(err, raftcoord.ErrNotLeader) || errors.Is(err, raftcoord.ErrUncertain) {
-		return err // ctx is about to end; during a shutdown the others may be gone already
+		// The leadership is lost, so ctx is about to end. That can also happen during a shutdown,
+		// if the other instances have stopped first.
+		return err
 	}
 	if c.opts.Shutdown.Requested() && !failure.IsFinal(err) {
 		c.resign(ctx, err)

@@ -19,7 +19,7 @@ type leaderless struct {
 }
 
 // elections is the number of election periods without a coordinator before a warning. Instances
-// that start together need a few.
+// that start together need a few periods to elect their first coordinator.
 const elections = 10
 
 // look is called periodically with the coordinator's name, or "". No coordinator can be elected
@@ -46,7 +46,9 @@ func (h *leaderless) look(c *Node, leader string) {
 	if len(voters) == 0 {
 		if c.settings.Ephemeral && !c.opts.Shutdown.Requested() {
 			c.opts.Status.SetState(jobstatus.Starting, "looking for the cluster in the consumer group "+c.settings.Group)
-			h.since = time.Time{} // the first election of a new cluster is no loss of its majority
+			// Restart the wait, or the first election of the new cluster would be reported as a
+			// lost majority.
+			h.since = time.Time{}
 		}
 		return // the cluster is not bootstrapped yet
 	}

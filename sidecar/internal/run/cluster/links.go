@@ -28,7 +28,8 @@ type links struct {
 	mu         struct {
 		sync.Mutex
 		// attempt is the last attempt that expected incoming connections, or 0. calls receives
-		// them, and is nil once Open has returned. changed is closed when these fields change.
+		// them, and is nil once Open has returned. closed is true after links.close. The channel
+		// changed is closed and replaced whenever one of these fields changes.
 		attempt record.Attempt
 		calls   chan *call
 		closed  bool
@@ -36,7 +37,8 @@ type links struct {
 	}
 }
 
-// call is an incoming connection. Its receiver must call over when it is done with it.
+// call is an incoming connection. The handler that accepted it (links.offer) blocks until the
+// function over is called, so the receiver must call that, or Close, when it is done.
 type call struct {
 	*peer.Conn
 	over func()
@@ -48,7 +50,8 @@ func (c *call) Close() error {
 	return c.Conn.Close()
 }
 
-// linkWithin bounds the time in which two workers that restore the same attempt must have found each other.
+// linkWithin is the time that two workers of an attempt have to connect to each other. It includes
+// the wait for the slower one to reach that attempt.
 const linkWithin = 30 * time.Second
 
 var (

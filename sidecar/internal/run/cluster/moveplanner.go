@@ -6,15 +6,17 @@ import (
 	"time"
 )
 
-// A subtask that moves to another instance must download its state there, and the job stands still
-// meanwhile. So a planned move, for a join or a stop, waits until the receiving instances have
-// preloaded the files. A standby is a copy that an instance keeps in case a worker is lost.
+// A subtask that moves to another instance must download its state there, and the job pauses
+// meanwhile. So when an instance joins the cluster or wants to stop, the rebalance waits until the
+// receiving instances have preloaded the files. That is called a planned move. A standby is a copy
+// of a subtask's files that an instance keeps in case a worker is lost. moveview.go defines
+// moveView, the input of all decisions here.
 
 // movePlanner decides which subtasks each instance preloads, and when a planned move may happen. It
 // serves one coordinator's term, and does no I/O.
 //
-// A plan is not replicated. The instances report the files that they hold, and any coordinator
-// derives the prepared assignment from those reports.
+// A plan is not stored in the Raft log. The instances report the files that they hold, so a new
+// coordinator can tell from those reports where the subtasks were about to move.
 type movePlanner struct {
 	// JoinAtOnce, Standbys and Timeout are cluster.join, cluster.standbys and cluster.preload_timeout.
 	JoinAtOnce, Standbys bool
@@ -26,7 +28,8 @@ type movePlanner struct {
 	stopping, heirs []string
 	// released is the last instance that was allowed to stop.
 	released string
-	// admitted are the instances of a move that waits no longer.
+	// admitted are the instances that share the subtasks after the pending move. It is nil until
+	// that move is due, which means that it need not wait for preloads any longer.
 	admitted []string
 	// standbys has the subtasks of which each instance should keep a copy, as computed for the view
 	// standbysOf. That is too costly to repeat at each commit.
@@ -41,7 +44,8 @@ type movePlan struct {
 	Preload, Gains map[string][]int
 	// Release are the stopping instances that may begin their shutdown.
 	Release []string
-	// Rebalance is true if the attempt may end for a join or for another revision.
+	// Rebalance is true if the attempt may end now, to give subtasks to a new instance or to switch
+	// to another revision.
 	Rebalance bool
 }
 
@@ -49,7 +53,8 @@ type movePlan struct {
 func (p *movePlanner) Plan(c moveView, now time.Time) movePlan {
 	p.admitted = nil
 	members := p.nextMembers(c)
-	if len(members) == 0 { // nobody could preload
+	// If no instance can take subtasks, there is no preload to wait for.
+	if len(members) == 0 {
 		return movePlan{Release: c.ids(moveCandidate.stops), Rebalance: len(p.stopping) == 0}
 	}
 
@@ -68,7 +73,9 @@ func (p *movePlanner) Plan(c moveView, now time.Time) movePlan {
 
 	plan.Preload = p.preloads(c, plan.Gains)
 	plan.Release = p.release(c, due)
-	plan.Rebalance = due && len(p.stopping) == 0 // otherwise the leave restarts the job
+	// A stopping worker restarts the attempt when it leaves, so that move needs no rebalance of its
+	// own.
+	plan.Rebalance = due && len(p.stopping) == 0
 	return plan
 }
 
@@ -103,8 +110,9 @@ func (p *movePlanner) due(c moveView, gains map[string][]int, now time.Time) boo
 }
 
 // preloads returns the subtasks whose files each instance should keep: its gains during a move, and
-// otherwise its standbys. An instance also keeps the recent copies that it already has, until the
-// move is over and all wanted copies are complete. No instance preloads a subtask that it runs.
+// otherwise its standbys. An instance also keeps the subtasks of which it already has a recent
+// checkpoint (Current), until the move is over and all wanted copies are complete. No instance
+// preloads a subtask that it runs.
 func (p *movePlanner) preloads(c moveView, gains map[string][]int) map[string][]int {
 	wanted := gains
 	if p.Standbys && len(gains) == 0 {
@@ -157,8 +165,9 @@ func (p *movePlanner) release(c moveView, due bool) []string {
 // Workers compares four sets of instances, from the one that completes the move to the one that
 // changes least. It takes the first set that needs the fewest downloads.
 func (p *movePlanner) Workers(c moveView) []string {
-	// An instance is entitled to subtasks if it has some already, if its move was due, or if joins
-	// do not cause moves. It is prepared if it is entitled or holds a recent copy of some subtask.
+	// An instance is entitled to subtasks if it has some already, if its move was due, or if new
+	// instances always wait for the next attempt (JoinAtOnce is false). It is prepared if it is
+	// entitled or holds a recent copy of some subtask.
 	entitled := func(in moveCandidate) bool {
 		return !p.JoinAtOnce || c.works(in.ID) || slices.Contains(p.admitted, in.ID)
 	}

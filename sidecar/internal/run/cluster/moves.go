@@ -12,8 +12,8 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/run/worker"
 )
 
-// This file is the coordinator's side of planned moves and standbys. movePlanner has the
-// decisions, and preload.go has the side of each instance.
+// This file is the coordinator's side of planned moves and standbys. moveplanner.go defines both
+// terms and makes the decisions. preload.go has the code that each instance runs.
 
 // smallState is the size of a job's files, in bytes, up to which a restore is as quick as a
 // preload.
@@ -26,7 +26,7 @@ type movePlanning struct {
 	// manifest is that of the last committed checkpoint, and bytes the size of its files.
 	manifest string
 	bytes    int64
-	// own is the last report of this instance.
+	// own is this instance's last report of the state files that it has.
 	own control.Preloaded
 }
 
@@ -57,8 +57,9 @@ func (c *Node) plansMoves(all []*remote) bool {
 	return enabled && !older && c.moves.bytes > smallState
 }
 
-// planMoves tells all instances what to preload during the attempt of team. It reports whether a
-// rebalance that could wait may happen now.
+// planMoves tells all instances what to preload during the attempt of team. A rebalance that is not
+// urgent, such as one for a new instance, waits for the preloads. planMoves reports whether that
+// wait is over.
 func (c *Node) planMoves(team worker.Team, all []*remote) bool {
 	c.moves.Lock()
 	defer c.moves.Unlock()
@@ -71,6 +72,8 @@ func (c *Node) planMoves(team worker.Team, all []*remote) bool {
 	view := c.describeForMoves(team, all)
 	plan := c.moves.planner.Plan(view, time.Now())
 	if len(plan.Gains) > 0 {
+		// No event marks the end of the preload timeout, so wake the coordinator to plan again
+		// soon.
 		c.registry.announceAfter(rebalanceInterval)
 	}
 
@@ -152,7 +155,8 @@ func (c *Node) pickHolders(team *worker.Team, others []*remote, here []memberSta
 	return c.moves.planner.Workers(view)
 }
 
-// preloaded returns the last report of the instance. An instance that leaves counts as stopping.
+// preloaded returns the instance's last report of its state files. Stopping is also set in the
+// result if the instance has already announced that it is leaving.
 func (m *remote) preloaded() control.Preloaded {
 	m.mu.Lock()
 	defer m.mu.Unlock()

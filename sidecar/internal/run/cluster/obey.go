@@ -14,7 +14,8 @@ import (
 )
 
 // This file carries out the coordinator's messages in a follower: it starts and ends attempts,
-// passes barriers and commits to the subtasks, and reports failures back.
+// passes barriers and commits to the subtasks, and reports failures back. A run (attemptRun) is
+// this instance's part in one attempt.
 
 // handle carries out one message of the coordinator. It ignores the messages of other attempts. An
 // error ends the connection.
@@ -27,7 +28,10 @@ func (f *follower) handle(
 		return nil
 	}
 	switch {
-	case m.Deploy != nil && f.node.stopsSettled(): // the attempt cannot begin without this instance
+	// This instance is shutting down and has nothing uncommitted. It must leave rather than ignore
+	// the message, because the coordinator cannot begin the attempt while it waits for this
+	// instance.
+	case m.Deploy != nil && f.node.stopsSettled():
 		return gracefulStop(endingIdle)
 	case m.Deploy != nil:
 		t.end(errOver)
@@ -60,9 +64,10 @@ func (f *follower) handle(
 }
 
 // ended handles the End message for the run t. It returns a gracefulStop if this instance may
-// leave. An instance that is shutting down leaves at the end of any attempt. Its ending says that a
-// checkpoint is committed if it is settled, or if the coordinator is too old to tell whether the
-// attempt was drained. An instance that stays confirms a drain.
+// leave. An instance that is shutting down leaves at the end of any attempt. The outcome that it
+// reports is endingLeft, which says that its work is committed, if it is settled or if the
+// coordinator's release is too old to announce drains. Otherwise the outcome is endingUndrained. An
+// instance that stays acknowledges a drain with the message Ended.
 func (f *follower) ended(conn *control.Conn, t *attemptRun, end *control.End) error {
 	switch {
 	case end.Job != nil:
@@ -112,7 +117,9 @@ func (f *follower) look(view []byte) error {
 	f.exclusion.note(f.node.log(), "this instance is excluded; the job continues without it", own.LeftOut, own.Unable)
 	if own.Role == jobstatus.RoleSpare && f.current().over() {
 		f.node.opts.Status.SetState(jobstatus.Running, "") // there is nothing to restore here
-		// A later attempt than this instance's last one has committed a checkpoint of its own.
+		// If a later attempt than this instance's last one has committed a checkpoint, that attempt
+		// has taken over the records which this instance left uncommitted. A checkpoint that it has
+		// only restored does not show that.
 		if c := s.Checkpoints.Committed; c != nil && !c.Restored && s.Attempt > int64(f.current().number()) {
 			f.node.opts.Host.Settle()
 		}
@@ -147,10 +154,12 @@ func (f *follower) begin(
 
 var errLate = errors.New("attempt marker not found in checkpoint.store; the attempt may have been superseded")
 
-// mayBeLate reports whether err is the first in a row to find no attempt marker in the checkpoint
-// store. That does not prove that the store is the wrong one: a process that was paused acts on an
-// old Deploy message, whose marker later attempts have removed. The caller therefore only ends the
-// connection. Messages on a new connection are current, so a second such error counts as a failure.
+// mayBeLate reports whether err says that the checkpoint store lacks the attempt marker, and the
+// previous run did not fail in the same way. The coordinator writes that marker so that workers can
+// verify that they use its store. A missing marker does not prove that the store is the wrong one:
+// a process that was paused acts on an old Deploy message, whose marker later attempts have
+// removed. The caller therefore only ends the connection. Messages on a new connection are current,
+// so a second such error counts as a failure.
 func (f *follower) mayBeLate(ctx context.Context, err error) bool {
 	if _, unannounced := errors.AsType[*failure.OtherStoreError](err); !unannounced {
 		f.unannounced.Store(false)

@@ -13,9 +13,10 @@ import (
 // This file assembles the status of the whole job from that of this instance and what the others
 // have sent.
 
-// JobStatus returns the status of the whole job. own returns that of this instance. A follower
-// combines its own status with the last one from the coordinator, and the coordinator adds those of
-// all other instances. Peers.Lacks in the result tells why this instance is not ready, or is "".
+// JobStatus returns the status of the whole job. The callback own returns the status of this
+// instance alone. A follower combines its own status with the last one from the coordinator, and
+// the coordinator adds those of all other instances. Peers.Lacks in the result tells why this
+// instance is not ready, or is "".
 func (c *Node) JobStatus(own func() jobstatus.Status) jobstatus.Status {
 	attempt := c.opts.Status.Attempt()
 	s := own()
@@ -43,7 +44,8 @@ func (c *Node) Peers(coordinates bool) *jobstatus.Peers {
 	return p
 }
 
-// fillOthers adds the members of the current attempt, their work, and the spare instances.
+// fillOthers adds to s the members of the current attempt, the last status that each has sent, and
+// the spare instances.
 func (c *Node) fillOthers(s *jobstatus.Status, members []jobstatus.Member) {
 	s.Members = members
 	for i := range s.Members {

@@ -14,12 +14,13 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/instance/failure"
 )
 
-// A worker proves that it has the coordinator's checkpoint store when it is deployed. A spare is
-// not deployed, so it looks for a checkpoint of the running attempt instead.
+// All instances must use the same checkpoint store. A worker verifies that when it is given
+// subtasks, by finding a marker that the coordinator has written there. A spare gets no subtasks,
+// so it looks in its store for a checkpoint of the running attempt instead.
 
 var errStoreUnchecked = errors.New("it has not checked its checkpoint.store yet")
 
-// storeCheck holds the result of that search. Any goroutine may use it.
+// storeCheck holds the result of a spare's check of its checkpoint store. Any goroutine may use it.
 type storeCheck struct {
 	mu     sync.Mutex
 	passed bool
@@ -64,7 +65,8 @@ func (f *follower) watchStore(ctx context.Context) {
 		if job == nil || memberOf(c.port.Instance(), job).Role != jobstatus.RoleSpare {
 			continue
 		}
-		// Only a checkpoint that the running attempt has committed itself can prove the store.
+		// Wait for a checkpoint that the running attempt has committed itself. One that the attempt
+		// has only restored is older, so a copy of the store could have it too.
 		if last := job.Checkpoints.Committed; last == nil || last.Restored {
 			continue
 		}
@@ -80,7 +82,7 @@ func (f *follower) watchStore(ctx context.Context) {
 		if !known {
 			c.log().Error("this spare could not run subtasks", "error", err)
 		}
-		_ = pause.Sleep(ctx) // the select above ends the loop
+		_ = pause.Sleep(ctx) // if ctx has ended, the select above returns
 	}
 }
 

@@ -19,7 +19,9 @@ import (
 // brokerRefresh is the time between two metadata requests while a broker is unreachable.
 const brokerRefresh = 3 * time.Second
 
-// probeOnDemand probes the brokers and destinations whenever the job needs that, until ctx ends.
+// probeOnDemand probes the brokers and destinations while the job is stalled, or while some
+// instance cannot reach one of them; see Progress.NeedsProbes. It runs until ctx ends. A
+// cluster.service_timeout of 0 turns the probes off.
 func (c *Node) probeOnDemand(ctx context.Context) {
 	if c.settings.ServiceTimeout == 0 {
 		return

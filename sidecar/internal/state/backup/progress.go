@@ -14,8 +14,8 @@ type progress struct {
 	// newest and creating name the newest savepoint and the one being written. failure is the error
 	// of the last round. Each may be empty.
 	newest, creating, failure string
-	// current is the last time at which the savepoint newest was known to be up to date, because the
-	// job had committed no later checkpoint. The age in the status counts from this time.
+	// current is the last time at which the newest savepoint was known to be up to date, because
+	// the job had committed no later checkpoint. The age in the status counts from this time.
 	current time.Time
 }
 

@@ -11,7 +11,8 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/instance/failure"
 )
 
-// nameOf returns the name under which a savepoint is stored. It differs from Name in a renamed copy.
+// nameOf returns the name of the directory in which a savepoint is stored. It differs from s.Name,
+// the name at its creation, if that directory was copied or renamed.
 func nameOf(s *checkpoint.Saved) string { return path.Base(s.Folder) }
 
 // unreadable reports whether err concerns one savepoint, and not the store.
@@ -40,12 +41,15 @@ func (t *term) scheduledUpTo(ctx context.Context, limit time.Time) ([]string, er
 // savepoint and not from the present, so a job that cannot create savepoints loses none.
 func (t *term) applyRetention(ctx context.Context, newest *checkpoint.Saved) error {
 	inUse, err := t.inUse(ctx)
+	// No committed checkpoint is known at the moment, or the job has just replaced and deleted it.
+	// Without it, the savepoints in use are unknown, so the retention is left to the next round.
 	if errors.Is(err, failure.ErrNoCheckpoint) || errors.Is(err, checkpoint.ErrNotFound) {
-		return nil // the commit is superseded; the next round knows a later one
+		return nil
 	}
 	if err != nil {
 		return err
 	}
+	// Names have times in whole seconds, so this lists the savepoints that are older than newest.
 	names, err := t.scheduledUpTo(ctx, startOf(newest).Add(-time.Second))
 	if err != nil {
 		return err

@@ -13,8 +13,9 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/instance/storeio"
 )
 
-// maxPause is the longest time between two rounds. Rounds between savepoints remove the files of a
-// killed process once its pin has expired, and notice a savepoint that was deleted by hand.
+// maxPause is the longest time between two rounds. Even when no savepoint is due, a round has work:
+// it removes the files that a killed process has left, once their pin has expired, and it notices a
+// savepoint that was deleted by hand.
 const maxPause = 5 * time.Minute
 
 // Scheduler runs the schedule of one instance. Any goroutine may call Fill. The coordinating
@@ -27,9 +28,10 @@ type Scheduler struct {
 	ended chan struct{}
 	mu    struct {
 		sync.Mutex
-		// failures counts the failed rounds of all terms.
+		// failures counts the failed rounds of all terms. A term is one period in which this
+		// instance is the coordinator.
 		failures int64
-		// term is the schedule of the present period as coordinator, or nil if there is none.
+		// term is the schedule of the present term, or nil while this instance does not coordinate.
 		term *term
 	}
 }
@@ -54,7 +56,7 @@ func (s *Scheduler) Start(ctx context.Context) (stop func()) {
 	s.ended = ended
 	go func() {
 		defer close(ended)
-		<-previous // there is memory for one savepoint at a time
+		<-previous // two savepoints at once would need twice the memory
 		defer t.close()
 		s.run(ctx, t)
 	}()

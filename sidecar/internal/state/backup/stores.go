@@ -32,8 +32,9 @@ func (s *stores) open(ctx context.Context, set *settings.Settings) (err error) {
 	return nil
 }
 
-// checkpoints opens the checkpoint store. It creates no directory: on an unmounted volume, that would
-// let the job write checkpoints below the mount point.
+// checkpoints opens the checkpoint store. It does not create a missing directory. If the store's
+// volume is not mounted, the job would otherwise find that directory, and write its checkpoints to
+// the wrong disk.
 func (s *stores) checkpoints(ctx context.Context, set *settings.Settings) (*checkpoint.Catalog, error) {
 	if !set.Checkpoint.Store.IsDir() {
 		return s.catalog(ctx, set, set.Checkpoint.Store)

@@ -11,10 +11,12 @@ import (
 	"github.com/weirstream/weir/internal/broker/scan"
 )
 
-// A rollback may delete a key that has no record before the savepoint, but only if compaction
-// cannot have removed such a record. A topic's min.compaction.lag.ms, its lag, can prove that,
-// because the log cleaner leaves younger records alone. This file notes each topic's lag in the
-// checkpoint store, with the offsets from which it is known to apply.
+// If a rollback finds no record of a key before the savepoint, either the key had no row then, or
+// compaction has removed the record. Only in the first case may the rollback delete the key. The
+// log cleaner leaves records alone that are younger than the topic's min.compaction.lag.ms, which
+// this file calls its lag. So the lag can prove that the cleaner has not seen the key's newer
+// records, and thus has not removed an older one; see partition.wasAbsent. This file notes each
+// topic's lag in the checkpoint store, with the offsets from which it is known to apply.
 
 const lagNoteVersion = 1
 
@@ -26,8 +28,9 @@ type lagNote struct {
 	Since   []int64 `json:"since"`
 }
 
-// Lags remembers since when each upsert topic has had its compaction lag. A lag proves nothing about
-// earlier records, which the log cleaner may have passed before the lag was set.
+// Lags remembers since when each upsert topic has had its compaction lag. A lag proves nothing
+// about records that were written before it was set, because the log cleaner may have processed
+// them already.
 type Lags struct {
 	Kafka   *kafka.Cluster
 	Catalog *checkpoint.Catalog
@@ -35,7 +38,8 @@ type Lags struct {
 
 func (l Lags) notes() checkpoint.Notes { return l.Catalog.Notes("compaction-lags") }
 
-// Note stores the lags that have changed. w describes the outputs at the start of an attempt.
+// Note asks Kafka for the current lag of each topic in w, and stores a new lagNote if the stored
+// one is outdated. w has the end offsets of the output topics at the start of an attempt.
 func (l Lags) Note(ctx context.Context, w *checkpoint.Written) error {
 	ends := map[string][]int64{}
 	for _, t := range w.Topics {
@@ -103,6 +107,7 @@ func (l Lags) firstUncleaned(ctx context.Context, p kafka.TopicPartition) int64 
 	if !known {
 		return 0
 	}
-	// The offset 0 would mean that none is known.
+	// A result of 0 would mean that no offset is known. If the cleaner has not reached offset 0, it
+	// has not reached offset 1 either.
 	return max(offset, 1)
 }

@@ -7,8 +7,9 @@ type spans struct {
 	// Since is the range after the savepoint, and Before the range up to it.
 	Since  scan.Span `json:"since"`
 	Before scan.Span `json:"before"`
-	// Again is the part of Before that is read a second time, because a later gap in the offsets
-	// shows that the log cleaner may have removed records meanwhile; see partition.confirm.
+	// Again is the part of Before that precedes a gap in the offsets, and is read a second time.
+	// The log cleaner may have removed a key's last record from that gap while Before was being
+	// read. An older record of the key would then be mistaken for its last; see partition.confirm.
 	Again scan.Span `json:"again"`
 }
 
@@ -28,7 +29,9 @@ func (s *spans) current() *scan.Span {
 }
 
 // advance notes that the current span was read up to next. A gap in Before extends Again, so that
-// the records before the gap are read a second time.
+// the records before the gap are read a second time. gaps.Compacted is the end of the last gap that
+// compaction may have left. gaps.Trimmed means that the log began after read.From, so a gap begins
+// there.
 func (s *spans) advance(next int64, gaps scan.Gaps) {
 	read := s.current()
 	if read == &s.Before {

@@ -15,12 +15,12 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/state/stored"
 )
 
-// Before an edit or a rebuild, a job keeps its last checkpoint as an automatic savepoint. It copies
-// no state then, because most of these savepoints are never used. The first use of one makes the
-// copy.
+// Before a change of the pipeline or a rebuild, a job keeps its last checkpoint as an automatic
+// savepoint. Most of these are never used, so the job does not copy the state into savepoint files.
+// The command that first uses such a savepoint makes that copy.
 
 // OpenSavepoint finds a savepoint by name. It first writes the files of an automatic savepoint that
-// has none yet. catalog may be read-only.
+// has none yet. It opens the store again to write them, so catalog may be read-only.
 func OpenSavepoint(
 	ctx context.Context, s settings.Settings, catalog *checkpoint.Catalog, name string,
 ) (*checkpoint.Saved, error) {

@@ -21,9 +21,10 @@ type StateOf struct {
 	Checkpoint record.CheckpointID
 }
 
-// LookInto calls use with the state of a savepoint, or of a checkpoint, which it pins meanwhile. It
-// contacts the brokers only to find the last committed checkpoint. If that checkpoint is collected
-// anyway, use is called again with a newer one.
+// LookInto calls use with the state of a savepoint or of a checkpoint. A checkpoint is pinned
+// during the call. The brokers are contacted only to find the last committed checkpoint. If the job
+// deletes that checkpoint before the pin protects it, LookInto starts over with a newer one, so use
+// may be called more than once.
 func LookInto(
 	ctx context.Context, s settings.Settings, catalog *checkpoint.Catalog, of StateOf,
 	use func(context.Context, *view.View) error,
@@ -47,8 +48,10 @@ func LookInto(
 	if err != nil {
 		return err
 	}
+	// Several attempts may have stored a checkpoint with the same number. refs has the newest
+	// first, and that one is used.
 	for _, ref := range refs {
-		if ref.Checkpoint == of.Checkpoint { // of several attempts at it the newest counts, which is the first
+		if ref.Checkpoint == of.Checkpoint {
 			return i.inspect(ctx, ref, use)
 		}
 	}
@@ -64,8 +67,8 @@ type inspector struct {
 // inspectTries limits how often an inspection restarts with a newer checkpoint.
 const inspectTries = 10
 
-// inspectLast inspects the checkpoint that committed returns, and restarts if it was just
-// collected.
+// inspectLast calls the function committed to find the last committed checkpoint, and inspects it.
+// If the job has deleted that checkpoint meanwhile, it starts over.
 func (i *inspector) inspectLast(
 	ctx context.Context, committed func() (checkpoint.Ref, error), use func(context.Context, *view.View) error,
 ) error {

@@ -18,8 +18,8 @@ import (
 // the number of its entries so far.
 type Progress func(operator string, entries int64)
 
-// ErrInFlight means that a checkpoint has in-flight records, and that its savepoint is meant for a
-// release that cannot restore them.
+// ErrInFlight is returned by CreateAlignedSavepoint if the checkpoint has in-flight records. That
+// function is for savepoints that an older release must restore, which cannot read such records.
 var ErrInFlight = errors.New(
 	"the checkpoint has in-flight records, and the running version of Weir could not restore a savepoint with them: " +
 		"try again when the job has caught up, and with call when its service is answering")
@@ -32,8 +32,9 @@ var ErrReservedName = errors.New("names of this form are reserved for scheduled 
 const savepointTries = 10
 
 // CreateSavepoint creates a savepoint from the last committed checkpoint. The job may be running,
-// and is not interrupted. The ledger identifies the checkpoint. Without transactions it is the
-// newest in the store. If it is collected before it is pinned, a newer one is used.
+// and is not interrupted. The ledger tells which checkpoint that is; for a job that uses no Kafka
+// transactions, it is the newest in the store. If the job deletes the checkpoint before it is
+// pinned, a newer one is used.
 func CreateSavepoint(ctx context.Context, s settings.Settings, name string, p Progress) (*checkpoint.Saved, error) {
 	return createSavepoint(ctx, s, name, Export{Progress: p})
 }
@@ -75,8 +76,8 @@ func createSavepoint(ctx context.Context, s settings.Settings, name string, expo
 	}
 }
 
-// LastCommitted returns the manifest of the last committed checkpoint of a job, whether it runs or
-// not; *NothingCommittedError where there is none.
+// LastCommitted returns the manifest of the last committed checkpoint of a job, whether the job is
+// running or not. It fails with a *NothingCommittedError if there is none.
 func LastCommitted(
 	ctx context.Context, s settings.Settings, catalog *checkpoint.Catalog,
 ) (*checkpoint.Manifest, error) {
@@ -94,7 +95,7 @@ func newestPlain(ctx context.Context, catalog *checkpoint.Catalog, refs []checkp
 		m, err := catalog.Read(ctx, r.Location, "")
 		var corrupt *checkpoint.CorruptError
 		switch {
-		case errors.As(err, &corrupt), errors.Is(err, checkpoint.ErrNotFound): // it is damaged, or was collected meanwhile
+		case errors.As(err, &corrupt), errors.Is(err, checkpoint.ErrNotFound): // it is damaged, or was deleted meanwhile
 		case err != nil:
 			return nil, err
 		case m.Transaction.IsZero():
@@ -138,7 +139,8 @@ func lastCommitted(ctx context.Context, s *settings.Settings, catalog *checkpoin
 	case w == nil:
 		return checkpoint.Ref{}, &failure.NothingCommittedError{Job: s.Job, Store: s.Checkpoint.Store.String()}
 	}
-	if refs, err = catalog.List(ctx); err != nil { // again: the checkpoint may be newer than the first list
+	// List again: a running job may have stored the ledger's checkpoint after the first listing.
+	if refs, err = catalog.List(ctx); err != nil {
 		return checkpoint.Ref{}, err
 	}
 	i := slices.IndexFunc(refs, func(r checkpoint.Ref) bool { return r.Location == w.Manifest.Name })

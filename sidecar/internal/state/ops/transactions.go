@@ -36,8 +36,9 @@ type JobTransactions struct {
 // JobTransaction is one transactional id of a job.
 type JobTransaction struct {
 	txsink.TransactionState
-	// Prepared is the checkpoint that a commit of the open transaction completes: its manifest is
-	// durable and no witness of it is visible. It is 0 where only an abort is safe.
+	// Prepared is the checkpoint that a commit of the open transaction would complete: its manifest
+	// is durable and its commit record is not visible. It is 0 if there is no such checkpoint, and
+	// only an abort is then safe.
 	Prepared record.CheckpointID
 }
 
@@ -124,9 +125,9 @@ func (t *JobTransactions) openCatalog() {
 	t.storeErr = err
 }
 
-// formerOutputs returns the topics that belong to the transaction of the newest checkpoint,
-// although its pipeline no longer writes them. It returns nil after an error, because the command
-// must also work without the store.
+// formerOutputs returns the topics that the pipeline no longer writes, but that still belong to the
+// transaction of the newest checkpoint. It returns nil after an error, and uses only a quarter of
+// the start timeout, because weir txn must also work if the checkpoint store is unavailable.
 func (t *JobTransactions) formerOutputs(ctx context.Context) []checkpoint.Topic {
 	if t.catalog == nil {
 		return nil
@@ -185,6 +186,7 @@ func (t *JobTransactions) List(ctx context.Context) (*TransactionList, error) {
 		return nil, err
 	}
 	list := &TransactionList{}
+	// hint is the last visible commit record. A later commit may still be in progress.
 	hint, prepared, err := t.prepared(ctx)
 	if errors.Is(err, txsink.ErrEmptied) {
 		list.LedgerErr, err = err, nil
@@ -221,7 +223,9 @@ func (t *JobTransactions) prepared(ctx context.Context) (*txsink.Witness, []txsi
 		return hint, nil, err
 	}
 	found, err := stored.Prepared(ctx, t.catalog, hint, t.settings.Logger)
-	if failure.OfStoreServer(err) { // a bucket or a topic shows only now whether it is there
+	// openCatalog does not notice a missing S3 bucket or Kafka topic. The first read does, so its
+	// error is treated like a store that could not be opened.
+	if failure.OfStoreServer(err) {
 		t.storeErr, err = err, nil
 	}
 	return hint, found, err
@@ -230,8 +234,9 @@ func (t *JobTransactions) prepared(ctx context.Context) (*txsink.Witness, []txsi
 // Watch returns how long Moves observes an open transaction.
 func (t *JobTransactions) Watch() time.Duration { return duplicate.WatchPeriod(t.settings) }
 
-// Moves observes the transactions for a while, as a starting job does, and returns any evidence of
-// an active instance; see duplicate.Activity.
+// Moves checks whether an instance of the job is still running. It observes the transactions for
+// the duration of Watch, as a starting job does, and describes the activity that it saw, or returns
+// "" if there was none; see duplicate.Activity.
 func (t *JobTransactions) Moves(ctx context.Context) (string, error) {
 	return duplicate.Activity(ctx, t.settings, t.txns, nil)
 }

@@ -21,7 +21,8 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
-// adviceTimeout limits requests without which the job can go on.
+// adviceTimeout limits the requests that only serve a warning, so that they do not hold up the
+// start.
 const adviceTimeout = 5 * time.Second
 
 // advisor warns of what may surprise the user in an attempt that is about to start.
@@ -43,8 +44,8 @@ type advisor struct {
 // only to a source without stored offsets, so editing it later usually has no effect. noteStarts
 // finds such edits by comparing with the stored settings, and warns of them.
 //
-// It reports whether it has succeeded. The job runs without the note, so an error only leaves the
-// work to the next attempt.
+// It reports whether it has succeeded. The job does not need the stored settings to run, so an
+// error is only logged, and the next attempt tries again.
 func (a advisor) noteStarts(ctx context.Context) (noted bool) {
 	ctx, cancel := context.WithTimeoutCause(ctx, a.settings.Timeouts.Start, failure.ErrStartTimeout)
 	defer cancel()
@@ -116,8 +117,9 @@ func (a advisor) warnOfDeletedHistory(ctx context.Context) {
 
 // deletedHistory returns the partitions in which a new source starts at the first remaining record,
 // although Kafka has deleted earlier ones. It also returns the number of deleted offsets. It leaves
-// out the compacted topic of a table, which still has every row, and a partition that continues at
-// a consumer group's offset. After an error it returns what it has found so far.
+// out the compacted topic of a table, which still has every row, and a partition that starts at a
+// consumer group's offset or after its first remaining record. After an error it returns what it
+// has found so far.
 func (a advisor) deletedHistory(
 	ctx context.Context, s *topology.SourceNode,
 ) (trimmed []kafka.TopicPartition, offsets int64, err error) {
@@ -162,14 +164,17 @@ func (a advisor) warnOfUnusedPartitions() {
 	}
 }
 
-// warnOfCutTimestamps warns that the job keeps only the milliseconds of its timestamps. It
-// withdraws the warning once a rebuild has given the job all digits.
+// warnOfCutTimestamps warns if the script declares timestamps with more than three fractional
+// digits, but the job's state is in a form that keeps only milliseconds (topology.FeatureMillis).
+// It withdraws the warning once a rebuild has given the job all digits.
 func (a advisor) warnOfCutTimestamps() {
 	report := a.status.WarnUntilWithdrawn
 	if a.layout.Plan.Features()[topology.FeatureMillis] == nil {
 		report = a.status.Withdraw
 	}
 
+	// Withdrawing a warning needs its text, so the notes always come from the graph in
+	// milliseconds, even if the job no longer runs that graph.
 	inMillis := topology.GraphWith(a.settings.Graph, map[topology.StateFeature][]string{topology.FeatureMillis: {}})
 	for _, note := range topology.MillisNotes(inMillis) {
 		report("job " + note.Operator + ": " + note.Reason)

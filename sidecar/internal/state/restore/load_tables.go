@@ -20,13 +20,16 @@ type storedTables struct {
 	catalog *checkpoint.Catalog
 }
 
-// tables adds the rows and the positions of some sources to a draft without state.
+// tables adds the stored rows and the input positions of the sources in t to the draft at. A draft
+// is the restore point that the phases are building, and this one has no state yet.
 func (l *loader) tables(ctx context.Context, at *draft, t storedTables) error {
 	from, err := stored.Checkpoint{Manifest: t.last}.OnlyTables(t.sources)
 	if err != nil {
 		return err
 	}
-	if len(from.InFlight) > 0 { // the records are stored with their key groups
+	// In-flight records are stored with their key group numbers, so the plan must use the
+	// checkpoint's number of key groups.
+	if len(from.InFlight) > 0 {
 		at.Plan, err = topology.NewPlanWithWidths(
 			at.continuing.Graph, at.Partitions, at.Widths, at.Plan.Subtasks, from.Groups)
 		if err != nil {
@@ -45,7 +48,9 @@ func (l *loader) tables(ctx context.Context, at *draft, t storedTables) error {
 	at.entries = stored.CheckpointEntries(from, l.settings, t.catalog)
 	at.Plan.KeepSourceNames(from.Positions)
 	inFlight := from.InFlightRecords(t.catalog, at.Transitions)
-	if _, err := inFlight.Check(ctx, l.settings, at.Plan); err != nil { // a table is never read again
+	// The first result lists input records to read again from Kafka. It is not needed here, because
+	// the records of a table are never read again.
+	if _, err := inFlight.Check(ctx, l.settings, at.Plan); err != nil {
 		return err
 	}
 	return l.writer.copyState(ctx, at, inFlight)

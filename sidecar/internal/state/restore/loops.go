@@ -24,7 +24,9 @@ func (r *Resolver) checkLoops(ctx context.Context, read []string, outputs []chec
 		if err != nil {
 			return err
 		}
-		if !outputs[i].ID.Replaces(t.ID) { // clusters from one template may share their cluster ID
+		// Different clusters that were set up from one template may have the same cluster ID. So
+		// report a loop only if the topic IDs are equal too, or if the input's topic ID is unknown.
+		if !outputs[i].ID.Replaces(t.ID) {
 			return &failure.PlanError{Cause: fmt.Errorf(
 				"%s and the output %s are the same topic, so the job would feed itself; "+
 					"correct kafka_clusters.%s.brokers, or write to another topic", name, bare, in.Name())}

@@ -22,9 +22,11 @@ func (f manifestFinder) newest(ctx context.Context) (*checkpoint.Manifest, recor
 }
 
 // newestAfter returns the newest readable checkpoint that the function fits accepts, and its
-// manifest file. It considers only checkpoint IDs above after, and returns nil if there is none. It
-// skips a damaged checkpoint. From then on it also skips those that are kept as automatic
-// savepoints, so that the job does not silently fall back to very old state.
+// manifest file. It considers only checkpoint IDs above after, and returns nil if there is none.
+//
+// It skips a damaged checkpoint. Among the older ones, it then also skips automatic savepoints,
+// which are checkpoints that the job has kept from before an edit or a rebuild. Otherwise the job
+// could silently fall back to very old state.
 func (f manifestFinder) newestAfter(
 	ctx context.Context, after record.CheckpointID, fits func(*checkpoint.Manifest) bool,
 ) (*checkpoint.Manifest, record.Blob, error) {
@@ -58,8 +60,8 @@ func (f manifestFinder) newestAfter(
 	return nil, record.Blob{}, nil
 }
 
-// isAutomatic reports whether a checkpoint is kept as an automatic savepoint, or whether
-// that is unknown.
+// isAutomatic reports whether a checkpoint is kept as an automatic savepoint. It also returns true
+// if the store cannot tell, to be safe.
 func (f manifestFinder) isAutomatic(ctx context.Context, ref checkpoint.Ref) bool {
 	kept, err := f.catalog.Automatic(ctx, checkpoint.AutomaticName(ref))
 	return kept != nil || err != nil

@@ -13,8 +13,9 @@ import (
 	"github.com/weirstream/weir/txsink"
 )
 
-// recovery finds the last committed checkpoint. That is the newest one with a commit record, or a
-// later one that was taken without a transaction, because checkpoint.guarantee may have changed.
+// recovery finds the last committed checkpoint. That is normally the newest one with a commit
+// record. But checkpoint.guarantee may have changed between runs, and a later checkpoint that was
+// taken without a transaction counts as committed without such a record.
 type recovery struct {
 	settings   *settings.Settings
 	catalog    *checkpoint.Catalog
@@ -29,7 +30,8 @@ type recovery struct {
 	unrecorded unrecordedCommits
 }
 
-// recovered is the result of a recovery. After an error only the number is valid.
+// recovered is the result of a recovery. After an error, only the attempt's number in attemptID is
+// valid.
 type recovered struct {
 	attemptID
 	// committed is nil if the job is new, or if unreadable is set. manifest is its file.
@@ -53,7 +55,9 @@ func (r recovery) run(ctx context.Context) (recovered, error) {
 	if err != nil {
 		return recovered{}, err
 	}
-	if m == nil || m.Transaction.IsZero() { // going further back would only repeat results
+	// A checkpoint without a transaction needs no commit, because its results are visible already.
+	// Going back to an older checkpoint from the ledger would only write them again.
+	if m == nil || m.Transaction.IsZero() {
 		return r.fromStore(ctx, m, manifest)
 	}
 	return r.fromLedger(ctx)

@@ -69,8 +69,11 @@ func (u unrecordedCommits) newest(ctx context.Context, ledger record.TopicID, la
 // orOfLostLedger detects a recreated ledger on brokers that report no topic IDs. It is called if
 // the ledger holds no commit record. base is the newest checkpoint without a transaction, or nil.
 // The result is the newest checkpoint if the ledger must once have had records, and base otherwise.
-// The ledger must have had records if more checkpoints follow base than can be uncommitted at one
-// time. It also must if it is empty, because every transaction that ends writes a marker to it.
+//
+// That needs a checkpoint after base that had a transaction in this ledger, and one of two signs.
+// Either more checkpoints follow base than can be uncommitted at one time, so one of them was
+// committed. Or the ledger's end offset is 0, although that transaction has ended, and even an
+// aborted one would have left a transaction marker there.
 func (u unrecordedCommits) orOfLostLedger(
 	ctx context.Context, base *checkpoint.Manifest, blob record.Blob,
 ) (*checkpoint.Manifest, record.Blob, error) {
@@ -116,7 +119,8 @@ func (l ledgerLoss) describe(ctx context.Context, m *checkpoint.Manifest) (*fail
 }
 
 // lostWithLedger returns the checkpoint's output topics and sources that the pipeline still has,
-// except for the ledger.
+// except for the ledger. It leaves out sources that read from another Kafka cluster than the job's
+// own (inputs.Local).
 func (l ledgerLoss) lostWithLedger(m *checkpoint.Manifest) (names []string) {
 	for _, t := range m.Outputs {
 		if t.Topic != l.settings.Ledger &&
@@ -132,8 +136,9 @@ func (l ledgerLoss) lostWithLedger(m *checkpoint.Manifest) (names []string) {
 	return names
 }
 
-// isOtherCluster reports whether at least one topic of a checkpoint now has another ID, and all the
-// others have one too or are missing. It ignores topics that this user may not describe.
+// isOtherCluster reports whether the job now runs on another Kafka cluster than checkpoint m did.
+// It assumes so if at least one topic of m exists, and all that exist have another topic ID than in
+// m. It ignores topics that this user may not describe, and inputs from remote clusters.
 func (l ledgerLoss) isOtherCluster(ctx context.Context, m *checkpoint.Manifest) (bool, error) {
 	was := map[string]record.TopicID{}
 	for _, t := range m.Outputs {

@@ -23,11 +23,13 @@ import (
 // first such checkpoint, the job makes sure that a savepoint of the old state exists. That
 // savepoint is the way back.
 
-// wayBackPrefix begins the name of the savepoint that a job keeps before it converts its plan.
+// wayBackPrefix begins the name of the savepoint that the job takes itself, before it writes its
+// first checkpoint in the newer format.
 const wayBackPrefix = checkpoint.UpgradePrefix + "checkpoint-"
 
-// preparedWithin is the age up to which a savepoint of weir upgrade is the way back. That command
-// works beside the running job, whereas the job pauses for a savepoint of its own.
+// preparedWithin is the greatest age at which a savepoint taken by weir upgrade is accepted as the
+// way back. Using it avoids a pause: that command takes its savepoint while the job runs, whereas
+// the job processes nothing while it takes its own.
 const preparedWithin = 24 * time.Hour
 
 // wayBack keeps a savepoint with which the user can return to an earlier release of Weir.
@@ -41,13 +43,15 @@ type wayBack struct {
 	beforeReplay record.Blob
 }
 
-// keep makes sure that a savepoint exists which the binary that wrote c can read, if that
-// binary cannot read the checkpoints of this one. An attempt may end after any step; the next one
-// continues with the savepoint and the record that it finds.
+// keep acts if c was written by an earlier release that cannot read the checkpoints of this one
+// (stored.IsOutdated). It makes sure that a savepoint exists which that release can read, and an
+// upgrade record (checkpoint.Upgrade) that names it for weir rollback. If the attempt ends midway,
+// the next one reuses whichever of the two exists already.
 func (w wayBack) keep(ctx context.Context, c stored.Checkpoint) error {
 	if !stored.IsOutdated(c) {
 		return nil
 	}
+	// A bounded run with event time cannot have savepoints.
 	if refusal := bounded.CheckSavepoint(c.Manifest); refusal != nil {
 		w.settings.Logger.Warn("converting the state of an earlier release without a savepoint", "because", refusal)
 		return nil

@@ -13,7 +13,8 @@ import (
 // This file adds the job's consumer groups to the list of things to remove. A group stays if
 // another job or application may use it.
 
-// addGroups adds the group that shows the job's offsets, and that of its ephemeral instances.
+// addGroups adds the consumer group in which the job publishes its offsets, and the group through
+// which ephemeral instances find each other.
 func (p *Plan) addGroups(ctx context.Context) error {
 	if err := p.addOffsetGroup(ctx); errors.Is(err, kafka.ErrGroupDenied) {
 		p.addGroup(p.settings.Group, "this user lacks the Describe ACL on it")
@@ -45,6 +46,7 @@ const keptGroup = "another job or application may use it"
 func (p *Plan) addOffsetGroup(ctx context.Context) error {
 	own := map[kafka.TopicPartition]int64{}
 	if p.last != nil {
+		// The group has only the offsets in the job's own Kafka cluster, which Local selects.
 		for _, at := range inputs.Local(p.last.Positions) {
 			own[kafka.TopicPartition{Topic: at.Topic, Partition: at.Partition}] = at.Offset
 		}
@@ -61,6 +63,8 @@ func (p *Plan) addOffsetGroup(ctx context.Context) error {
 		return err
 	}
 
+	// The job has committed offsets, so it must have checkpoints. If the configured store has none,
+	// the settings are probably not those with which the job runs.
 	if own := p.stores[0]; weirs && name == p.Job && len(own.refs) == 0 {
 		return refuse("group %s has offsets of the job, but %s has no checkpoint, so the job may run elsewhere; "+
 			"correct checkpoint.store, or delete the group by hand if the checkpoints are lost", name, own.location)

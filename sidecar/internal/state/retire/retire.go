@@ -1,8 +1,9 @@
 // Package retire lists and removes what a stopped job has created.
 //
-// The ledger and the checkpoints prove that they belong to the same job, so both are removed late, and the
-// ledger first. An interrupted removal can then be repeated. Where evidence points to another owner, the
-// item stays and the list says why.
+// The ledger and the checkpoints are the evidence of what belongs to the job, so both are removed
+// late. The ledger goes first, because it is recognized by comparing it with the checkpoints. An
+// interrupted removal can then be repeated. Where evidence points to another owner, the item stays
+// and the list says why.
 //
 // This is the command weir retire. [Survey] makes a [Plan], which lists the items, and
 // [Plan.Remove] deletes them. A parameter or variable called kept holds the reason why an item
@@ -40,7 +41,8 @@ type Item struct {
 	Kept    string `json:"kept,omitempty"`
 	Removed bool   `json:"removed"`
 
-	// check fails if this user may not call remove.
+	// remove deletes the item. check changes nothing, and fails if this user lacks the permission
+	// for remove.
 	check, remove func(context.Context) error
 }
 
@@ -69,7 +71,8 @@ type RefusedError struct{ reason string }
 // Error names the cause and the fix.
 func (e *RefusedError) Error() string { return "nothing is removed: " + e.reason }
 
-// OperatorDecides reports that an administrator must act.
+// OperatorDecides reports that an administrator must act, because repeating the command will not
+// help. failure.NeedsIntervention tests for this method.
 func (e *RefusedError) OperatorDecides() bool { return true }
 
 func refuse(format string, args ...any) error { return &RefusedError{fmt.Sprintf(format, args...)} }

@@ -14,7 +14,8 @@ func (r Request) Refuse(format string, args ...any) *RefusedError {
 	return &RefusedError{text: fmt.Sprintf("--seek %s is not applied: ", r) + fmt.Sprintf(format, args...)}
 }
 
-// IsRefusal reports whether err has a RefusedError. An instance without the request can then run the job.
+// IsRefusal reports whether err has a RefusedError. In a cluster, such an error stops only the
+// instance that was started with the --seek, because the other instances can still run the job.
 func IsRefusal(err error) bool { return errors.As(err, new(*RefusedError)) }
 
 // Error names the request, the cause and the fix.
@@ -37,11 +38,14 @@ func (e *OfferError) Error() string { return e.Cause.Error() + "; " + e.Advice }
 // Unwrap returns the cause.
 func (e *OfferError) Unwrap() error { return e.Cause }
 
-// Option returns the options of weir run, one in each line.
+// Option returns the options of weir run, one in each line. The command line tests for this method
+// to print the command with which the job can continue.
 func (e *OfferError) Option() string { return strings.Join(e.Options, "\n") }
 
-// RewoundError means that a savepoint has offsets in a topic that the job has left by --seek. It offers
-// no option, because the job's group has the offsets of a later checkpoint.
+// RewoundError means that a savepoint has offsets in a topic that the job no longer reads, because
+// --seek has since moved the source to another topic. Unlike OfferError, it offers no ready --seek
+// to the job's consumer group: that group has the offsets of a later checkpoint, which do not match
+// the state in the savepoint.
 type RewoundError struct{ Source string }
 
 // Error names the source and the fix.

@@ -21,12 +21,14 @@ import (
 type Seeker struct {
 	Settings *settings.Settings
 	Reader   *groupstart.Reader
-	// Sources are those of the plan.
+	// Sources has the topics that the pipeline reads, each with the name of its source.
 	Sources []topology.Source
-	// Positions are the stored ones at first. Apply replaces the slice.
+	// Positions starts as the positions that the attempt has restored. A request that moves a
+	// source replaces the slice with one that has the new positions.
 	Positions []record.Position
-	// Translated collects the new positions that come from the job's own consumer group, whose
-	// offsets a mirror has usually translated for a copy of the topic.
+	// Translated collects the new positions that come from the job's own consumer group. Usually a
+	// mirroring tool has committed those offsets, translated for its copy of the topic. The list
+	// tells package txsink that the job may overwrite them, although Weir has not written them.
 	Translated []record.Position
 
 	// moved has the names of the Sources that a request has moved.
@@ -61,8 +63,9 @@ func (s *Seeker) Apply(ctx context.Context, r Request) (Result, error) {
 	return result, err
 }
 
-// sourceOf returns the topics of the plan that r covers, as a source that starts at the group of r.
-// It refuses a request that covers none, such as one for a source that reads a file.
+// sourceOf returns the entries of s.Sources that r applies to, as a groupstart.Source. If r names a
+// consumer group, the result starts at the offsets of that group. sourceOf refuses a request that
+// applies to no topic, such as one for a source that reads a file.
 func (s *Seeker) sourceOf(r Request) (*groupstart.Source, error) {
 	source := &groupstart.Source{
 		Name: r.Source, Start: topology.Start{Group: r.Group}, AcceptLoss: settings.AcceptsLoss(s.Settings, r.Source),
@@ -120,6 +123,8 @@ func (s *Seeker) skip(ctx context.Context, r Request, source *groupstart.Source)
 		Partition: r.Partition, Offset: r.Offset, LeaderEpoch: -1,
 	}
 	result.Summary = fmt.Sprintf("skips the record at offset %d of %v", r.Offset, tp)
+	// If the job has read the record already, its results may be committed. Unless r.Force is set,
+	// a replay then drops the record only where processing it fails (IfFailing).
 	if was, found := s.stored(r).inLogOf(result.Record); found && was.Offset > r.Offset {
 		result.IfFailing = !r.Force
 		result.Summary += "; the job has read that record already, so it is dropped only where it fails"

@@ -46,10 +46,12 @@ func (all stored) clockAt(p record.Position) record.Clock {
 	clock := was.Clock
 	_, sameLog := all.inLogOf(p)
 	switch {
-	case was.Offset >= clock.InitialEnd: // a loaded table stays loaded
+	// The table has finished its initial load. If it moves back, InitialEnd moves back with it, or
+	// else the table would count as loading again.
+	case was.Offset >= clock.InitialEnd:
 		clock.InitialEnd = min(clock.InitialEnd, p.Offset)
-	// The table is still loading, but its end offset belongs to another topic. It must be measured
-	// again.
+	// The table is still loading, but InitialEnd is an offset in another topic. Clearing Measured
+	// makes the job look up the end offset of the new topic.
 	case !sameLog:
 		clock.Measured, clock.InitialEnd = false, 0
 	}

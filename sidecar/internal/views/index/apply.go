@@ -12,9 +12,10 @@ import (
 // Write sets the row of an encoded key, or deletes it if Row is nil.
 type Write struct{ Key, Row []byte }
 
-// Apply makes writes after FinishLoad. It reads and stores each key once, in the order of the keys.
-// For each write, it calls changed with the row before and after it, and either may be nil. The writes
-// of a key keep their order. After an error, the index must be discarded.
+// Apply applies writes to an index whose load has ended with FinishLoad. It reads and stores each
+// key once, in the order of the keys. For each write, it calls changed with the row before and
+// after it, and either may be nil. The writes of a key keep their order. After an error, the index
+// must be discarded.
 func (x *Index) Apply(ctx context.Context, writes []Write, changed func(old, row []byte)) error {
 	if len(writes) == 0 {
 		return ctx.Err()
@@ -46,7 +47,7 @@ func (x *Index) Apply(ctx context.Context, writes []Write, changed func(old, row
 	return x.commit(ctx, servingSublevels)
 }
 
-// sortedOrder returns the indexes of writes, by key and then by index.
+// sortedOrder returns the positions in writes, sorted by key. Writes of one key keep their order.
 func sortedOrder(writes []Write) []int {
 	order := make([]int, len(writes))
 	for i := range order {
@@ -56,7 +57,9 @@ func sortedOrder(writes []Write) []int {
 	return order
 }
 
-// seek returns a copy of a row, or nil. The prefix of a key is the whole key, so the Bloom filters apply.
+// seek returns a copy of the row stored under key, or nil. It uses SeekPrefixGE, because that seek
+// consults the Bloom filters. Pebble's default comparer treats the whole key as the prefix, so only
+// an exact match is found.
 func seek(it *pebble.Iterator, key []byte) ([]byte, error) {
 	if !it.SeekPrefixGE(key) {
 		return nil, it.Error()

@@ -1,7 +1,8 @@
 // Package index stores the rows of a view and its secondary indexes in a temporary Pebble database.
 //
-// A row is stored under its encoded key. An entry of a secondary index consists of the encoded
-// columns and that key, and its value is the offset of the key. No database is ever reopened.
+// A row is stored under its encoded key. In a secondary index, the Pebble key of an entry is the
+// encoded index columns followed by the row's key. The entry's value is the byte offset at which
+// the row's key begins. No database is ever reopened.
 //
 // The first rows are written with Load and then FinishLoad, and later changes with Apply.
 // To pace a long loop means to pause it briefly so that reads can run (pacer.go). A purge is a
@@ -26,12 +27,14 @@ const (
 	minMemtable, maxMemtable = 512 << 10, 64 << 20
 	// An index has up to three memtables, which Pebble subtracts from the cache.
 	memtables = 3
-	// One memtable of each view together takes the cache size divided by memtableShare.
+	// The size of one memtable is the cache size divided by memtableShare and by the number of
+	// views.
 	memtableShare = 8
 	// tableBytes is the target size of an SSTable.
 	tableBytes   = 8 << 20
 	maxOpenFiles = 256
-	// Each change of a large view reads one block, which is most of its cost.
+	// Blocks are small, because each change of a large view reads one block to find the former row,
+	// and that read is most of the change's cost.
 	blockBytes, indexBlockBytes = 2 << 10, 4 << 10
 )
 
@@ -43,7 +46,8 @@ type Memory struct {
 	pacing   pacing
 }
 
-// NewMemory returns a block cache of the given size. The memtables of all views add three eighths.
+// NewMemory returns the memory for the given number of views, with a block cache of the given
+// bytes. The memtables of all views together take about three eighths of that size in addition.
 func NewMemory(bytes int64, views int) *Memory {
 	memtable := min(max(bytes/memtableShare/int64(views), minMemtable), maxMemtable)
 	return &Memory{cache: pebble.NewCache(bytes + memtables*memtable*int64(views)), memtable: memtable}
@@ -144,8 +148,9 @@ func (x *Index) release() {
 	x.health.fail(pebble.ErrClosed) // ends a compaction at its next file
 	x.purger.stop()
 	x.purger.running.Wait()
-	_ = x.db.Close()             // the content is discarded
-	_ = x.opts.Directory.Close() // the next start removes what stays
+	_ = x.db.Close() // the content is discarded
+	// If the directory cannot be removed now, the next start of the instance removes it.
+	_ = x.opts.Directory.Close()
 }
 
 // get returns a copy of a row, or nil.

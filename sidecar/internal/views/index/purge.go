@@ -12,10 +12,11 @@ import (
 )
 
 const (
-	// minDead is the number of dead entries that are never worth a purge.
+	// Dead entries are tombstones and overwritten values. Fewer than minDead are never worth a
+	// purge.
 	minDead = 1000
-	// A list (a call of Snapshot.List or another scan) asks for a purge if it has passed minDead
-	// entries, plus deadPerLive for each live one.
+	// A list (a call of Snapshot.List or another scan) asks for a purge if it has stepped over at
+	// least minDead + deadPerLive*n entries to read n live ones.
 	deadPerLive = 8
 	// After a purge for a list, the next such purge waits purgeRest times as long as it took.
 	purgeRest = 9
@@ -90,8 +91,9 @@ func (p *purger) noteScan(it *pebble.Iterator, r query.Range, descending bool) {
 	offer(p.ofLists, query.Range{From: slices.Clone(r.From), To: slices.Concat(r.To, []byte{0})})
 }
 
-// PurgeIfDue begins to remove the tombstones if they outnumber the live entries. The writer calls it
-// after releasing its former snapshot, which would keep them.
+// PurgeIfDue begins to remove the tombstones if they outnumber the live entries. The writer calls
+// it after releasing its former snapshot, because a compaction cannot drop rows that an open
+// snapshot still sees.
 func (x *Index) PurgeIfDue() {
 	live := x.rows * int64(1+len(x.opts.Schema.Indexes))
 	// The range covers the rows and all secondary indexes.

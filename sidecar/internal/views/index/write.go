@@ -24,7 +24,9 @@ const (
 	stallPoll                          = 5 * time.Millisecond
 )
 
-// Load makes a Write without reading the former row. FinishLoad must follow the last one.
+// Load stores row under key, or deletes the key if row is nil. It does not read the former row, and
+// so updates neither the secondary indexes nor the row count. FinishLoad does both, and must follow
+// the last call of Load.
 func (x *Index) Load(ctx context.Context, key, row []byte) error {
 	x.put(key, row)
 	return x.commitIfFull(ctx, loadingSublevels)
@@ -93,8 +95,9 @@ func (x *Index) commitIfFull(ctx context.Context, sublevels int32) error {
 	return x.commit(ctx, sublevels)
 }
 
-// commit writes the batch. After each eighth of a memtable, it also waits until Pebble has caught
-// up, and level 0 has at most the given number of sublevels.
+// commit writes the batch. Whenever the batches since the last wait add up to an eighth of a
+// memtable's size, it also waits until Pebble has caught up, and level 0 has at most the given
+// number of sublevels.
 func (x *Index) commit(ctx context.Context, sublevels int32) error {
 	x.unpaced += int64(x.batch.Len())
 	if err := x.health.check(x.batch.Commit(pebble.NoSync)); err != nil {
@@ -114,9 +117,12 @@ func (x *Index) await(ctx context.Context, sublevels int32) error {
 	x.unpaced = 0
 	for x.Err() == nil {
 		m := x.db.Metrics()
-		// The threshold is 0 after the load, so compactions are then never paused.
+		// Compactions stay paused until level 0 is within servingSublevels of the limit. After the
+		// load the limit is servingSublevels itself, so they are never paused.
 		x.compactions.paused.Store(m.Levels[0].Sublevels < sublevels-servingSublevels)
 		x.compactions.grant()
+		// A running flush makes the writer wait only if the index has all the memtables it may
+		// have.
 		flushed := m.Flush.NumInProgress == 0 || m.MemTable.Count < memtables
 		if flushed && m.Levels[0].Sublevels <= sublevels {
 			return ctx.Err()

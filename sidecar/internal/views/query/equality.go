@@ -11,8 +11,9 @@ import (
 // file let package serve find the changes for each of them without testing every change against
 // every filter.
 
-// Equality returns the columns that f compares with single values. A row can only match if its Hash is
-// among hashes. columns is empty if f has no such condition.
+// Equality returns the columns, at most maxHashed, on which f has an equality condition such as
+// customer=ann. A row can match f only if f.Hash(row) is among hashes. columns is empty if f has no
+// such condition.
 func (f *Filter) Equality() (columns []string, hashes []uint64) {
 	hashes = []uint64{0}
 	for i, c := range f.conditions {
@@ -31,17 +32,19 @@ func (f *Filter) Equality() (columns []string, hashes []uint64) {
 	return columns, hashes
 }
 
-// maxHashed limits the columns of Equality. A value of an unknown type has several meanings, so the
-// number of hashes can multiply with each column.
+// maxHashed limits the columns of Equality. In a column without a type, a text such as 17 can mean
+// a string or a number. Each meaning needs its own hash, so the number of hashes can multiply with
+// each column.
 const maxHashed = 4
 
-// Hash returns the hash of a row's values in the columns of Equality. It returns 0 for nil.
+// Hash returns the hash of a row's values in the columns of Equality. It returns 0 if row is nil,
+// which stands for a row that does not exist.
 func (f *Filter) Hash(row []byte) (hash uint64) {
 	if row == nil {
 		return 0
 	}
 
-	_ = lazyjson.Fields(row, f.names, f.values) // a decoder returns valid JSON
+	_ = lazyjson.Fields(row, f.names, f.values) // rows come from a viewdef.Decoder, so they are valid JSON
 	columns := 0
 	for i, c := range f.conditions {
 		if c.equality && columns < maxHashed {

@@ -16,10 +16,10 @@ import (
 // maxConditions limits the parameters of a filter.
 const maxConditions = 32
 
-// Range has the bytes from From up to, but not including, To.
+// Range is the set of byte strings, in lexicographic order, from From up to, but not including, To.
 type Range struct{ From, To []byte }
 
-// Prefixed returns the range of all bytes that begin with prefix.
+// Prefixed returns the range of all byte strings that begin with prefix.
 func Prefixed(prefix []byte) Range { return Range{prefix, sortkey.After(prefix)} }
 
 func (r Range) has(key []byte) bool {
@@ -58,9 +58,9 @@ type Filter struct {
 	key        []byte
 }
 
-// ParseFilter reads parameters such as customer=ann and total.gte=10. Each has one value. A column
-// that is not declared is an error, unless the view is open, which means that its rows may have
-// further columns.
+// ParseFilter reads parameters such as customer=ann and total.gte=10. It uses only the first value
+// of each parameter. A column that is not declared is an error, unless the view is open, which
+// means that its rows may have further columns.
 func (s *Schema) ParseFilter(parameters url.Values) (*Filter, error) {
 	if len(parameters) > maxConditions {
 		return nil, fmt.Errorf("the request has %d filters, and the limit is %d", len(parameters), maxConditions)
@@ -117,7 +117,9 @@ func parseCondition(column viewdef.Column, operator, text string) (condition, er
 	return c, err
 }
 
-// compared returns the values that pass a comparison with key. They have its type, so none is null.
+// compared returns the range of encoded values v for which "v operator key" is true. key is an
+// encoded value too. The range stays within the type of key, so that total.lt=10 matches neither
+// null nor a string.
 func compared(operator string, key []byte) Range {
 	equal, all := Prefixed(key), Prefixed(sortkey.TypePrefix(key))
 	switch operator {
@@ -157,7 +159,7 @@ func (f *Filter) Matches(row []byte) bool {
 		return row != nil
 	}
 
-	_ = lazyjson.Fields(row, f.names, f.values) // a decoder returns valid JSON
+	_ = lazyjson.Fields(row, f.names, f.values) // rows come from a viewdef.Decoder, so they are valid JSON
 	for i, c := range f.conditions {
 		f.key = sortkey.Append(f.key[:0], c.kind, f.values[i])
 		if !slices.ContainsFunc(c.ranges, func(r Range) bool { return r.has(f.key) }) {

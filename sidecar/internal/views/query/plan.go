@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// Plan tells which entries of an order can have the rows of a filter.
+// Plan tells which order to scan, and which ranges of it, to find the rows that match a filter.
 type Plan struct {
 	Filter *Filter
 	Order  *Order
@@ -14,8 +14,10 @@ type Plan struct {
 	ranges     []Range
 }
 
-// Plan chooses the order with the most leading columns that f sets equal, and then one whose next
-// column has a range. The key wins a tie, and so does an earlier index.
+// Plan chooses the order to scan for f. It prefers the order with the most leading columns on which
+// f has an equality condition. Among those it prefers one with a range condition, such as .gte, on
+// the next column. If that leaves a tie, the key comes first, and then the indexes as they are
+// declared.
 func (f *Filter) Plan(descending bool) *Plan {
 	best := f.schema.Key
 	for _, index := range f.schema.Indexes {
@@ -26,8 +28,9 @@ func (f *Filter) Plan(descending bool) *Plan {
 	return &Plan{Filter: f, Order: best, Descending: descending, ranges: f.rangesIn(best)}
 }
 
-// score rates how well an order serves f. Each leading column that f sets equal counts 2, and a
-// range on the next column counts 1. A key that f sets completely beats every index.
+// score rates how well an order serves f. Each leading column with an equality condition counts 2,
+// and a range condition on the next column counts 1. If all columns of the key have an equality
+// condition, the key beats every index.
 func (f *Filter) score(o *Order) int {
 	for i, name := range o.Names {
 		switch c := f.conditionOf(name); {
@@ -68,8 +71,9 @@ func (f *Filter) rangesIn(o *Order) []Range {
 	return ranges
 }
 
-// Ranges returns the ranges to scan from the entry start on, in the order of the scan. An empty
-// start is the beginning.
+// Ranges returns the ranges that remain to be scanned, in the order of the scan. The parameter
+// start is the first entry to include. If it is empty, the scan has not begun, and all ranges
+// remain.
 func (p *Plan) Ranges(start []byte) []Range {
 	rest := Prefixed(p.Order.Prefix)
 	switch {

@@ -24,9 +24,10 @@ const maxRanges = 256
 
 // Order is the key of a view or one of its indexes.
 type Order struct {
-	// Prefix begins each entry of the order.
+	// Prefix identifies the order. Each row has an entry in each order, whose bytes begin with
+	// Prefix and the row's encoded values in the order's columns; see Append.
 	Prefix []byte
-	// Names are those of the columns.
+	// Names lists the columns by which the order sorts.
 	Names []string
 	kinds []viewdef.Kind
 }
@@ -34,7 +35,7 @@ type Order struct {
 // Values returns the JSON of the order's columns in a row. A missing column is null.
 func (o *Order) Values(row []byte) [][]byte {
 	values := make([][]byte, len(o.Names))
-	_ = lazyjson.Fields(row, o.Names, values) // a decoder returns valid JSON
+	_ = lazyjson.Fields(row, o.Names, values) // rows come from a viewdef.Decoder, so they are valid JSON
 	for i := range values {
 		if values[i] == nil {
 			values[i] = []byte("null")
@@ -101,7 +102,7 @@ func (s *Schema) unknownColumn(name string) error {
 		".prefix after one of %s%s", s.View.Name, name, strings.Join(names, ", "), nearest.Hint(name, names))
 }
 
-// AppendKey appends the key under which the row of a change is stored.
+// AppendKey appends the key under which a row is stored. values has the JSON of its key columns.
 func (s *Schema) AppendKey(dst []byte, values []json.RawMessage) []byte {
 	dst = append(dst, s.Key.Prefix...)
 	for i, value := range values {
@@ -110,10 +111,13 @@ func (s *Schema) AppendKey(dst []byte, values []json.RawMessage) []byte {
 	return dst
 }
 
-// Key has the stored keys that the key of a request can mean. The first that has a row counts.
+// Key lists the encoded keys that the key in a request can mean. A lookup tries them in this order,
+// and returns the first row that it finds.
 type Key [][]byte
 
-// ParseKey reads one valid JSON value for each column of the key. A string may hold any type.
+// ParseKey reads one valid JSON value for each column of the key. A JSON string is parsed according
+// to the column's type, so "17" is accepted for a number. All values from a URL path arrive as
+// strings.
 func (s *Schema) ParseKey(values []json.RawMessage) (Key, error) {
 	if len(values) != len(s.Key.Names) {
 		return nil, fmt.Errorf("the key of view %s is (%s), but the number of values is %d; write a slash in a path's "+
@@ -134,8 +138,8 @@ func (s *Schema) ParseKey(values []json.RawMessage) (Key, error) {
 	return keys, nil
 }
 
-// parseJSON returns the encodings that a JSON value can mean in the column c. A first byte n stands
-// for null.
+// parseJSON returns the encodings that a JSON value can mean in the column c. The first byte tells
+// the JSON type: only null begins with 'n'.
 func parseJSON(c viewdef.Column, value []byte) ([][]byte, error) {
 	switch {
 	case value[0] == '"':

@@ -13,9 +13,9 @@ import (
 // over to move on.
 
 const (
-	// behindAfter is the delay from which an instance sends its clients to the others.
+	// behindAfter is how long an instance may lag before it sends its clients to the others.
 	behindAfter = 3 * time.Second
-	// behindPoll is how often a waiting read checks that.
+	// behindPoll is how often a waiting read checks whether the instance lags by that much.
 	behindPoll = time.Second
 	// hintPause is the least time between two replies that send a client away. In an outage of Kafka all
 	// instances are behind, and each read would otherwise need a new connection.
@@ -23,8 +23,10 @@ const (
 )
 
 // shouldLeave reports whether the client of q fails over, and another instance may have later rows
-// than v. That is so if this instance cannot reach a known commit, or cannot learn of commits.
-// While a repair or an edit rewrites the view's rows, no instance can advance, so the client stays.
+// than v. That is so if this instance has known of a later committed checkpoint for more than
+// behindAfter, or if it cannot learn of commits and v is older than behindAfter. While a repair or
+// an edit has rewritten only some of the view's rows (Cut.Mixed), no instance can advance, so the
+// client stays.
 func (s *Server) shouldLeave(q *request, v *follow.Version) bool {
 	known := s.commits.State()
 	behind := v.Superseded() > behindAfter || known.Err != nil && v.Age() > behindAfter

@@ -30,16 +30,19 @@ const (
 	// heldBytes is the memory of a stream or a waiting read, with its connection. Each key or offset of
 	// the request adds keyOverhead.
 	heldBytes, keyOverhead = 80 << 10, 128
-	// Streams may take the memory divided by memoryShare, and the open files divided by fileShare.
-	// Waiting reads may take as much again.
+	// Streams may use 1/memoryShare of the instance's memory limit, and 1/fileShare of its limit of
+	// open files. Waiting reads may take as much again.
 	memoryShare, fileShare = 8, 6
-	// The events above smallEvent bytes that clients have yet to receive take at most the memory
-	// divided by eventShare, and at most mostEventBytes.
+	// A server-sent event is large if it exceeds smallEvent bytes. Together, the large events that
+	// clients have yet to receive may use 1/eventShare of the memory limit, and at most
+	// mostEventBytes.
 	smallEvent, eventShare, mostEventBytes = 4 << 10, 32, 256 << 20
-	// maxReplies bounds the memory of replies with several rows. Another one waits for replyWait.
+	// maxReplies is the number of replies with several rows that may be under way at once, which
+	// bounds their memory. A further request waits up to replyWait, and is then refused.
 	maxReplies = 16
 	replyWait  = 5 * time.Second
-	// maxScans is the number of cores that the first rows of streams may take from the job.
+	// A new stream first scans the view for its current rows. maxScans is the number of streams
+	// that may scan at once, which limits the CPU cores that they take from the job.
 	maxScans = 1
 )
 

@@ -70,8 +70,9 @@ func parseOffset(text string, v *viewdef.View) (o inputOffset, err error) {
 	return o, nil
 }
 
-// topicOf returns the topic that a client means by name. That is name itself, unless it is only the
-// name of a source that reads one topic.
+// topicOf returns the topic that a client means by name. A client may give the name of a source in
+// place of its topic. If name is both a topic and a source, it means the topic. The name of a
+// source with a pattern is returned unchanged.
 func topicOf(name string, inputs []viewdef.Input) string {
 	isTopic := slices.ContainsFunc(inputs, func(in viewdef.Input) bool { return in.Topic == name })
 	if i := slices.IndexFunc(inputs, func(in viewdef.Input) bool { return in.Source == name }); i >= 0 && !isTopic {
@@ -80,8 +81,9 @@ func topicOf(name string, inputs []viewdef.Input) string {
 	return name
 }
 
-// passedBy reports whether each source that reads the record for the view is beyond it. delay,
-// unless it is empty, says why the record's effect may still be missing from the view.
+// passedBy reports whether the positions of a checkpoint are past the record, for each source of
+// the view that reads its topic. delay, unless it is empty, says why the record's effect may still
+// be missing from the view.
 func (o *inputOffset) passedBy(positions []record.Position) (passed bool, delay string) {
 	for _, in := range o.inputs {
 		i := slices.IndexFunc(positions, func(p record.Position) bool {
@@ -98,7 +100,8 @@ func (o *inputOffset) passedBy(positions []record.Position) (passed bool, delay 
 	return passed, delay
 }
 
-// describe names the record. An unknown partition is no error, because it may just have been added.
+// describe names the record for a message, and mentions if the job does not know its partition. A
+// request is not refused for that reason, because the partition may just have been added.
 func (o *inputOffset) describe(positions []record.Position) string {
 	same := func(p record.Position) bool { return p.Topic == o.topic && int64(p.Partition) == o.partition }
 	if !slices.ContainsFunc(positions, same) {

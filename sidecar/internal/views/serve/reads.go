@@ -10,7 +10,8 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/views/query"
 )
 
-// get answers the read of the key in a path.
+// get answers a request for one row. segments are the parts of the URL path that have its key, one
+// for each key column.
 func (s *Server) get(w http.ResponseWriter, q *request, segments []string) error {
 	if err := q.checkNoFilter(); err != nil {
 		return err
@@ -38,7 +39,7 @@ func (s *Server) get(w http.ResponseWriter, q *request, segments []string) error
 	return nil
 }
 
-// getMany answers the read of the keys in a body.
+// getMany answers a request for several rows, whose keys are listed in the request body.
 func (s *Server) getMany(w http.ResponseWriter, q *request) error {
 	if err := q.checkNoFilter(); err != nil {
 		return err
@@ -112,7 +113,7 @@ func valuesOf(key []byte) (values []json.RawMessage) {
 	return values
 }
 
-// list answers the read of one page.
+// list answers a request for one page of the rows that match a filter.
 func (s *Server) list(w http.ResponseWriter, q *request) error {
 	limit, err := q.takeNumber("limit", defaultRows, 1, maxRows)
 	if err != nil {

@@ -13,7 +13,7 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/views/follow"
 )
 
-// This file writes the responses that are no streams, and the members that all replies share.
+// This file writes the responses that are not streams, and the members that all replies share.
 
 // reason classifies a refusal for programs.
 type reason string
@@ -72,13 +72,13 @@ func sendError(w http.ResponseWriter, r *http.Request, err error) {
 	if viewhttp.FailsOver(r) {
 		w.Header().Set("Connection", "close") // a new connection can lead to another instance
 	}
-	text, _ := json.Marshal(refusal) // two strings
+	text, _ := json.Marshal(refusal) // two strings always marshal
 	status, kind, body := viewhttp.Refusal(r, refusal.Reason.status(), text)
 	respond(w, status, kind, body)
 }
 
 func sendJSON(w http.ResponseWriter, body any) {
-	text, _ := json.Marshal(body) // strings and finite numbers
+	text, _ := json.Marshal(body) // it has only strings and finite numbers, which always marshal
 	send(w, text)
 }
 
@@ -91,7 +91,7 @@ func respond(w http.ResponseWriter, status int, kind string, body []byte) {
 	w.Header().Set("Content-Length", strconv.Itoa(len(body)))
 	setDeadline(w, writeTimeout) // a wait may have used up the server's deadline
 	w.WriteHeader(status)
-	_, _ = w.Write(body) // the client has left
+	_, _ = w.Write(body) // an error means that the client has left
 }
 
 func setContentType(w http.ResponseWriter, kind string) {
@@ -101,21 +101,23 @@ func setContentType(w http.ResponseWriter, kind string) {
 }
 
 func setDeadline(w http.ResponseWriter, in time.Duration) {
-	_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(in)) // the next write fails too
+	_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(in)) // if this fails, so does the next write
 }
 
 // answer is the version that a request reads.
 type answer struct {
 	*follow.Version
-	// incomplete tells why the rows may not be final, or is empty. Beside Version.Incomplete, it
-	// has the reasons why a record that the request has waited for may still lack its effect.
+	// incomplete tells why the rows may not be final, or is empty. It includes Version.Incomplete.
+	// If the request has waited for certain input records (offsets.go), it also tells why the rows
+	// may not reflect those records yet.
 	incomplete string
 	// behind asks the client to go on with another instance.
 	behind bool
 }
 
-// age returns how far the rows of a version may be behind. Checkpoints go on while an input is held
-// up, so the age of the checkpoint alone would hide that wait.
+// age returns how far the rows of a version may be behind. The job goes on committing checkpoints
+// while one of its inputs makes no progress, so the age of the checkpoint alone would make stale
+// rows look fresh.
 func (s *Server) age(v *view, version *follow.Version) time.Duration {
 	age := version.Age()
 	if s.opts.InputWait != nil {

@@ -20,8 +20,8 @@ type request struct {
 	// parameters has the query parameters that are not yet taken, which means parsed and removed.
 	// Those that remain in the end are the filters.
 	parameters url.Values
-	// The reply must be from a checkpoint that has reached each of floors. It must also have the
-	// effect of each input record in offsets; see offsets.go.
+	// The reply must be from a checkpoint that is at least as new as every entry of floors. It must
+	// also have the effect of each input record in offsets; see offsets.go.
 	floors  []floor
 	offsets []inputOffset
 	// timeout is how long the request may wait for such a checkpoint.
@@ -74,7 +74,8 @@ func (q *request) take(name string) string {
 	return value
 }
 
-// takeNumber takes an integer parameter from least to most. absent is its default.
+// takeNumber takes an integer parameter, which must be in the range [least, most]. If the query
+// lacks the parameter, the result is the argument absent.
 func (q *request) takeNumber(name string, absent, least, most int64) (int64, error) {
 	if !q.parameters.Has(name) {
 		return absent, nil
@@ -87,7 +88,7 @@ func (q *request) takeNumber(name string, absent, least, most int64) (int64, err
 	return n, nil
 }
 
-// plan takes the order, and reads all remaining parameters as filters.
+// plan takes the parameter "order", and reads all remaining parameters as filters.
 func (q *request) plan() (*query.Plan, error) {
 	order := q.take("order")
 	if order != "" && order != "asc" && order != "desc" {

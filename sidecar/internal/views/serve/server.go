@@ -1,7 +1,8 @@
 // Package serve answers the HTTP requests below /api/v1/views. Package admin has authorized them.
 //
-// The first read of a view starts its follower, unless the pipeline declares the view. The first
-// follower starts the watcher of commits. Nothing else has a goroutine, memory or a directory.
+// A view that the pipeline declares gets its follower when the server starts, and any other view at
+// its first read. The first follower starts the watcher of commits. Until then the server uses no
+// goroutine, cache or directory.
 //
 // A follower (package follow) keeps a local copy of a view's topic, and publishes a version of the
 // rows for committed checkpoints. A list is the read of one page of rows. A stream is a response of
@@ -43,7 +44,8 @@ const changeShare = 4
 type Options struct {
 	Views []viewdef.View
 	Job   commits.Job
-	// InputWait, unless it is nil, returns how long the input of a source has been held up. It must be cheap.
+	// InputWait, unless it is nil, returns for how long the input of a source has made no progress.
+	// Every reply calls it, so it must be cheap.
 	InputWait func(source string) time.Duration
 	Kafka     kafka.Options
 	// Memory is memory.limit, and Files is the limit of open files. Zero means none.
@@ -71,7 +73,8 @@ type Server struct {
 	views   []*view
 	byName  map[string]*view
 	commits *commits.Watcher
-	// running ends the followers, and serving ends streams and waits.
+	// The followers run until stop cancels the context running. Streams and waiting requests last
+	// until interrupt or stop cancels the context serving.
 	running, serving context.Context
 	stop, interrupt  context.CancelFunc
 	followers        sync.WaitGroup
@@ -158,10 +161,12 @@ func (s *Server) followOptions(memory *index.Memory) follow.Options {
 	}
 }
 
-// Interrupt ends all streams and waits, now and later.
+// Interrupt ends all streams and all requests that wait for a checkpoint. Those that begin later
+// end at once.
 func (s *Server) Interrupt() { s.interrupt() }
 
-// Close ends the followers. A request that still uses an index removes it afterward.
+// Close ends the followers. An index that a request is still reading is removed when that request
+// releases it.
 func (s *Server) Close() {
 	s.mu.Lock()
 	s.stop()

@@ -11,11 +11,13 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/views/follow"
 )
 
-// commitPatience is how long a load that needs another commit counts as advancing. An idle job makes none.
+// commitPatience is how long a view that waits for another commit is still reported as loading. An
+// idle job commits nothing, so without a limit a roll would wait for that view forever.
 const commitPatience = time.Minute
 
-// failurePatience is how long a load may make no progress before a failure counts. One failed request
-// must not end the wait of a roll.
+// failurePatience is how long a load may make no progress before an error makes the view
+// ViewFailed. A roll (a restart of the instances one by one) waits for loading views, and a single
+// failed request must not end that wait.
 const failurePatience = 30 * time.Second
 
 // progress has the greatest share of its topic that a view has ever loaded, and when it did. A load
@@ -82,7 +84,8 @@ func (v *view) classify(state follow.State, known *commits.State) jobstatus.View
 	// The checkpoint does not know the view's topic.
 	case len(cut.Ends) == 0:
 		return jobstatus.ViewAbsent
-	// The load needs a later commit, and the job seems to be idle.
+	// An error that is no failure means that the load waits for a later commit. None has come for
+	// commitPatience, so the job seems to be idle.
 	case state.Err != nil && !failing && time.Since(cut.Learned) > commitPatience:
 		return jobstatus.ViewWaiting
 	}

@@ -23,7 +23,8 @@ type stream struct {
 	request *request
 	plan    *query.Plan
 	server  *Server
-	// at describes the client's copy. It is zero if the client has none.
+	// at describes the rows that the client has. The client gets it as an event ID, and sends it
+	// back to resume. It is zero if the client has no rows.
 	at token
 }
 
@@ -60,9 +61,9 @@ func (s *Server) follow(w http.ResponseWriter, q *request) error {
 	return nil
 }
 
-// next acquires the version after sent. It returns the zero answer if the stream must end. That is
-// so if the client has left, the server stops, the view has no version, or the client should move
-// to another instance (behind.go).
+// next waits until the view has a newer version than the one last sent, and acquires it. It returns
+// the zero answer if the stream must end. That is so if the client has left, the server stops, the
+// view has no version, or the client should move to another instance (behind.go).
 func (t *stream) next(sent *follow.Version) answer {
 	for t.open() {
 		state := t.request.view.State()
@@ -87,9 +88,10 @@ func (t *stream) next(sent *follow.Version) answer {
 	return answer{}
 }
 
-// advance takes the client to the checkpoint of a. It sends only the changes if it can. It sends
-// all rows if the client has none, if its token is for another view, filter or topic (token.Scope),
-// or if the changes are no longer in memory. The closing event has the token for resuming.
+// advance brings the client's copy up to the version in the answer a. It sends only the changes if
+// it can. It sends all rows if the client has none, if its token is for another view, filter or
+// topic (token.Scope), or if the changes are no longer in memory. The closing event has the token
+// for resuming.
 func (t *stream) advance(a answer) {
 	scope := t.request.scope(a.Epoch, a.TopicID, len(a.Ends))
 	switch {
@@ -130,8 +132,9 @@ func (t *stream) replay(v *follow.Version) bool {
 	return !changes.Expired
 }
 
-// matching returns the JSON of the changes that concern the client. first is the number of
-// chunk[0]. A row that has ceased to match the filter is a deletion for the client.
+// matching returns the JSON of the changes that concern the client. first is the index of chunk[0]
+// among all changes of this replay, which is how wanted identifies changes. A row that has ceased
+// to match the filter is a deletion for the client.
 func (t *stream) matching(chunk []follow.Change, first int, wanted candidates) (list [][]byte) {
 	for i, c := range chunk {
 		switch {
@@ -145,8 +148,9 @@ func (t *stream) matching(chunk []follow.Change, first int, wanted candidates) (
 	return list
 }
 
-// reset tells the client to drop its copy, for the reason why, and sends all matching rows. Its
-// event clears the client's last ID, so an interrupted client cannot resume with a partial copy.
+// reset tells the client to drop its copy, and sends all matching rows. The argument why is the
+// reason that the client gets. The reset event clears the client's last ID, so an interrupted
+// client cannot resume with a partial copy.
 func (t *stream) reset(a answer, why string) {
 	t.sendWithID("reset", "", []byte(`{"reason":"`+why+`"}`))
 	for start, next := []byte(nil), []byte(nil); t.open(); start = next {
@@ -185,8 +189,8 @@ func (t *stream) change(keyed, row []byte) []byte {
 }
 
 // sendChanges sends the result of collect as one event. Large events share a budget of memory
-// (limits.go). If one must wait for that, the stream drops it meanwhile, and calls collect again
-// afterward.
+// (limits.go). If the budget has no room, the stream discards the event so as not to hold its
+// memory while it waits, and calls collect again afterward.
 func (t *stream) sendChanges(collect func() [][]byte) {
 	data := changesEvent(collect())
 	if budget := t.server.largeEvents; len(data) > smallEvent {

@@ -21,7 +21,8 @@ type touchedCache struct {
 	entries []*touched
 }
 
-// touched has the hashes of some columns in the changes from a mark up to a version.
+// touched has the hashes of some columns in the changes that lead from an earlier state of the rows
+// (a follow.Mark) to a version. The changes are numbered from 0, in their order.
 type touched struct {
 	// from is the mark after which the changes begin. to is weak, so that the cache does not keep
 	// an old version in memory.
@@ -62,8 +63,8 @@ func (c candidates) anyFrom(number int) bool {
 const maxCandidates = 512
 
 // candidates returns the changes in to.Since(from) that may match filter, numbered from 0. It finds
-// them by the hash of the columns that filter sets equal. All changes are candidates if there is no
-// such column, if too many match, or if some have expired.
+// them by the hash of the columns on which filter has an equality condition. All changes are
+// candidates if there is no such column, if too many match, or if some have expired.
 func (c *touchedCache) candidates(to *follow.Version, from follow.Mark, filter *query.Filter) candidates {
 	columns, hashes := filter.Equality()
 	if len(columns) == 0 {

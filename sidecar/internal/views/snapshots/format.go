@@ -15,7 +15,8 @@ import (
 )
 
 // magic begins a file, and has the version of its format. Raise the version also if package sortkey
-// encodes a key differently, or if a decoder makes another row of a record.
+// encodes a key differently, or if a decoder turns the same record into a different row. Older
+// snapshots would no longer match the topic then.
 //
 // One Zstandard frame with a checksum follows. Each of its fields has its length as a varint, and then
 // its bytes. The first field is the Header in JSON. The others are the key and the JSON of each row.
@@ -32,10 +33,13 @@ type Header struct {
 	Scope      string              `json:"scope"`
 	Checkpoint record.CheckpointID `json:"checkpoint"`
 	Rows       int64               `json:"rows"`
-	// The rows are the result of the records below Ends. Anchors has the last of them in each partition.
+	// The rows are the result of reading each partition up to its offset in Ends. Anchors
+	// identifies the last record that was read in each partition. Package follow reads those
+	// records again, to detect a topic that has lost records since.
 	Ends    []int64  `json:"ends"`
 	Anchors []Anchor `json:"anchors"`
-	// LagMillis is the compaction lag that the topic had from the offsets LagSince on.
+	// LagMillis is the compaction lag (min.compaction.lag.ms) that the topic is known to have had,
+	// or 0. It held for the records from the offsets in LagSince on; see scan.Lag.
 	LagMillis int64   `json:"lag_ms"`
 	LagSince  []int64 `json:"lag_since"`
 	Times     Times   `json:"times,omitzero"`
@@ -47,7 +51,8 @@ type Anchor struct {
 	Digest string `json:"digest"`
 }
 
-// Times describes the times of all rows that a view with a retention has had, in milliseconds.
+// Times is for a view with a retention, whose rows expire by a time in each row. It summarizes
+// those times, in milliseconds, over all rows that the view has ever had.
 type Times struct {
 	// Newest is the greatest time. Lead is the most by which a time exceeded the timestamp of its record.
 	Newest int64 `json:"newest"`

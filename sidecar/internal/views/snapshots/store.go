@@ -1,5 +1,6 @@
-// Package snapshots keeps the rows of views in the checkpoint store, so that a load can skip the
-// history of a topic. Package follow decides when a snapshot is written, and whether it is valid.
+// Package snapshots keeps the rows of views in the checkpoint store, so that an instance which
+// loads a view can start from them, instead of reading the view's topic from its beginning. Package
+// follow decides when a snapshot is written, and whether it is valid.
 package snapshots
 
 import (
@@ -24,8 +25,8 @@ const (
 	maxBytes, maxKafkaBytes = 16 << 30, 1 << 30
 	// A new snapshot may take the free space of a disk divided by diskShare.
 	diskShare = 4
-	// A load gives up a snapshot if the store is silent for readTimeout. replaceTimeout limits the
-	// writing and the upload of one snapshot.
+	// Reading a snapshot fails if the store does not respond for readTimeout. replaceTimeout limits
+	// the writing and the upload of one snapshot.
 	readTimeout, replaceTimeout = 30 * time.Second, time.Hour
 )
 
@@ -53,7 +54,8 @@ func (i Info) Name() string {
 	return fmt.Sprintf("views/%013d-%s", i.Created.UnixMilli(), i.file().Label)
 }
 
-// Digest returns a short digest of plain values and of the version of the format.
+// Digest returns a short digest of the values, as %v prints them, and of the version of the file
+// format.
 func Digest(values ...any) string { return digest.Of(fmt.Appendf([]byte(magic), "%v", values))[:16] }
 
 // Store has the snapshots of a job. Any goroutine may use it.
@@ -118,7 +120,8 @@ func (s *Store) Read(ctx context.Context, i Info, begin func(Header) error, visi
 	return Read(timedReader{file, silence}, begin, visit)
 }
 
-// timedReader runs a timer only during reads, because a load also waits for its disk.
+// timedReader runs the timer for readTimeout only while it waits for the store. Between reads, the
+// caller may wait for its own disk, which must not count as silence of the store.
 type timedReader struct {
 	from    io.Reader
 	silence *time.Timer

@@ -6,7 +6,8 @@ import (
 	"github.com/weirstream/weir/internal/formats/numbertext"
 )
 
-// The second byte of a number is its class. NaN is the greatest number, as in PostgreSQL.
+// The second byte of an encoded number is its class, which is one of these constants. NaN is the
+// greatest number, as in PostgreSQL.
 const (
 	negativeInfinity byte = iota
 	negative
@@ -56,8 +57,9 @@ func appendNumber(dst, text []byte) ([]byte, bool) {
 }
 
 // appendMagnitude encodes 0.digits times ten to the power of exponent, so 120 has the digits 12 and
-// the exponent 3. The exponent comes first. One that does not fit a byte follows 0 or 0xff, which
-// sort before and after all short ones. A zero byte ends the digits.
+// the exponent 3. The exponent comes first. It normally takes one byte. An exponent too small for
+// that is written as the byte 0 and eight more bytes, and one too large as 0xff and eight more, so
+// that they sort before and after all one-byte exponents. A zero byte ends the digits.
 func appendMagnitude(dst []byte, exponent int64, digits []byte) []byte {
 	switch {
 	case exponent < -maxShortExponent:

@@ -32,7 +32,8 @@ const (
 // textEnd sorts before any continuation, and "a" before "ab".
 const textEnd = "\x00\x01"
 
-// Date and TimeOfDay refine viewdef.Text. Their values are checked, and sort as text in one notation.
+// Date and TimeOfDay are kinds for the SQL types DATE and TIME, which package viewdef treats as
+// Text. Their values are parsed and encoded as text in a fixed format, so that they sort by time.
 const (
 	// The numbers begin above those of package viewdef.
 	Date viewdef.Kind = 0x80 + iota
@@ -84,7 +85,8 @@ func Parse(kind viewdef.Kind, text string) [][]byte {
 
 	keys := [][]byte{key}
 	// Without a type, the text also means the JSON value that it spells, unless white space
-	// surrounds it. A quoted string and null are only taken literally.
+	// surrounds it. The texts null and "a" (with the quotes) mean only the strings of those
+	// characters.
 	if value := []byte(text); kind == viewdef.Any && json.Valid(value) && len(bytes.TrimSpace(value)) == len(value) {
 		if other := Append(nil, kind, value); other[0] != tagText && other[0] != tagNull {
 			keys = append(keys, other)
@@ -108,7 +110,7 @@ func appendAs(dst []byte, kind viewdef.Kind, text []byte) ([]byte, bool) {
 		t, _, ok := timetext.Parse(string(text))
 		dst = appendInt(append(dst, tagTime), t.Unix())
 		return binary.BigEndian.AppendUint32(dst, uint32(t.Nanosecond())), ok
-	case Date: // JavaScript and Go write a date as its midnight
+	case Date: // accept a timestamp at midnight too, which is how JavaScript and Go write a date
 		t, _, ok := timetext.Parse(string(text))
 		midnight := t.Hour()+t.Minute()+t.Second()+t.Nanosecond() == 0
 		return appendText(dst, tagText, t.AppendFormat(nil, time.DateOnly)), ok && midnight

@@ -75,7 +75,8 @@ func (c *compilation) addBranches(o *dag.OperatorNode) {
 // requireReaders reports each unread output whose records would be lost. The verb lists such
 // outputs in NeedReaders, where an empty name stands for its main output.
 func (c *compilation) requireReaders() {
-	if len(c.faults) > 0 { // the reader may be the operator at fault
+	// After an error, the output's reader may be missing from the graph because it did not compile.
+	if len(c.faults) > 0 {
 		return
 	}
 	var read []string
@@ -99,8 +100,9 @@ func (c *compilation) requireReaders() {
 	}
 }
 
-// refuseRejoinedTables reports a topic that gets several outputs of an operator that splits a table.
-// A row that moves is deleted in one of them, and that tombstone could follow the new row.
+// refuseRejoinedTables reports a topic that gets several outputs of an operator that splits a
+// table. When a row moves from one output to another, the first gets a tombstone and the second the
+// new row. In a shared topic, the tombstone could come last and delete the row.
 func (c *compilation) refuseRejoinedTables() {
 	if len(c.faults) > 0 {
 		return

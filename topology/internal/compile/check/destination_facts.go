@@ -15,14 +15,16 @@ import (
 // Parquet file, for example, needs a type for each column. Destinations cannot import the compiler,
 // so this file sums a sink up as a kind.Sink.
 //
-// For map: {id: id, placed: at} over an Avro source, it may find an integer id and a timestamp
-// placed. Such rows have no other fields. JSON that is passed on may have any, which is called
-// open.
+// For map: {id: id, placed: at} over an Avro source, the summary may say that id is an integer and
+// placed a timestamp. Such rows have no other fields. JSON that is passed on unchanged may have
+// fields that the compiler does not know. Its values are then called open.
 
 // describeSink returns what a destination may know of a sink. valid is true if the sink has compiled.
 func (c *compilation) describeSink(sink *dag.SinkNode, valid bool) *kind.Sink {
 	s := &kind.Sink{Name: sink.Name, Topic: sink.Topic, FormatName: sink.FormatName(), Encoding: sink.Encoding}
-	// A destination calls KeysDelete if tombstones are meant to delete its rows.
+	// A destination calls KeysDelete if tombstones are meant to delete its rows. A step that
+	// computes the sink's key then counts the tombstones that it drops, because the destination
+	// misses those deletes.
 	s.KeysDelete = func() {
 		for _, in := range sink.Inputs {
 			if in.Key != nil {
@@ -87,9 +89,10 @@ func (c *compilation) readBackFields(sink *dag.SinkNode) (fields []schema.Field,
 	return fields, open
 }
 
-// decodedType returns the type that a reader gets if values of the type stream are encoded with the
-// schema type written. That is usually written. It is stream where written only stands in for that
-// type, as a Protobuf string does for a decimal.
+// decodedType returns the type that a reader of the topic gets for a value. The parameter stream is
+// the value's type in the job, and written is its type in the sink's schema. The result is usually
+// the schema's type. It is the job's type if the schema's only stands in for it, as a Protobuf
+// string does for a decimal.
 func decodedType(written, stream *schema.Type) *schema.Type {
 	if written == nil || stream == nil {
 		return written

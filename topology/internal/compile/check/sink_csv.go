@@ -39,7 +39,8 @@ func (c *compilation) sinkCSV(path string, s written.SinkSpec, node *dag.SinkNod
 		// Rows (format.Row) have only their known fields. JSON may have others.
 		case listed:
 			csvtext.CheckColumns(c.errorf, at, d.Columns, fields, in.Shape.Format == format.Row)
-		// Without csv.columns, JSON needs declared fields, and they must not come from a schema.
+		// Without csv.columns, JSON needs declared fields, and they must not come from a schema,
+		// whose next version could move the columns.
 		case in.Shape.Format == format.JSON && (fields == nil || c.hasSchemaFields(node.From[i])):
 			c.errorf(at, "is missing, and the pipeline does not fix the fields of %s; list the columns, or use a map",
 				node.From[i])

@@ -60,7 +60,8 @@ func (c *compilation) sourceTable(path string, s written.SourceSpec, node *dag.S
 }
 
 // checkTableUse reports what an operator cannot do with its input if that is a table. For a verb
-// that keeps the latest row of each new key, it also makes the table store dates; see dates.go.
+// that keeps the latest row of each new key, it also makes the table store when each row has
+// changed; see dates.go.
 func (v *verbCompilation) checkTableUse(path string, o written.OperatorSpec) {
 	node := v.node
 	v.boolean(path+".table", o.Table)
@@ -90,8 +91,8 @@ func (v *verbCompilation) checkTableUse(path string, o written.OperatorSpec) {
 	}
 }
 
-// checkRowExpressions checks the expressions of an operator with one input. Their errors leave the
-// shape of its results known, so they cause no others downstream.
+// checkRowExpressions checks the expressions of an operator with one input. An error found here
+// does not affect the shape of the operator's results, so it causes no further errors downstream.
 func (c *compilation) checkRowExpressions(node *dag.OperatorNode) {
 	// checkSides covers joins. A verb with StoresResults takes back its stored result, and never
 	// evaluates the old row again.
@@ -106,12 +107,14 @@ func (c *compilation) checkRowExpressions(node *dag.OperatorNode) {
 // checkRowExpression refuses an expression over a table that may give another result when the row is
 // taken back than it gave when the row was new.
 func (c *compilation) checkRowExpression(path string, p *expression.Program) {
-	// Keep the attributes such as offset and timestamp, which belong to a change and not to its
-	// row.
+	// names gets what the expression must not read: attributes such as offset and timestamp, which
+	// belong to a change and not to its row. The attributes for the key and the whole value are
+	// allowed.
 	names := slices.DeleteFunc(p.Names(), func(name string) bool {
 		return !expression.Attribute(name) || name == dag.RecordKey || name == dag.WholeValue
 	})
-	// Clock is true if the expression or one of its guards calls now().
+	// Clock is true if the expression or one of its guards calls now(). A guard is a condition that
+	// excuses an error of the expression.
 	if expression.Lint(p.Written()).Clock {
 		names = append(names, "now()")
 	}
@@ -122,8 +125,9 @@ func (c *compilation) checkRowExpression(path string, p *expression.Program) {
 }
 
 // refusePreloadedStreams reports each operator that measures time and reads the rows of a preloaded
-// table as a stream. The initial rows of such a table are all due at record.Beginning, whatever
-// their event times are; see sides.go.
+// table as a stream. A table is preloaded if the rows that it has at the job's first start count as
+// valid since the beginning of time. Those rows are all due at record.Beginning, whatever their
+// event times are; see sides.go.
 func (c *compilation) refusePreloadedStreams() {
 	if len(c.faults) > 0 {
 		return
@@ -142,8 +146,8 @@ func (c *compilation) refusePreloadedStreams() {
 	}
 }
 
-// preloadedBehind returns a preloaded table upstream whose due times the records of a stream have,
-// or nil.
+// preloadedBehind returns a preloaded table among the sources from which the records of a stream
+// get their due times, or nil.
 func (c *compilation) preloadedBehind(stream string) *dag.SourceNode {
 	for _, name := range c.graph.Stream(stream).Lineage.Sources {
 		if s := c.graph.Source(name); s.Time != nil && s.Time.Preload {

@@ -13,14 +13,15 @@ import (
 // latest.Dating is the function that reads that time from a key. This file finds the function for
 // each table, and check/dates.go hands it to the operator that picks the latest row.
 
-// dater is the verb.State of an operator with two inputs whose keys tell the times of its results.
+// dater is implemented by the verb.State of a join. Given the Dating of each input, it returns that
+// of the results. datingOf tests for it; the results of a verb without it have no Dating.
 type dater interface {
 	Dating(inputs [2]latest.Dating) latest.Dating
 }
 
 // datingOf returns the function that reads a row's time from its key in the results of o, or nil. A
-// filter or a map keeps the keys, and so the function. A join whose keys identify pairs derives its
-// own from those of its inputs.
+// filter or a map keeps the keys, so the function of its input still applies. A join whose keys
+// identify pairs derives its own function from those of its inputs.
 func (g *Graph) datingOf(o *OperatorNode) latest.Dating {
 	left := g.Merged(o.From).Dating
 	// An UNNEST (ExpandsTable) also works row by row, but gives its results new keys.

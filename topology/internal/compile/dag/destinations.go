@@ -66,9 +66,10 @@ func (r *Registry) DestinationKinds() []kind.Kind {
 func RegistryWithKind(k kind.Kind) *Registry { return &Registry{kinds: []kind.Kind{k}} }
 
 // DescribeDestination identifies the destination of s for checkpoints, without secrets. place is
-// its kind, such as "files", or "postgres totals" with a table. Sinks that may deliver to the same
-// destination have the same place. table is the exact name of a database table with the formats
-// of its topic, or else empty.
+// the kind of destination, such as "files". For a database, the table's name follows with its case
+// folded, as in "postgres totals", so that two sinks which may deliver to the same destination have
+// the same place. table is empty except for a database. There it has the exact name of the table,
+// followed by the formats of the topic's values and keys.
 func DescribeDestination(s *SinkNode) (place, table string) {
 	place, _ = DestinationOf(s)
 	if !WritesDatabase(s) {

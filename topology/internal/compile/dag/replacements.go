@@ -8,8 +8,9 @@ import "slices"
 // the replacement, at most until the next checkpoint barrier. This file finds those operators.
 
 // findReplacements sets AwaitsReplacements for the operators that wait, and MarksMoves for the
-// joins whose deletions they wait for. It leaves out urgentTables. It also leaves out tables with
-// event time, which merge the two changes themselves.
+// joins whose deletions they wait for. An operator does not wait if its result is one of
+// urgentTables. Nor does it wait downstream of a table with event time, which merges the two
+// changes itself.
 func (g *Graph) findReplacements() {
 	urgent := g.urgentTables()
 	// joins lists, for each table, the regular joins whose deletions reach it. A regular join has
@@ -29,8 +30,9 @@ func (g *Graph) findReplacements() {
 			for _, name := range upstream {
 				g.Operator(name).MarksMoves = true
 			}
-		// No deletion is followed past a stream, or past a table with event time. The cases below
-		// follow deletions through joins, filters and maps.
+		// If o makes a stream or a table with event time, joins[o.Name] stays empty, so no operator
+		// downstream waits. Otherwise a regular join adds itself to the list, and other joins,
+		// filters and maps (PassesTable) pass the list on.
 		case !o.Out.Table || o.Out.Timed:
 		case o.Op == Join && o.Compiled.TwoInputs != nil && o.Compiled.TwoInputs.ByPair:
 			joins[o.Name] = Union(upstream, []string{o.Name})

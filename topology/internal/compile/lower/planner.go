@@ -170,9 +170,11 @@ type planner struct {
 	refusals []refusing
 	// full is false for a basic plan; see topology.NewBasicPlan.
 	full bool
-	// These are the decisions of package netting. netted has the sinks that write net changes, and
-	// mergeable and batched the tables of batch.go. An operator in keepFormer keeps the former result of a
-	// row that now fails until the checkpoint.
+	// These are the decisions of package netting. netted has the sinks that write net changes.
+	// mergeable has the tables whose intermediate rows affect no output and may be merged away.
+	// batched has the aggregates among them that get a separate step for that; see batch.go. An
+	// operator in keepFormer keeps the previous result of a row whose new version fails, until the
+	// checkpoint.
 	netted                         netting.Sinks
 	mergeable, batched, keepFormer map[string]bool
 }
@@ -209,8 +211,9 @@ type stream struct {
 	// those. It goes into Step.Takes, so that no step which needs more fields gets such in-flight
 	// records.
 	partial string
-	// route tells how the records are distributed over subtasks: mainRoute as keyed state is,
-	// unrouted in no known way, or the partition count of an output that has its own route.
+	// route tells how the records are distributed over the subtasks. mainRoute means by key group,
+	// like keyed state, and unrouted means in no known way. A positive n means by the partitions of
+	// an output topic with n partitions, whose owners differ from those of mainRoute.
 	route int
 	// policies has the on_error policy for the records of each source, and for physical.NoSource.
 	policies map[int32]dag.ErrorPolicy
@@ -273,9 +276,10 @@ func (s *stream) values() string {
 
 // append adds a step after s and returns the stream of its results.
 //
-// It completes Takes, the description of the step's input that instances compare and checkpoints
-// store. An example is " by shop (price int)". Along gets the subtask of each key group. With the
-// optimizer off, General turns off the step's fast paths.
+// It fills in the fields of st that depend on s. Takes is the description of the step's input that
+// instances compare and checkpoints store, such as " by shop (price int)". Along tells which
+// subtask has each key group of that input. If the optimizer is off, append also turns off the
+// step's fast paths (StepSetup.General).
 func (p *planner) append(s *stream, st physical.Step) *stream {
 	st.Owner = cmp.Or(st.Owner, p.owner)
 	st.Chain, st.Along = s.chain, p.route(s.route)
@@ -349,7 +353,9 @@ func (p *planner) operator(o *dag.OperatorNode) {
 	if o.Compiled.KeyMeans != "" {
 		out.route = unrouted
 	}
-	// With branches, table: true applies only to the main output, which is selected later.
+	// If the verb has branches, this stream still mixes their records with the main output. The
+	// option table: true applies only to the main output, which mainOutput selects below, so the
+	// mixed stream is a table only if the verb passes on the changes of a table that it reads.
 	out.shape.Table = out.shape.Table && (len(o.Compiled.Branches) == 0 || o.PassesTable())
 	p.streams[o.Name] = p.results(o, p.splitExcused(o, p.mainOutput(o, out)))
 }
@@ -364,23 +370,26 @@ func (p *planner) verbStep(o *dag.OperatorNode, v dag.Validation) physical.Step 
 	if o.Keyed {
 		st.Takes = " by " + dag.KeyPhrase(o.KeyedBy, o.KeyMeans)
 	}
-	// Instances compare Does. These words keep a binary without that rule from running beside this
-	// one.
+	// Instances run together only if their steps have the same Does. These words therefore keep an
+	// older binary, in which the latest row of a key does not win, from running beside this one.
 	if o.Compiled.Traits.LatestWins {
 		st.Does += "; the latest row wins"
 	}
-	// A basic plan sends no watermarks for a pipeline that a binary without them can run. A verb
-	// with InOrderWithExpiry needs them only to remove expired state.
+	// A basic plan must be able to run together with release 3763dbf. A verb with InOrderWithExpiry
+	// needs watermarks only to remove expired state, so in a basic plan it gets none unless its
+	// input has event time.
 	st.Timed = o.UsesWatermarks() && (p.full || o.In.Timed || o.Compiled.Time != verb.InOrderWithExpiry)
 	st.EventTime, st.Async = o.Out.Timed, o.Compiled.Async
 	physical.SetPartials(&st, partials(o))
 	st.Retries = o.Compiled.Retries
-	// A top that has the only copy of its table's rows (Lends) may merge changes for its sink
-	// (shortcut/net.go), and a top or a map may leave unread columns null (shortcut/unread.go).
-	// Whether a backfill runs is known only when the step is built.
+	// Two optimizations apply here. A top that has the only copy of its table's rows (Lends) may
+	// merge changes for its sink (shortcut/net.go). A top or a map may leave columns null that
+	// nothing reads (shortcut/unread.go). Both are off during a backfill, where a scanned table
+	// stores its rows and the sink treats them differently. The callback tests for that, because
+	// whether a backfill runs is known only when the step is built.
 	if o.Lends() || o.PrunedOutput != nil {
 		st.New = dag.Configure(st.New, func(setup *dag.StepSetup) {
-			if p.plan.Backfill == nil { // a scanned table stores its rows, and the sink treats them differently
+			if p.plan.Backfill == nil {
 				setup.NetColumns, setup.PrunedOutput = o.NetColumns, o.PrunedOutput
 			}
 		})
@@ -409,14 +418,16 @@ func (p *planner) verbStep(o *dag.OperatorNode, v dag.Validation) physical.Step 
 	return st
 }
 
-// inputs returns the streams that an operator reads. Streams in the same chain are merged. From
-// here on, an on_error of the operator (StreamPolicy) replaces those of the sources.
+// inputs returns the streams that an operator reads. Streams in the same chain are merged. If the
+// operator sets on_error (StreamPolicy), that replaces the policies of the sources in the returned
+// streams.
 func (p *planner) inputs(o *dag.OperatorNode) []*stream {
 	var inputs []*stream
 	for i, from := range o.From {
 		s := *p.input(from)
-		// A table may have separate changes for its versions and for its current rows. A filter or
-		// a map passes both on. Any other reader selects one kind.
+		// With time.versions: event_time, a table emits two kinds of changes: those of its current
+		// rows, and those of its versions over time, which an as-of join needs. A filter or a map
+		// passes both on. Any other reader selects one kind.
 		if !o.ForwardsChanges() {
 			s = *p.read(o.Name, from, o.ReadsVersions(verb.Left))
 		}

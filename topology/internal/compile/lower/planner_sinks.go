@@ -19,8 +19,8 @@ import (
 // The attributes are the headers, the timestamp and the partition.
 
 // sink routes each stream of a sink to the owners of the output's partitions, and encodes it there.
-// Two kinds have their own files: a sink that computes its topics (Route) in sink_topics.go, and
-// one with a sort of its own in sink_sorted.go.
+// Two kinds have their own files: a sink that computes its topics (Route) in sink_topics.go, and a
+// sink whose input is an operator that only sorts for it in sink_sorted.go.
 func (p *planner) sink(k *dag.SinkNode) {
 	p.owner = dag.Owner{Kind: dag.SinkOwner, Name: k.Name}
 	if k.Route != nil {
@@ -49,9 +49,9 @@ func inputName(k *dag.SinkNode, from string) string {
 	return k.Name
 }
 
-// write moves one input of a sink to the writers of k.Topic, and encodes it. With NetChanges, a
-// stream first passes the step that holds the last record of each key. A table gets that step
-// earlier; see sink_net.go.
+// write moves one input of a sink to the writers of k.Topic, and encodes it. A sink with NetChanges
+// writes only the last record of each key in a checkpoint. If its input is a stream, write adds the
+// step that holds those records. For a table, that step was added earlier; see sink_net.go.
 func (p *planner) write(name string, k *dag.SinkNode, in *dag.SinkInput, s *stream) {
 	s = p.move("sink "+name, s, p.routeTo(k.Topic))
 	if k.Encoding.NetChanges && !in.Shape.Table {

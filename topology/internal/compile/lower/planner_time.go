@@ -12,7 +12,8 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// This file adds the steps that give records their place in time, and the stages that use it.
+// This file adds the steps that give records their event times and origins, and the stages around a
+// verb.
 //
 // Steps sort by due time, and break ties by a record's origin, so that each run has the same order.
 // At first, the origin is the source, partition and offset. That is no longer unique after a
@@ -30,8 +31,8 @@ func (p *planner) sourceSteps(node *dag.SourceNode) {
 	if node.Decoding != nil {
 		s = p.decodeStep(node, s)
 	}
-	// unchecked is the validation that is still due. The time step takes it over if it parses the
-	// value, and otherwise the table does.
+	// unchecked tells which JSON values no step has validated yet. The step NAME.time validates
+	// them if it has to parse the value anyway. Otherwise the stage Rows does, if there is one.
 	if node.HasRawJSON() {
 		unchecked = dag.ValidateAll
 	}
@@ -45,7 +46,9 @@ func (p *planner) sourceSteps(node *dag.SourceNode) {
 		})
 	}
 
-	// Only the table is planned a second time for a sorted copy. Both share the steps above.
+	// If some readers need the records sorted by time and others need them at once, steps are
+	// planned twice. The second set is the sorted copy; see dag/sorted_copy.go. For a source, only
+	// the stage Rows is planned twice, and both share the steps above.
 	finish := func() {
 		out := s
 		if node.Rows != nil {
@@ -80,12 +83,14 @@ func withStamps(build dag.Builder, stamps bool) dag.Builder {
 // sequence, batch, rows and changes. The stage Sequence keeps the due times of each key ascending
 // behind a verb that works on arrival. batch.go explains the step batch.
 func (p *planner) results(o *dag.OperatorNode, s *stream) *stream {
-	// A stateless verb such as flat_map can have several results with one origin. They need numbers
+	// A stateless verb such as flat_map can have several results with one origin. A RowByRow verb
+	// has at most one, unless it is an UNNEST of a table (ExpandsTable). The results need numbers
 	// if a reader derives IDs from the origin (Numbered), or sorts by it.
 	if !o.Keyed && (o.Compiled.Tables != verb.RowByRow || o.ExpandsTable()) && (o.Numbered || o.NeedsStamps()) {
 		number := func() stamper { return new(numberer).origin }
 		st := stampStep(o.Name+".number", dag.RoleNumber, "number the results of each record", number)
-		// The UNNEST of a ROLLUP may emit sums in place of single rows; see subtotals.go.
+		// The UNNEST of a ROLLUP may emit sums in place of single rows. The numbering is then
+		// turned off; see subtotals.go.
 		if o.Subtotals != nil {
 			st.New = withoutNumbers(st.New)
 		}
@@ -123,8 +128,8 @@ func (p *planner) unpack(name string, table *stream) *stream {
 // nameInput puts the name of an input in front of the origins of its records, if o merges inputs
 // whose order matters. The origins of a source's records begin with its name already.
 //
-// If an order passes two maps a and b, and both feed o, its two results have the same due time and
-// origin. With the names in front, the one from a always sorts first.
+// If one record passes two maps a and b, and both feed o, its two results have the same due time
+// and origin. With the names in front, the one from a always sorts first.
 func (p *planner) nameInput(o *dag.OperatorNode, from string, s *stream) *stream {
 	sources := !slices.ContainsFunc(o.From, func(name string) bool { return p.graph.Source(name) == nil })
 	// Names are needless with one input, or if all inputs are sources. They are also needless if
@@ -187,7 +192,8 @@ func (p *planner) watermarkEdge() {
 }
 
 // latePolicies returns on_late by source, for the sources in policies. A result without a single
-// source (physical.NoSource) gets the strictest of them.
+// source (physical.NoSource) gets the strictest of these policies: Fail before DeadLetter before
+// Drop.
 func (p *planner) latePolicies(policies map[int32]dag.ErrorPolicy) map[int32]dag.ErrorPolicy {
 	late := map[int32]dag.ErrorPolicy{}
 	for i, s := range p.nodes {

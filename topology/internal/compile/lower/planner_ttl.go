@@ -27,7 +27,7 @@ func (p *planner) paceSteps() {
 	after := readers{plan: p.plan, of: make([]demand, len(steps))}
 	merged := netting.MergedByTime(p.graph)
 
-	for i := range slices.Backward(steps) { // a step is added before its readers
+	for i := range slices.Backward(steps) { // readers come later in the plan, so they are visited first
 		st := &steps[i]
 		paced, own := p.paceOf(st, after.targets(st.Out))
 		after.of[i] = own
@@ -35,8 +35,9 @@ func (p *planner) paceSteps() {
 			continue
 		}
 
-		// Merges marks an operator whose results are correct only while all changes from one record
-		// have one due time.
+		// Merges marks an operator that sorts by time in order to merge the two halves of an update
+		// into one change. That works only while all changes from one record have the same due
+		// time.
 		paced.Merges = st.Owner.Kind == dag.OperatorOwner && merged[st.Owner.Name]
 		st.New = dag.Configure(st.New, func(s *dag.StepSetup) { s.Pace = paced })
 		// The front tells how far Kafka has been read, and travels with the watermark; see
@@ -90,9 +91,9 @@ func (r *readers) target(t physical.Target) demand {
 // downstream.
 func (p *planner) paceOf(st *physical.Step, d demand) (pace.Step, demand) {
 	o := p.operatorOf(st)
-	// Among the built-in joins, only the table side of a lookup has a step that gets watermarks
-	// (Timed). The lookup wants the current rows of that table, so the demands of its readers do
-	// not apply to the table.
+	// RoleSide is the step that prepares one input of a join. It gets watermarks (Timed) only if
+	// that input is the table of a lookup. The lookup wants the current rows of that table, so the
+	// demands of the lookup's readers do not apply to the table.
 	if o != nil && st.Role == dag.RoleSide && st.Timed {
 		return pace.Step{}, demand{loads: true}
 	}
@@ -121,15 +122,17 @@ func (p *planner) paceOf(st *physical.Step, d demand) (pace.Step, demand) {
 func (p *planner) flexiblePace(st *physical.Step, o *dag.OperatorNode, d demand) (pace.Step, demand) {
 	needs := o.Compiled.Traits.Pace
 	// Some verbs need no exact order: a count ends the same as long as each record falls between
-	// the same two expiries of its key. Its intermediate results do differ. Those keep the keys of
-	// a later TTL alive, so with such a reader it must sort fully.
+	// the same two expiries of its key. Its intermediate results do depend on the order. If a step
+	// downstream has a TTL, each such result renews that TTL, so the verb must then sort fully.
 	if needs.Order == pace.AnyBetweenExpiries && d.ttl > 0 {
 		needs.Order = pace.ByTime
 	}
 	// Without any demand, no later step depends on when this one removes an expired group.
 	retains := d == demand{} && groupsStream(o)
 	d.ttl = pace.Shortest(d.ttl, p.graph.TTLOf(o))
-	// The step's timers make rows final, by its own TTL or by one upstream.
+	// finalizes is true if the step's timers make rows final. Either o has its own TTL and its
+	// results are final rows or a table, or a TTL upstream makes rows final (FinalTTL) while o or a
+	// step downstream has a TTL.
 	finalizes := p.graph.TTLOf(o) > 0 && (o.Compiled.MakesFinal || o.Compiled.MakesTable) ||
 		d.ttl > 0 && o.Lineage.FinalTTL > 0
 	// calm has, for each side, the time after a change in which a row cannot become final.
@@ -155,9 +158,10 @@ func groupsStream(o *dag.OperatorNode) bool {
 }
 
 // deduplicatesByBothTimes reports whether o is a deduplication that forgets a key only after its
-// TTL has passed both by event time and by Kafka timestamps. A source with time.order: always
-// (Pace.Fixed) asks for event time alone, as does order: event_time. That does not apply to several
-// sources that are taken on arrival, which have no common event time.
+// TTL has passed both by event time and by Kafka timestamps. That is the default. With time.order:
+// always in a source (Pace.Fixed), or order: event_time in the operator, only event time counts.
+// Those two options have no effect here if o takes the records of several sources on arrival,
+// because such records have no common event time.
 func deduplicatesByBothTimes(o *dag.OperatorNode) bool {
 	traits := &o.Compiled.Traits
 	mixes := len(o.Lineage.Sources) > 1 && (o.Compiled.Arrival || !o.In.Timed)

@@ -12,8 +12,10 @@ import (
 // which saves an exchange.
 //
 // With 12 input partitions, 4 output partitions and 2 subtasks, there are 192 groups, and
-// layout.common is 4. Subtask 0 owns the groups and partitions that are 0 or 1 modulo 4. A route
-// lists the subtask of each group.
+// layout.common is 4. Subtask 0 owns the groups and partitions that are 0 or 1 modulo 4.
+//
+// A route lists the subtask of each group. The main route is that of keyed state. It follows a
+// topic if it gives each group to the subtask that also owns the group's partition of that topic.
 
 // Partitions gives the number of partitions of each topic of a job.
 type Partitions map[string]int

@@ -16,7 +16,9 @@ import (
 //	                +-> out.to.orders-fr -> (exchange, encoding) -> orders-fr
 
 // usualCounts is a multiple of the partition counts that topics usually have. The number of key
-// groups is fixed at a job's first start, when a sink's pattern may match no topic yet.
+// groups is fixed at a job's first start, when a sink's pattern may match no topic yet. The sink
+// can write a later topic only if its partition count divides that number, so the planner makes the
+// number a multiple of usualCounts.
 const usualCounts = 480
 
 // withMatchedOutputs returns l with key groups that also fit the topics of the sinks' patterns, as
@@ -41,7 +43,10 @@ func (l layout) withMatchedOutputs(g *dag.Graph, partitions Partitions, in, out 
 func (p *planner) routedSink(k *dag.SinkNode) {
 	o := topicroute.Options{Route: k.Route, Unfit: map[string]error{}}
 	for _, topic := range k.Route.Among(p.partitions.Topics()) {
-		p.output(k.Name+"/"+topic, topic, false) // the outputs must not depend on the key groups
+		// Even an Unfit topic gets an output. An attempt sets up its transactions with the list of
+		// outputs before a restore tells it the stored number of key groups, so the list must not
+		// depend on that number.
+		p.output(k.Name+"/"+topic, topic, false)
 		if n := p.written[topic]; n > 0 && p.layout.groups%n == 0 {
 			o.Topics = append(o.Topics, topic)
 		} else {
@@ -87,8 +92,9 @@ func (p *planner) chooseTopic(k *dag.SinkNode, from string, in *dag.SinkInput, s
 		return topicroute.New(o), nil
 	}
 	does := "topic " + shared.Route.String()
-	// Instances compare their plans without the steps for the topics of a pattern. So this step
-	// must describe the encoding.
+	// When instances compare their plans, they leave out the steps for the topics that a pattern
+	// matches, and those steps do the encoding. So this step describes the encoding too. Otherwise
+	// two plans that encode differently would count as equal.
 	if k.CSV != nil {
 		does += fmt.Sprintf(", as %v %v", k.CSV, k.CSV.Columns)
 	}

@@ -7,14 +7,15 @@ import (
 	"github.com/weirstream/weir/topology/step"
 )
 
-// A ROLLUP copies each row once for each grouping set, with an UNNEST. The rule fold_before_sets
-// lets that step add up the rows of a batch first, and copy only the sums; see
+// A ROLLUP copies each row once for each grouping set, with an UNNEST. The optimizer rule
+// fold_before_sets lets that step add up the rows of a batch first, and copy only the sums; see
 // shortcut/subtotals.go. This file builds the step from the UNNEST and the combiner of the window
 // behind it.
 //
-// The rule also turns off the step that numbers the copies of each row. Both changes apply only
-// with aligned checkpoints. An unaligned checkpoint could store partial results and unnumbered
-// copies as in-flight records, which an edited window cannot use.
+// The copies of a row all have the same origin, so the step NAME.number normally numbers them to
+// tell them apart. The rule turns that step off. Both changes apply only with aligned checkpoints.
+// An unaligned checkpoint could store partial results and unnumbered copies as in-flight records,
+// which an edited window cannot use.
 //
 // ../doc.go defines "shortcut".
 

@@ -60,7 +60,8 @@ type StepDescription struct {
 	Rejects map[string]string `json:"rejects,omitempty"`
 	// Late gives, by source, the policy for late records.
 	Late map[string]string `json:"late,omitempty"`
-	// FunctionError is what becomes of a record on which a function with a policy of its own fails.
+	// FunctionError is the policy for a record on which the Go function of an apply operator fails.
+	// It is set only if the operator has its own policy for that, which then replaces Rejects.
 	FunctionError string `json:"function_error,omitempty"`
 }
 
@@ -80,6 +81,7 @@ func (p *Plan) Describe() Description {
 		for _, e := range c.Inputs {
 			chain.Inputs = append(chain.Inputs, p.describeEdge(e))
 		}
+		// All sources are in the first chain.
 		if i == 0 {
 			chain.Sources = p.describeSources()
 		}

@@ -24,8 +24,8 @@ import (
 // ErrorsPrefix begins the name of a destination for the held errors of a step; see package failing.
 const ErrorsPrefix = "errors of "
 
-// errorsName returns the destination for the held errors of a step. It has a digest of the step,
-// and then one of the steps before it.
+// errorsName returns the destination for the held errors of a step. The name ends with two digests:
+// the first of the step itself, and the second of all steps upstream of it.
 func (p *Plan) errorsName(step int) string {
 	return p.errorsHead(step) + digestOf(p.upstreamOf(step)...)
 }
@@ -44,7 +44,9 @@ func digestOf(steps ...*Step) string {
 	return fmt.Sprintf("%016x", xxhash.Sum64String(strings.Join(texts, "\n")))
 }
 
-// upstreamOf returns the steps that lead to a step, except for combiners, which depend on the parallelism.
+// upstreamOf returns the steps that lead to a step, except for combiners (the steps that
+// pre-aggregate before an edge). Whether a plan has those depends on the parallelism, which must
+// not change the digest.
 func (p *Plan) upstreamOf(step int) (steps []*Step) {
 	leads := map[int]bool{step: true}
 	for i := step - 1; i >= 0; i-- {
@@ -64,8 +66,8 @@ func (p *Plan) feedsAny(targets []Target, steps map[int]bool) bool {
 }
 
 // errorsDestination finds the step for stored errors. The index of its target is -1 if the errors
-// are obsolete. They are if an edit has changed the step itself. They also are if the edit has
-// changed a step upstream, and a backfill sends the rows again.
+// are obsolete. They are obsolete in two cases: an edit has changed the step itself, or it has
+// changed a step upstream and a backfill sends the rows again.
 func (p *Plan) errorsDestination(name string) Destination {
 	for i := range p.Steps {
 		if !strings.HasPrefix(name, p.errorsHead(i)) {

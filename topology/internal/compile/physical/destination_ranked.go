@@ -9,10 +9,10 @@ import (
 	"github.com/weirstream/weir/topology/internal/runtime/stage"
 )
 
-// The releases up to d4beb77 passed the rows of a top-N on as JSON objects, or in other wrappers.
-// Today they are typed rows. A checkpoint of such a release may have in-flight records in the old
-// form. Package released appends a description of that form to the name of their destination. This
-// file reads it back, and converts the records at the restore.
+// The releases up to 0.4.0 (commit d4beb77) passed the rows of a top-N on as JSON objects, or in
+// other wrappers. Today they are typed rows. A checkpoint of such a release may have in-flight
+// records in the old form. Package released appends a description of that form to the name of their
+// destination. This file reads it back, and converts the records at the restore.
 //
 // A stored {"id":7,"price":30}, for example, becomes the row (7, 30). A destination is the name of
 // the step that is to get the records; see destination.go.
@@ -22,8 +22,8 @@ import (
 // formerRowsMark separates a destination from the description of its stored values.
 const formerRowsMark = "\nfrom the rows of a former ranking: "
 
-// WithFormerRows appends rows, as JSON, to the name of a destination. rows describes the old and
-// the new form of the stored records.
+// WithFormerRows appends a JSON description of the old and the new form of the stored records to
+// the name of a destination.
 func WithFormerRows(name string, rows packed.FormerRows) string {
 	described, _ := json.Marshal(rows) // this type always marshals
 	return name + formerRowsMark + string(described)
@@ -46,7 +46,8 @@ func (p *Plan) rankedDestination(plain, added string) (d Destination, ok bool) {
 }
 
 // enveloper is the verb.State of a join. The step before each side wraps a row in an envelope, and
-// ReshapeEnvelopes converts the row inside.
+// ReshapeEnvelopes converts the row inside. rewriteFormerRows tests for this interface. Without it,
+// records in an envelope cannot be converted for the step.
 type enveloper interface {
 	ReshapeEnvelopes(inputs []*keyed.Reshaping) keyed.Rewrite
 }
@@ -62,7 +63,8 @@ func (d *Destination) rewriteFormerRows() keyed.Rewrite {
 			return state.ReshapeEnvelopes(rows.Inputs())
 		}
 		return nil
-	// The record is a result of a foreign-key join, on its way to the stage Merge.
+	// The row is inside a stage.Update, the message that the steps of a foreign-key join send each
+	// other.
 	case packed.InUpdate:
 		return stage.ReshapeUpdates(rows.Inputs()[0])
 	default:

@@ -13,12 +13,13 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// The releases up to d4beb77 made one call for SELECT token(), token(). Today the second call is an
-// operator of its own, called a repeat, with its own result column. In-flight records from such a
-// release lack that column. This file adds it at the restore, with the result of the first call.
-// Package released/internal/repeats does the same for stored state.
+// Releases up to 0.4.0 (commit d4beb77) made one call for SELECT token(), token(). Today the second
+// call is an operator of its own, called a repeat, with its own result column. In-flight records
+// from such a release lack that column. This file adds it at the restore, with the result of the
+// first call. Package released/internal/repeats does the same for stored state.
 //
-// ../doc.go defines "in-flight record".
+// ../doc.go defines "in-flight record". A destination is here the step that such records were about
+// to enter. A checkpoint stores them under a name that describes that step and its input columns.
 
 // RepeatsPrefix begins the results of LackingRepeats.
 const RepeatsPrefix = "without the calls "
@@ -58,7 +59,8 @@ func (p *Plan) repeatsDestination(name string) (d Destination, ok bool) {
 			convert = change.EachRow(convert)
 		}
 		d.convert = &convert
-		// Without the columns of the repeats, the step's name must fit the stored one.
+		// The step's destination name lists its input columns. Take those of the repeats out of it,
+		// and check that the rest fits the stored name.
 		former := TakenRow(formerRow(o.In.Fields, added))
 		return d, Fits(was, strings.Replace(s.destination(), TakenRow(o.In.Fields), former, 1))
 	}

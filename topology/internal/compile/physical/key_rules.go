@@ -20,12 +20,15 @@ func (p *Plan) KeyRules() *dag.KeyRules { return p.keyRules }
 // SetKeyRules gives a new plan its key rules.
 func (p *Plan) SetKeyRules(r *dag.KeyRules) { p.keyRules = r }
 
-// SetLacking makes the blueprint of p list the columns that stored rows lack.
+// SetLacking makes the blueprint of p list the columns that an edit has added after some rows were
+// stored. Those rows have null there, and a later edit that reads such a column needs the user's
+// consent; see blueprint.Lacking.
 func (p *Plan) SetLacking(l blueprint.Lacking) { p.lacking = l }
 
 // SetFloors makes the blueprint of p list the offsets below which no record may be read again.
 // After an edit, a job may replace in-flight records by reading their input again; see reread.go.
-// The in-flight records below these offsets were made by an earlier pipeline.
+// The in-flight records below these offsets were made by an earlier pipeline, which the blueprint
+// no longer describes.
 func (p *Plan) SetFloors(f blueprint.Floors) { p.floors = f }
 
 // Blueprint returns the blueprint that checkpoints store: that of the graph, with the facts from
@@ -40,6 +43,7 @@ func (p *Plan) Blueprint() *blueprint.Blueprint {
 	}
 	for _, name := range p.forms.KafkaKeys {
 		// The source declares a primary key, but its rows are still stored under their Kafka keys.
+		// The blueprint must describe the state as it is stored, so it omits that primary key.
 		b.Operator(name).PrimaryKey = nil
 	}
 	blueprint.SetNetted(b, netting.Topics(p.keyRules.Graph))

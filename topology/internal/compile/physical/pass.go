@@ -9,16 +9,17 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/dag"
 )
 
-// Suppose that an edit changes the key of a lookup in which records wait. Those records need their
-// new keys, and may belong to other subtasks. The restore runs them through the new key step
-// itself, and stores the results as in-flight records. A Passage is the small runtime for that; see
-// migrate/inflight/forward.go.
+// Suppose that an edit changes the key of a lookup, while the checkpoint has records that wait in
+// that lookup's state. Those records need their new keys, and may belong to other subtasks. The
+// restore runs them through the new key step itself, and stores the results as in-flight records. A
+// Passage is the small runtime for that; see migrate/inflight/forward.go.
 //
 // ../doc.go defines "in-flight record" and "lookup".
 
-// Passage takes records through stateless steps before the job runs. It ends at the next edges,
-// because only a record that is restored downstream of an edge is sure to precede the newer ones of
-// all subtasks.
+// Passage takes records through stateless steps before the job runs. It takes them as far as the
+// next edges. A record that is restored on the receiving side of an edge is processed before
+// anything that arrives over that edge. On the sending side, a newer record from another subtask
+// could overtake it.
 type Passage struct {
 	// Rejected counts the records that on_error has dropped or made into dead letters.
 	Rejected int
@@ -102,7 +103,9 @@ func (p *Passage) operator(step int) (_ dag.Operator, err error) {
 // reject applies on_error. A dead letter becomes an in-flight record too.
 func (p *Passage) reject(s *Step, r *record.Record, cause error) error {
 	rejection := s.RejectionFor(r.Source, cause)
-	// LeftToCopy leaves the report to the step's other copy, on which a Passage cannot rely.
+	// With LeftToCopy, the plan runs the step twice, and this copy drops a failing record because
+	// the other one reports it. A Passage cannot rely on the other copy getting the record, so it
+	// fails.
 	if rejection.Policy == dag.Fail || rejection.LeftToCopy {
 		return p.ctx.Reject(r, cause)
 	}

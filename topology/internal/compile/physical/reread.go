@@ -9,30 +9,33 @@ import (
 
 // Suppose that orders feeds a sink and a slow service, and an edit changes the call while records
 // wait for it. The job reads those records from Kafka again. The sink has had them, so they must
-// take only the way to the call. This file finds the targets that they must skip.
-// migrate/inflight/reread.go decides which records are read again.
+// take only the way to the call. This file finds the targets that they must skip. A Target is a
+// step, an edge or an output to which records go next. migrate/inflight/reread.go decides which
+// records are read again.
 //
 // A record that is read again has addresses, which name the operators and sinks that have not had
 // it yet. Checkpoints never store these addresses.
 
-// EveryReader addresses a record that no reader has had.
+// EveryReader is the address of a record that no operator or sink has had yet, so that it skips
+// nothing.
 const EveryReader = "reread"
 
-// ReaderAddress addresses a record to an operator or a sink, and so to everything downstream of
-// that.
+// ReaderAddress returns the address that sends a record to one operator or sink, and so to
+// everything downstream of it.
 func ReaderAddress(reader dag.Owner) string {
 	return EveryReader + " " + string(reader.Kind) + " " + reader.Name
 }
 
-// IsReread reports whether the destinations of some in-flight records are EveryReader or come from
-// ReaderAddress. It tests only the first.
+// IsReread reports whether the destinations of some in-flight records are such addresses, rather
+// than names that a checkpoint has stored. It tests only the first destination.
 func IsReread(destinations []string) bool {
 	return len(destinations) > 0 && strings.HasPrefix(destinations[0], EveryReader)
 }
 
-// RereadRoute returns the targets in chain 0 that a record of a source must skip to reach only the
-// given addresses. ok is false if there is no such route. A record loses its address at an edge or
-// in a step that holds it, so nothing can be skipped beyond those.
+// RereadRoute returns the targets in chain 0, the chain of the sources, that a record of a source
+// must skip to reach only the given addresses. ok is false if there is no such route. The addresses
+// are known only while the batch that was read passes through that chain. So nothing can be skipped
+// beyond an edge, or beyond a step that may hold the record for later.
 //
 // In the example, the search from orders takes the way to the call, and skips the first step of the
 // sink. If the two ways parted only downstream of an edge, the sink would get the record again, so

@@ -38,10 +38,11 @@ func (p *Plan) TakeShortcuts(list dag.Shortcuts) {
 	p.layOutAgain()
 }
 
-// FormerOutputs returns the number of partitions for each Output.Former.
+// FormerOutputs returns the number of partitions of each former output, by topic.
 func (p *Plan) FormerOutputs() map[string]int { return p.formerOutputs }
 
-// SetFormerOutputs lays p out again with such outputs. It must be called before any step is built.
+// SetFormerOutputs lays p out again with the given former outputs. It must be called before any
+// step is built.
 func (p *Plan) SetFormerOutputs(partitions map[string]int) {
 	if !maps.Equal(partitions, p.formerOutputs) {
 		p.formerOutputs = partitions
@@ -49,8 +50,8 @@ func (p *Plan) SetFormerOutputs(partitions map[string]int) {
 	}
 }
 
-// layOutAgain rebuilds the chains, steps, edges and outputs. The sources keep all but their
-// targets.
+// layOutAgain rebuilds the chains, steps, edges and outputs. The sources keep their fields, and
+// only their targets (Source.Out) are replaced.
 func (p *Plan) layOutAgain() {
 	sources := p.Sources // the job may have changed their names and their starts
 	p.Sources, p.Chains, p.Steps, p.Edges, p.Outputs = nil, nil, nil, nil, nil
@@ -65,8 +66,8 @@ func (p *Plan) layOutAgain() {
 
 // noteShortcuts records the shortcuts of p in its blueprint. A later restore learns from this what
 // the state lacks. The cases are an operator that shares the state of an equal one, a top that
-// stores nothing, the last join of a star, a step that stores only some fields, and a join that
-// skips rows.
+// stores nothing, the last join of a star (several joins that store their common left table only
+// once), a step that stores only some fields, and a join that skips rows.
 func (p *Plan) noteShortcuts(b *blueprint.Blueprint) {
 	for _, s := range p.shortcuts {
 		for i := range b.Operators {

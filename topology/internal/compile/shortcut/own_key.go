@@ -10,13 +10,14 @@ import (
 	"github.com/weirstream/weir/topology/internal/verbs/join"
 )
 
-// ownKey saves one stored copy of a table. SQL gives the right table of a join its join key with a
-// top, which stores the rows in case two of them get the same key. That cannot happen if the new
-// key contains the primary key of the source, as [7] contains 7. Only the key change of the top
-// then runs. The changes of one new key come from one row of the source, so they keep their order.
+// ownKey saves one stored copy of a table. If the right table of a join is not keyed by the join
+// key, the SQL compiler inserts a top that changes its key. That top stores the rows, in case two
+// of them get the same key. No two rows can if the new key contains the primary key of the source.
+// With the shortcut, the rows still get their new key, but the top stores nothing. All changes of
+// one new key come from one row of the source, so they keep their order.
 //
-// Below, the top report-join-c-key changes the key of each city from 7 to [7]. No two cities share
-// an id, so the join can take its rows directly from cities.rows.
+// Below, the top report-join-c-key changes the key of each city from its id, such as 7, to the
+// array [7]. No two cities share an id, so the join can take its rows directly from cities.rows.
 //
 // Example of own_key:
 //
@@ -64,7 +65,9 @@ func ownKey(g *graph, o *dag.OperatorNode) []offer {
 		}
 	}
 
-	// An edit that removes the primary key ends the shortcut, and needs a backfill of the readers.
+	// If an edit removes the primary key, the shortcut no longer holds, and a backfill must compute
+	// the top and its readers again. So a new job takes the shortcut only if that would be
+	// possible.
 	off := !g.readersFollow(o)
 	// RowsOf names the table whose rows the join gets in place of those of the top.
 	return []offer{{Shortcut: dag.Shortcut{Operator: o.Name, RowsOf: source.Name + stepname.Rows, Off: off}}}

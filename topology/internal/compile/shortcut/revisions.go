@@ -25,7 +25,8 @@ func warnOfRevisions(g *graph, o *dag.OperatorNode) {
 		return
 	}
 
-	// A new job takes the first offer of the rule, which makes the comparison cheap.
+	// No warning is needed if compareInJoin has an offer that a new job would take. If any of its
+	// offers is on, the first one is.
 	if offers := compareInJoin(g, o); offers != nil && !offers[0].Off {
 		return
 	}
@@ -36,9 +37,9 @@ func warnOfRevisions(g *graph, o *dag.OperatorNode) {
 	})
 }
 
-// isRunningAggregate reports whether a stream has the rows of an aggregate without a window, which
-// either o.State or RunningRows marks. It looks upstream through plain stateless operators, such as
-// maps.
+// isRunningAggregate reports whether a stream has the rows of an aggregate without a window. It
+// looks upstream through plain stateless operators, such as maps. o.State is set only for such an
+// aggregate over a stream, and the trait RunningRows also covers one over a table.
 func (g *graph) isRunningAggregate(stream string) bool {
 	o := g.Operator(stream)
 	for isPlain(o) {

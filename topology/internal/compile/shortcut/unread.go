@@ -12,7 +12,9 @@ import (
 
 // pruneRanked lets a top that lends its rows emit null for the columns that no later step reads or
 // stores. It applies if at least one column is read, and at most half of them. The top still stores
-// whole rows, so this is no shortcut, and an edit can read any column.
+// whole rows, so an edit can read any column, and the rule needs no dag.Shortcut. The rule takes
+// effect only with aligned checkpoints. Unaligned ones store in-flight records, which an edited
+// reader might need whole.
 //
 // A top lends its rows if its table stores no copy of them; see dag/ranked.go. Below, the sum needs
 // only two columns of the ranked orders.
@@ -44,6 +46,8 @@ func pruneRanked(g *graph) {
 		if isMap(o) {
 			g.skipNullCopies(o)
 		}
+		// With Unpacks, each change of any column is a record for the readers, so all columns
+		// matter.
 		if !o.Lends() || o.Unpacks {
 			continue
 		}
@@ -89,9 +93,11 @@ func (g *graph) skipNullCopies(o *dag.OperatorNode) {
 
 // readInPassing returns the columns of one side that o needs, given the columns of its results that
 // its readers need. Only a map, a filter or an aggregate over a table can do with less than all.
-// The aggregate must queue no rows, as it would for event time or to sort a backlog (BacklogStep),
-// because an edit could read any column of a queued row. It must also ignore a change of unread
-// columns. An operator that writes dead letters or late records needs whole rows.
+// The aggregate must meet two conditions. It must not queue its input rows, which it does with
+// event time (Timed) or to sort a backlog (BacklogStep): a checkpoint stores queued rows, and an
+// edit could read any of their columns. And it must not react to a change in which only unread
+// columns differ (seesRewrites), because such a change is invisible once those columns are null. An
+// operator that writes dead letters or late records needs whole rows.
 func (g *graph) readInPassing(o *dag.OperatorNode, side int, results needed.Columns) needed.Columns {
 	sums := o.Op == dag.Aggregate && o.In.Table && !o.In.Timed && g.BacklogStep(o) == "" && !seesRewrites(o, side)
 	if !sums && !isMap(o) && !isFilter(o) || o.WritesRejected() {

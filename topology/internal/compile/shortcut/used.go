@@ -17,8 +17,9 @@ import (
 // and the map downstream drops note, that column is unused.
 //
 // An unused column can still matter. A pruned table emits no change if only that column changes,
-// and such a change may have renewed a TTL. So the walk runs twice: for the used columns, and for
-// the watched ones, whose changes matter. A rule is off where the two differ.
+// and such a change may have renewed a TTL. So findUsage computes two sets for each stream: the
+// used columns, and the watched ones, which also include those whose changes matter. Where the two
+// differ, a rule marks its offer as Off.
 //
 // In this file, a parameter called results has the columns of a stream that its readers use.
 
@@ -26,8 +27,8 @@ import (
 // column through the steps that copy it.
 type usage struct {
 	graph *dag.Graph
-	// changes adds the columns whose changes matter, and stateReads keeps the rows of tables whole
-	// for users who read the state of the job.
+	// If changes is true, a column also counts if its changes matter. If stateReads is true, all
+	// columns of a stored table count, because users may query its rows in the running job.
 	changes, stateReads bool
 	// streams has what the readers of each stream use.
 	streams map[string]needed.Columns
@@ -51,8 +52,8 @@ func hidesChanges(used, watched needed.Columns) bool {
 // byOperator returns the columns of one side that o uses if its readers use results.
 func (u *usage) byOperator(o *dag.OperatorNode, side int, results needed.Columns) needed.Columns {
 	key := rewrite.ReadByKey(u.graph, o, side)
-	// The stage Order stores the records first, and must get all columns that checkpoints list for
-	// it.
+	// The stage Order stores the records before the verb sees them. Checkpoints list the columns
+	// that those records are sure to have (storedColumns), so the stage must get all of them.
 	if o.Order != nil {
 		return key.Union(storedColumns(u.graph.Marks[o.Name+stepname.Order], side))
 	}
@@ -67,7 +68,8 @@ func (u *usage) byVerb(o *dag.OperatorNode, side int, results needed.Columns) ne
 	switch {
 	case o.Op == dag.Extension, o.WritesRejected(), u.changes && seesRewrites(o, side):
 		return needed.All()
-	// The verb may store whole values, and those must keep each column that checkpoints list.
+	// The verb may store whole values, which must then have each column that storedColumns
+	// promises.
 	case o.TakesWholeValues() && !mayStorePruned(o, side):
 		return storedColumns(u.graph.Marks[o.Name], side)
 	}
@@ -100,15 +102,18 @@ func (u *usage) behindVerb(o *dag.OperatorNode, results needed.Columns) needed.C
 		return needed.All()
 	case o.Rows == nil:
 		return results
-	case o.Op == dag.Join && o.Compiled.MakesTable: // the table continues only with the state of the join
+	// An edit that discards the state of a join discards its table too, so the table may lack
+	// columns.
+	case o.Op == dag.Join && o.Compiled.MakesTable:
 		return u.byTable(o.Name, results)
 	}
 	return needed.All()
 }
 
 // byTable returns the columns that the table of a source or a join uses if its readers use results.
-// Whole rows are needed for state reads and for dead letters. Each change matters if the table
-// dates its rows for a verb that keeps the latest one (Dates).
+// Whole rows are needed if users may query them (stateReads), and for dead letters. A change of any
+// column matters if the table stores when each row last changed (Dates), which it does for a reader
+// that keeps the latest row of each key.
 func (u *usage) byTable(owner string, results needed.Columns) needed.Columns {
 	if u.stateReads || u.graph.Stream(owner).Lineage.DeadLetters || u.changes && u.graph.RowsOf(owner).Dates != nil {
 		return needed.All()
@@ -117,7 +122,8 @@ func (u *usage) byTable(owner string, results needed.Columns) needed.Columns {
 }
 
 // storedColumns returns the columns that one side of a step stores under the rule prune_state
-// alone; see rewrite/prune.go. Without a mark, those are all columns.
+// alone; see rewrite/prune.go. That rule lists them in marks.Stored. If it has listed none for the
+// side, the step stores all columns.
 func storedColumns(marks dag.Marks, side int) needed.Columns {
 	if marks.Stored == nil || marks.Stored[side] == nil {
 		return needed.All()
@@ -126,8 +132,9 @@ func storedColumns(marks dag.Marks, side int) needed.Columns {
 }
 
 // mayStorePruned reports whether the verb may store input that lacks unused fields. That is safe
-// only if an edit which needs such a field also discards this state. A join notes its fields in a
-// shortcut of its own. An aggregate over a table continues only together with that table.
+// only if an edit which needs such a field also discards this state. That holds for a join, because
+// its shortcut records which fields it stores. It also holds for an aggregate over a table, whose
+// state an edit keeps only if it keeps that table.
 func mayStorePruned(o *dag.OperatorNode, side int) bool {
 	// The stream records that wait in a lookup survive a backfill, so they must keep their fields.
 	if o.Op == dag.Join {

@@ -55,8 +55,9 @@ func (s *Step) WithoutDigits() *Step {
 	return &plain
 }
 
-// withoutDigits returns copies of values without the precisions of timestamps. It also clears the
-// stored type of a timestamp, which is text above three digits, and otherwise an integer.
+// withoutDigits returns copies of values without the precisions of timestamps. It also clears
+// Value.Type for a timestamp, because that depends on the precision: a timestamp with more than
+// three fractional digits is stored as text, and any other as an integer.
 func withoutDigits(values []Value) []Value {
 	values = slices.Clone(values)
 	for i, v := range values {
@@ -74,7 +75,7 @@ func (t Tree) withoutDigits() Tree {
 	result := t.SQLType()
 	switch {
 	// The node keeps its type if it is no timestamp, or if it is a cast that cuts milliseconds off.
-	// A date has none to cut.
+	// A cast from a date does not count as such, because a date has no milliseconds.
 	case !result.IsTimestamp(), t.Op == Cast && result.Precision < 3 && t.Arg(0).SQLType().Kind != types.Date:
 	// The cast changes only the precision.
 	case t.Op == Cast && t.Arg(0).SQLType().Kind == result.Kind:
@@ -85,7 +86,10 @@ func (t Tree) withoutDigits() Tree {
 
 	t.Args = slices.Clone(t.Args)
 	for i, arg := range t.Args {
-		if result.Kind == types.Boolean && arg.castsTime() { // only a comparison of all digits needs one kind
+		// If one operand of a comparison has more than three digits, the binder casts the other to
+		// a common type, even from TIMESTAMP to TIMESTAMP_LTZ. It adds no cast if both are in
+		// milliseconds. Remove the cast, so that the two forms are equal.
+		if result.Kind == types.Boolean && arg.castsTime() {
 			arg = arg.Arg(0)
 		}
 		t.Args[i] = arg.withoutDigits()

@@ -43,7 +43,7 @@ const (
 	Added Kind = "added"
 )
 
-// The paths of the options that the comparison follows.
+// The paths of the options that the comparison of two plans looks up by name.
 const (
 	JoinOn    = "join.on"
 	JoinType  = "join.type"
@@ -64,10 +64,11 @@ type Step struct {
 	Columns []Value `json:"columns,omitempty"`
 	// Parts has the expressions inside of formulas, such as a and b for sum(a) / sum(b).
 	Parts []Value `json:"parts,omitempty"`
-	// Inputs describes the values of each input that the state may contain.
+	// Inputs describes the format and the columns of each input whose values the step may store.
 	Inputs []keyed.Values `json:"inputs,omitempty"`
 
-	// Passes is true if the results have the fields of the input, except for those in Origins.
+	// Passes is true if the results keep the fields of the input, except for those that the verb
+	// sets or drops. Origins lists those, and tells what they are computed from; see origins.go.
 	Passes  bool    `json:"passes,omitempty"`
 	Origins Origins `json:"origins,omitzero"`
 	// ReadsAll is true if the results may depend on fields that no tree names.
@@ -84,7 +85,8 @@ type Step struct {
 	Partial bool `json:"-"`
 }
 
-// ResultKey tells which key the results of a step have. The zero value is the key that its verb sees.
+// ResultKey tells which key the results of a step have. The zero value means that they keep the key
+// by which the step processes its input, which is the one from Step.Keys if that is set.
 type ResultKey string
 
 // The other keys of results.
@@ -125,7 +127,8 @@ func (s *Step) Value(path string) Value {
 	return Value{}
 }
 
-// Own returns the scalar of the verb itself, such as the condition of a filter.
+// Own returns the value that is written directly after the verb, such as price > 100 in filter:
+// price > 100.
 func (s *Step) Own() Value { return s.Value(string(s.Kind)) }
 
 // Column returns the column with the given name, or the zero value.
@@ -161,7 +164,8 @@ func (s *Step) PassesAll() bool {
 	return s.Kind == Filter && s.Own().Tree.Equal(node(Const, "bool:true"))
 }
 
-// OnlyEdits reports whether s passes each record on, and changes only its Columns.
+// OnlyEdits reports whether s passes each record on, and changes only the fields in s.Columns. It
+// is false for a set that assigns to a nested path, because such a step has no Columns.
 func (s *Step) OnlyEdits() bool { return s.Kind == Set && s.Columns != nil }
 
 // ForgetsRepeats reports whether s is a deduplication whose keys expire.
@@ -169,10 +173,10 @@ func (s *Step) ForgetsRepeats() bool {
 	return s.Kind == Deduplicate && s.Value(Within).Text != "forever"
 }
 
-// PassesOn reports whether s has one result for each record, with a column unchanged. An empty
-// column asks only about the records. Only the verbs set and over qualify. The verb set passes the
-// columns that it does not name. The verb over must list the column as a plain copy of itself,
-// which has no Type.
+// PassesOn reports whether s emits exactly one result for each record, and leaves the named column
+// unchanged. If column is "", only the first condition is tested. Only the verbs set and over
+// qualify. The verb set passes the columns that it does not name. The verb over must list the
+// column as a plain copy of itself, which has no Type.
 func (s *Step) PassesOn(column string) bool {
 	c := s.Column(column)
 	if s.Kind == Over {

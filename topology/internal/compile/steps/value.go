@@ -19,7 +19,7 @@ type Value struct {
 	Name string `json:"name,omitempty"`
 	// Text is the spelling, for messages and for the descriptions of state that quote it.
 	Text string `json:"text,omitempty"`
-	// Tree is zero for a plain text.
+	// Tree is zero for a plain text that is not a duration.
 	Tree Tree `json:"tree,omitzero"`
 	// Type is the type in which the result is stored. It is empty for a key and for the copy of a field.
 	Type string `json:"type,omitempty"`
@@ -34,13 +34,15 @@ func (v Value) Given() bool { return v.Name != "" || v.Text != "" }
 // Same reports whether two values have one name, and mean the same over the same input.
 func (v Value) Same(w Value) bool { return v.Name == w.Name && v.Means(w) }
 
-// Means reports whether two values give the same results, whatever their names. Equal texts always
-// do, because their types can only differ with the input.
+// Means reports whether two values give the same results, whatever their names. It assumes that
+// both read the same input. Equal texts therefore always count as equal, because their types could
+// differ only if the inputs did.
 func (v Value) Means(w Value) bool {
 	return v.Text == w.Text || v.Tree.Known() && v.Tree.Equal(w.Tree) && v.Type == w.Type && v.Decimal == w.Decimal
 }
 
-// Typed returns one tree that covers Tree, Type and Decimal. A plain text becomes a constant.
+// Typed returns v.Tree wrapped in a node that names v.Type and v.Decimal, so that a comparison of
+// such trees compares all three fields. A plain text becomes a constant.
 func (v Value) Typed() Tree {
 	switch {
 	case !v.Tree.Known():

@@ -25,7 +25,8 @@ type Wording struct {
 	generated map[string]string
 }
 
-// NewWording returns the wording for the columns of some steps. The first step with a name defines it.
+// NewWording returns the wording for the columns of some steps. If several steps define the same
+// generated name, the formula of the first one is used.
 func NewWording(list []*Step) Wording {
 	w := Wording{generated: map[string]string{}}
 	// The walk goes backward, so that an earlier step overwrites a later one.
@@ -51,15 +52,17 @@ var (
 	wrappedSQL = regexp.MustCompile(`\bsql\s*\(\s*(` + stringLiteral + `)(?:\s*,\s*` + stringLiteral + `)*\s*\)`)
 	// hashedName matches the generated names that tell the user nothing.
 	hashedName = regexp.MustCompile(`\w*\$[0-9a-f]{12}(\$\w+)*`)
-	// numberedName matches the name of a column without an alias. It takes the quote of a literal with it.
+	// numberedName matches the name of a column without an alias. If the name begins a string
+	// literal, the match includes the opening quote. Such a match is not found in
+	// Wording.generated, so the literal stays as it is.
 	numberedName = regexp.MustCompile(`'?\w*EXPR\$\d+`)
 )
 
 // maxNesting limits how often a formula replaces a name inside of another formula.
 const maxNesting = 3
 
-// Message returns text without sql("..."), and with the known formulas in place of hashed names.
-// Unnamed handles names such as EXPR$1.
+// Message returns text without sql("..."), and with the known formulas in place of hashed names. It
+// leaves names such as EXPR$1 alone; the method Unnamed replaces those.
 func (w Wording) Message(text string) string { return w.expand(hashedName, text) }
 
 // Formula returns the SQL for a field that is named by a hash. Other names stay.

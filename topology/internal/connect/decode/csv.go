@@ -11,6 +11,7 @@ import (
 
 // compileCSV returns nil unless the source has format: csv.
 func compileCSV(r *schemas.Resolver, spec Spec) *csvtext.Decoder {
+	// This comes first, because it also reports a csv section in a source with another format.
 	dialect := csvtext.ParseDialect(r.Errorf, spec.Format, schemas.Get(spec.Args, csvtext.Name), csvtext.SourceProperty())
 	if spec.Format != csvtext.Name {
 		return nil
@@ -25,6 +26,7 @@ func compileCSV(r *schemas.Resolver, spec Spec) *csvtext.Decoder {
 // csvValue decodes the value of a record with format: csv. keep is false after an error, and for a
 // header row that is skipped.
 func (o *Operator) csvValue(b *record.Batch, r *record.Record) (value []byte, keep bool, err error) {
+	// A decoder belongs to one goroutine, so each subtask copies that of the source.
 	if o.csv == nil {
 		o.csv = new(*o.source.csv)
 	}

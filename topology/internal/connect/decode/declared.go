@@ -18,9 +18,10 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
-// A source may declare a field as a timestamp, a date or a decimal with a precision. The decoder checks
-// those fields, and writes each time as a schema would give it: in UTC, with a fixed number of digits.
-// The order of those texts is the order of the times, so keys, min, max and top need no other code.
+// A source may declare a field as a timestamp, a date or a decimal with a precision. The decoder
+// checks those fields, and rewrites each timestamp to the form that the formats with schemas give:
+// in UTC, with a fixed number of digits. Such texts sort as the times do, so keys, min, max and top
+// can simply compare them as strings.
 
 // declare sets s.declared to the times and the decimals with a precision among all declared fields.
 // A field of any other type is checked by the expressions that read it.
@@ -61,10 +62,10 @@ func Describe(fields ...schema.Field) string {
 // convertDeclared returns a JSON object with its declared fields converted. All other bytes are kept.
 func (o *Operator) convertDeclared(b *record.Batch, object []byte) ([]byte, error) {
 	object, err := lazyjson.Value(object)
-	if err != nil || isNull(object) { // a later step deletes the row, or refuses the value
+	if err != nil || isNull(object) { // a later step treats null as a deletion, or refuses it
 		return object, err
 	}
-	// out has the result for the first copied bytes of object. copied stays 0 if no field changes.
+	// out has the converted form of object[:copied]. The index copied stays 0 if no field changes.
 	out, copied := o.converted[:0], 0
 	err = lazyjson.Members(object, func(name, value []byte) (err error) {
 		t := o.source.declared.Field(string(name))

@@ -28,7 +28,8 @@ import (
 // Ready before Process, and holds a batch back until the registry has returned its schemas.
 type Operator struct {
 	*step.Each
-	// Scans lets the later steps share their scans of the decoded values. It may be nil.
+	// Scans lets the later steps find their fields in a decoded value with one shared pass over its
+	// JSON, instead of one pass each. It may be nil.
 	Scans   *scanshare.Table
 	source  *Source
 	notices *notice.Counters
@@ -37,10 +38,12 @@ type Operator struct {
 	envelope     *envelope.Unwrapper
 	// columns and keyColumns are nil unless column_types may change a row or a flattened key.
 	columns, keyColumns *dbcolumn.Converter
-	// ambiguous names a decimal of the current record that may be base64, or is empty.
+	// ambiguous names a decimal field of the current record whose string is valid both as digits
+	// and as base64, for a notice. It is empty if there is none.
 	ambiguous string
-	// whole decodes all fields, and batch holds the records before decoding. Both are nil unless the
-	// source Completes.
+	// The decoder of values may skip unused fields, but a dead letter needs them all. For that,
+	// whole decodes all fields, and batch holds the records before decoding; see Complete. Both are
+	// nil unless Source.Completes is true.
 	whole *serde.Decoder
 	batch []record.Record
 	// decoded, unwrapped and canonical hold the intermediate forms of one key or value.
@@ -57,9 +60,12 @@ type Operator struct {
 	fields    *lazyjson.Lister
 	// required is nil without the option required.
 	required *presence
-	// rekeyer is nil without primary_key, and after KeepKafkaKeys.
+	// rekeyer replaces the Kafka key of each change event by the primary key of its row. It is nil
+	// without primary_key. KeepKafkaKeys also sets it to nil, for a job whose rows are already
+	// stored under their Kafka keys.
 	rekeyer *rekeyer
-	// compared is true once checkKeptKey has compared a row of the current batch.
+	// compared is true once checkKeptKey has compared a row's Kafka key with its primary key in the
+	// current batch. It does so only once for each batch.
 	compared bool
 }
 
@@ -136,7 +142,7 @@ func (o *Operator) Complete(r *record.Record) *record.Record {
 
 // Apply implements step.Func. It decodes the value, checks and sets single fields, and then gives
 // the record its key: the primary key of its row if there is a rekeyer, and else the decoded Kafka
-// key. After an error r is unchanged, so its dead letter is the original.
+// key. After an error r is unchanged, so its dead letter has the record as it was in the topic.
 func (o *Operator) Apply(b *record.Batch, r *record.Record) (keep bool, err error) {
 	value := r.Value
 	o.originals, o.ambiguous = o.originals[:0], ""
@@ -371,8 +377,9 @@ func (o *Operator) schemaKey(r *record.Record) (row.Value, error) {
 	return row.FromJSON(text)
 }
 
-// appendKeyFields appends a key with the fields of t. A field of a newer schema would split the state
-// of a key in two, so it is left out if it is null, and is an error otherwise.
+// appendKeyFields appends the JSON object key, with only the fields of the key type t. A newer key
+// schema may have a further field. With it, the same key would get other bytes, and so a second
+// state. Such a field is therefore left out if it is null, and is an error otherwise.
 func appendKeyFields(dst, key []byte, t *schema.Type) ([]byte, error) {
 	dst = append(dst, '{')
 	start := len(dst)

@@ -17,8 +17,9 @@ func (s *Source) Options() (key, value serde.Options) {
 	if s == nil {
 		return key, value
 	}
-	// Binary numbers and JSON have no schema, and are reported by their format alone. JSON with an
-	// envelope is not, because an envelope also accepts keys that are not JSON.
+	// Keys that are binary numbers or JSON have no schema, so their options have only the format. A
+	// source with an envelope also accepts keys that are not JSON, so it does not report the format
+	// "json".
 	key = s.key.options
 	if fixedwidth.IsFormat(s.key.format) || s.key.format == "json" && s.Envelope == "" {
 		key = serde.Options{Format: s.key.format, Key: true}

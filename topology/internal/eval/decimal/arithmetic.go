@@ -124,7 +124,7 @@ func apply(operation func(d, x, y *apd.Decimal) (apd.Condition, error), a, b []b
 	return text(&n.result, -MaxScale)
 }
 
-// load sets d to the decimal plain.
+// load parses a decimal in plain form into d.
 func load(d *apd.Decimal, plain []byte) error {
 	var buf scratch
 	p, err := split(plain, &buf)
@@ -144,7 +144,8 @@ func load(d *apd.Decimal, plain []byte) error {
 	return nil
 }
 
-// text returns the plain form of d, without the trailing zeros below the given exponent.
+// text returns the plain form of d. It drops trailing zeros as long as the exponent of d is below
+// the given one. With -2, for example, 1.5000 becomes 1.50.
 func text(d *apd.Decimal, exponent int) ([]byte, error) {
 	p := parts{exponent: int(d.Exponent)}
 	if !d.IsZero() {

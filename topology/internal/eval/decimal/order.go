@@ -7,8 +7,9 @@ import "encoding/binary"
 // cannot be parsed.
 //
 // The first byte is 0, 1 or 2 for a negative number, zero or a positive one. Unless the number is
-// zero, its magnitude follows, shifted to be unsigned, then its significant digits and a zero byte.
-// For a negative number those bytes are inverted, which reverses their order.
+// zero, three things follow: the position of its first digit relative to the point
+// (parts.magnitude) plus 2^31 in four bytes, its significant digits, and a zero byte. For a
+// negative number those bytes are inverted, which reverses their order.
 func AppendOrdered(dst, number []byte) ([]byte, bool) {
 	var digits scratch
 	p, err := split(number, &digits)

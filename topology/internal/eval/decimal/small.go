@@ -7,8 +7,9 @@ import (
 	"github.com/weirstream/weir/topology/internal/eval/digits"
 )
 
-// Small is the decimal coefficient × 10^-scale, where the coefficient has at most smallDigits
-// digits. Most amounts of money are small, and their arithmetic needs no big ints.
+// Small represents a decimal as coefficient × 10^-scale. A number is called small if it fits into
+// this type, within the limits below. Most amounts of money do, and their arithmetic then needs no
+// big integers.
 type Small struct {
 	coefficient int64
 	scale       int
@@ -32,6 +33,7 @@ func ParseSmall(text []byte) (s Small, ok bool) {
 	if len(text) == 0 || len(text) > smallDigits || len(text) > 1 && text[0] == '0' && text[1] != '.' {
 		return s, false
 	}
+	// ParsePointed is a fast path for four to eight bytes with a point, such as 19.99.
 	s.coefficient, s.scale, ok = digits.ParsePointed(text)
 	if !ok {
 		s, ok = parseUnsigned(text)

@@ -30,7 +30,8 @@ var ErrRange = fmt.Errorf("a decimal has at most %d digits before the point and 
 // ErrSyntax is returned by Parse for text that is not a number.
 var ErrSyntax = errors.New("expected a decimal number such as 19.99")
 
-// parts is the number digits × 10^exponent. digits has no leading zeros and is empty for zero.
+// parts represents a number as digits × 10^exponent, with a sign. digits has no leading zeros and
+// is empty for zero.
 type parts struct {
 	negative bool
 	digits   []byte
@@ -56,7 +57,8 @@ func split(text []byte, buf *scratch) (parts, error) {
 	return parts{n.Negative && len(digits) > 0, digits, int(n.Exponent) - len(n.Fraction)}, nil
 }
 
-// magnitude is the number of digits before the point, or minus the number of zeros after it.
+// magnitude returns the position of the first significant digit relative to the point: 3 for 123, 0
+// for 0.5, and -2 for 0.005. It is 0 for the number zero.
 func (p parts) magnitude() int {
 	if len(p.digits) == 0 {
 		return 0
@@ -64,7 +66,9 @@ func (p parts) magnitude() int {
 	return len(p.digits) + p.exponent
 }
 
-// trim removes trailing zeros for as long as the exponent is below limit.
+// trim removes trailing zeros for as long as the exponent is below limit. Zero has no digits, and
+// its trailing zeros are only in its exponent, as -2 for 0.00. That exponent is raised to limit,
+// and is then capped at 0.
 func (p parts) trim(limit int) parts {
 	if len(p.digits) == 0 {
 		p.exponent = min(max(p.exponent, limit), 0)

@@ -64,8 +64,9 @@ func compileTemplate(format string) (*template, error) {
 	}
 }
 
-// checkTemplate makes sure that there is one value for each conversion. When the call is compiled,
-// it can do so only for a constant format, so sprintf calls it again.
+// checkTemplate makes sure that there is one value for each conversion. It runs when the expression
+// is compiled, but can then check only a constant format. So sprintf also calls it at each
+// evaluation.
 func checkTemplate(args []Arg) error {
 	if t, known := args[0].prepared.(*template); known && len(t.conversions) != len(args)-1 {
 		return inArgument(0, fmt.Errorf("the number of conversions is %d, and the number of values is %d",
@@ -122,7 +123,7 @@ func (c *conversion) convert(v row.Value) ([]byte, error) {
 	return fmt.Appendf(nil, "%"+string(c.verb), n.Num()), nil
 }
 
-// text converts for %s. The precision is the most code points.
+// text returns v as %s prints it. A precision cuts the text to that many code points.
 func (c *conversion) text(v row.Value) (text []byte, err error) {
 	switch {
 	case v.Kind() == row.IsString:
@@ -159,11 +160,14 @@ func (c *conversion) appendPadded(dst, text []byte) []byte {
 	return append(append(append(dst, pad(" ")...), sign...), text...)
 }
 
-// Round returns x as a decimal with the given places. A float counts with its shortest digits, so
-// 2.675 is a tie although the nearest float is below it.
+// Round returns x as a decimal with the given places. A float is first converted to the shortest
+// decimal that identifies it. So 2.675 is exactly halfway between 2.67 and 2.68, although the float
+// itself is slightly smaller.
 func Round(x row.Value, places int64, mode decimal.Rounding) (row.Value, error) {
 	d, err := x.As(row.Decimal)
-	if err != nil && x.Kind() == row.IsFloat && x.Float() > -1 && x.Float() < 1 { // it has more places than a decimal
+	// A tiny float can need more fractional digits than a decimal holds. Round it to that many
+	// first.
+	if err != nil && x.Kind() == row.IsFloat && x.Float() > -1 && x.Float() < 1 {
 		d, err = row.OfText(strconv.AppendFloat(nil, x.Float(), 'f', decimal.MaxScale, 64)).As(row.Decimal)
 	}
 	if err != nil {

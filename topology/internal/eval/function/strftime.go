@@ -56,8 +56,9 @@ type timePattern struct {
 	hasOffset bool
 }
 
-// fraction finds seconds with a fraction. Without the fraction in the pattern, the parser takes any
-// number of digits there.
+// fraction matches a directive for seconds that is followed by one for a fraction, as in %S.%L.
+// compileTimePattern removes the fraction from the pattern, because time.Parse then accepts a
+// fraction with any number of digits after the seconds.
 var fraction = regexp.MustCompile(`(%[ST])[.,]%[LfN]`)
 
 // compileTimePattern checks a pattern of parseTime, and translates it to Go layouts. %z takes an
@@ -76,7 +77,9 @@ func compileTimePattern(pattern string) (*timePattern, error) {
 	if p.hasOffset {
 		p.addLayout(strings.ReplaceAll(whole, "%z", "%:z"))
 	}
-	// The library translates to a Go layout, in which a literal or two directives can merge into another directive.
+	// In a Go layout, literal text such as 1 or Jan acts as a directive, and two adjacent
+	// directives can form a third. Such a pattern would parse wrongly. Detect that by formatting a
+	// sample time and parsing it back.
 	sample := strftime.Format(pattern, time.Date(2031, time.October, 27, 19, 48, 56, 0, time.UTC))
 	if t, ok := p.parse(sample); !ok || strftime.Format(pattern, t) != sample {
 		return nil, errors.New("it is ambiguous; a pattern cannot have literal digits or names, " +

@@ -10,7 +10,7 @@ import (
 // Group is a section of the reference page.
 type Group struct {
 	Title string
-	// Doc has what the functions share.
+	// Doc is the introduction of the section, with the rules that apply to all its functions.
 	Doc       string
 	Functions []Function
 }

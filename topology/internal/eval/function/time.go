@@ -60,8 +60,8 @@ func checkRange(t time.Time) error {
 	return nil
 }
 
-// parseRFC3339 reads the spellings of package timetext. A date, and a time without an offset, are local
-// to the zone in.
+// parseRFC3339 reads a time in any format that timetext.Parse accepts. The parameter "in" is the
+// zone of a date, and of a time without an offset.
 func parseRFC3339(text []byte, in *time.Location) (time.Time, error) {
 	switch t, hasOffset, ok := timetext.Parse(string(text)); {
 	case ok && hasOffset:
@@ -73,13 +73,15 @@ func parseRFC3339(text []byte, in *time.Location) (time.Time, error) {
 		"parseTime reads other patterns, and fromEpoch reads digits", quote(text))
 }
 
-// localTo returns the time at which the clocks of a zone show what wall shows in UTC.
+// localTo takes the date and the time of day from wall, which is in UTC, and returns the instant at
+// which the given zone has that local date and time.
 func localTo(in *time.Location, wall time.Time) time.Time {
 	ms := wall.UnixMilli()
 	return wall.Add(time.Duration(zone.Instant(in, ms)-ms) * time.Millisecond)
 }
 
-// ofEpoch converts a number by its decimal digits, and rounds down to nanoseconds.
+// ofEpoch returns the time that is v units after the Unix epoch, rounded down to nanoseconds. It
+// computes with the decimal digits of v, to avoid the rounding errors of floats.
 func ofEpoch(v row.Value, unit time.Duration) (time.Time, error) {
 	digits, err := v.As(row.Decimal)
 	if err != nil {
@@ -158,7 +160,8 @@ func parseTruncation(unit string) (truncation, error) {
 		quote([]byte(unit)))
 }
 
-// byClock keeps the offset of the time, so the two occurrences of a repeated hour stay apart.
+// byClock truncates the local time to a multiple of period. It keeps the time's UTC offset, so an
+// hour that repeats at the end of daylight saving time counts as two different hours.
 func byClock(period time.Duration) truncation {
 	return func(t time.Time) time.Time {
 		_, seconds := t.Zone()

@@ -1,7 +1,10 @@
-// Package scanshare lets the steps of a subtask share one scan of each JSON value of a source batch.
+// Package scanshare lets the steps of a subtask share one scan of each JSON value of a source
+// batch. A scan parses the value to find where its top-level members are. Each step has a Reader,
+// which names the members that the step needs.
 //
-// A value is recognized by its address and its length. That is safe only while the source holds the
-// batch, because the bytes do not change until then. Any other value gets a scan of its own.
+// A value is recognized by its address and its length. That is safe only between Table.Begin and
+// Table.End, during which the bytes of the batch do not change. Any other value gets a scan of its
+// own.
 package scanshare
 
 import (
@@ -35,7 +38,7 @@ type Table struct {
 	width   int
 	// batch counts the calls of Begin.
 	batch uint64
-	// reused counts the scans that the batch has saved.
+	// reused counts how often a reader has reused a scan in the current batch.
 	reused int
 }
 
@@ -52,7 +55,8 @@ type source struct {
 	names []string
 	// places has the index in names for each name of a reader.
 	places map[*Reader][]int
-	// finder is nil if a reader has joined since Begin.
+	// finder scans a value for all of names. It is nil if a reader has met this source for the
+	// first time since Begin, because names may then have grown. The next Begin builds it again.
 	finder *lazyjson.Finder
 	// pause is the number of batches that remain unshared.
 	pause int
@@ -84,8 +88,9 @@ func (t *Table) Begin(b *record.Batch) {
 	Renew(t, b)
 }
 
-// Renew makes t share the values that a decoder has given the records of b. They must stay valid as long
-// as b does. It ignores any other batch than that of Begin. t may be nil.
+// Renew notes the current values of the records of b, so that their scans are shared. A step that
+// decodes the records calls it after it has replaced their values. The values must stay valid as
+// long as b does. It ignores any other batch than that of Begin. t may be nil.
 func Renew(t *Table, b *record.Batch) {
 	if t == nil || t.held != b {
 		return
@@ -117,8 +122,8 @@ type Reader struct {
 	batch  uint64
 }
 
-// NewReader returns a reader of the named members. It is a function because a method of Table would
-// become part of the public API.
+// NewReader returns a reader of the named members. It is a function because Table is exported under
+// the alias SharedScans, so a method would become part of the public API.
 func NewReader(t *Table, names []string) *Reader {
 	t.readers++
 	if t.sources == nil {

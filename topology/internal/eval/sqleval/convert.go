@@ -20,8 +20,9 @@ import (
 // This file converts scalar values. convert reads a value from a record, whose SQL type is not
 // known yet, as the type of its column. castValue implements CAST from one SQL type to another.
 
-// convert reads a value of any kind but null as a scalar type. Every integer type takes 64 bits,
-// because sums have the type of their arguments.
+// convert reads a value of any kind but null as a scalar type. It accepts any 64-bit value for
+// every integer type. SUM of an INT column has the type INT too, so such a column can hold values
+// beyond 32 bits.
 func convert(v row.Value, to types.Type) (row.Value, error) {
 	switch {
 	case to.IsInteger() && v.Kind() == row.IsInt, to.Kind == types.String && v.Kind() == row.IsString:
@@ -49,7 +50,8 @@ func convert(v row.Value, to types.Type) (row.Value, error) {
 	return toExact(v, to)
 }
 
-// Respell returns a value that is not null as a sink writes the scalar type t, and reports whether it fits t.
+// Respell converts v, which must not be null, to the scalar type t, and returns it in the form that
+// a sink writes, such as base64 for BYTES. ok is false if v is no value of that type.
 func Respell(v row.Value, t types.Type) (_ row.Value, ok bool) {
 	v, err := convert(v, t)
 	if err == nil {
@@ -111,7 +113,8 @@ func toTime(v row.Value, to types.Type) (row.Value, error) {
 		return at, nil
 	}
 	t, _, ok := timetext.Parse(string(v.Text()))
-	if !ok { // only this attempt allocates
+	// Spellings such as 4 Mar 2026 are tried second, because rewriting them allocates.
+	if !ok {
 		t, _, ok = timetext.Parse(timetext.WithISODate(string(v.Text())))
 	}
 	if !ok {
@@ -177,8 +180,9 @@ func parseDecimal(text []byte, t types.Type) (decimal.Small, bool) {
 	return decimal.Small{}, false
 }
 
-// cast builds CAST, and the casts such as TRY_CAST that give null instead of an error.
-// implied.LenientCast first tries further spellings of a time.
+// cast builds CAST, and the casts such as TRY_CAST that give null instead of an error. Before it
+// gives null, the internal function implied.LenientCast also tries the spellings of a time that
+// lenientText accepts.
 func cast(e *expr.Expr) body {
 	from, to := layoutOf(e.Args[0].Type), layoutOf(e.Type)
 	return func(args []row.Value) (row.Value, error) {
@@ -187,7 +191,7 @@ func cast(e *expr.Expr) body {
 			v, err = readTime(lenientText, args[0], e.Type)
 		}
 		if err != nil && e.Name != "CAST" {
-			return null, nil // the meaning of the other casts
+			return null, nil // only CAST reports the error
 		}
 		return v, err
 	}

@@ -12,17 +12,19 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
-// A timestamp with types.Type.Fine is a string of one length, such as fineZero. Equal times have equal
-// texts, and the texts sort as the times do, so keys, rankings and aggregates need no code for it. The
-// digits after the precision of the type are zero.
+// fineZero is the start of 1970 as a fine timestamp, that is, one with digits below the millisecond
+// (types.Type.Fine). Every fine timestamp is held as a string of this layout and length, with zeros
+// after the precision of its type. Equal times thus have equal texts, and the texts sort as the
+// times do, so keys, rankings and aggregates can treat them as ordinary strings.
 const fineZero = "1970-01-01T00:00:00.000000000Z"
 
-// firstFineMillis starts the year 0.
+// firstFineMillis is the start of the year 0, the earliest fine timestamp. Other timestamps begin
+// with the year 1, at firstMillis.
 const firstFineMillis = firstMillis - 366*types.Day
 
 var errFineYears = errors.New("the time is outside the years 0 to 9999")
 
-// nanosPerDigit has the value of the last digit for each precision.
+// nanosPerDigit[p] is the number of nanoseconds that the last digit of a TIMESTAMP(p) stands for.
 var nanosPerDigit = [...]int64{1e9, 1e8, 1e7, 1e6, 1e5, 1e4, 1e3, 100, 10, 1}
 
 // fineTime returns the time of a fine timestamp.
@@ -46,7 +48,9 @@ func valueAt(at time.Time, t types.Type) (row.Value, error) {
 	return row.OfText(quoted[1 : len(quoted)-1]), nil
 }
 
-// WithDigits gives a timestamp that is not null the digits and the stored form of another type.
+// WithDigits converts v, which must not be null, from one timestamp type to another. The result is
+// cut to the precision of the type to, and is held as milliseconds or as text as that type
+// requires.
 func WithDigits(v row.Value, from, to types.Type) (row.Value, error) {
 	return valueAt(timeOf(v, from), to)
 }
@@ -92,10 +96,10 @@ func roundToFraction(t types.Type, unit types.Unit, up bool) body {
 	}
 }
 
-// fineReader returns the instruction that reads x as a Fine timestamp, in the memory of its
-// register. A text of the usual form, such as 2026-03-04 08:00:00.5, needs no arithmetic: the
-// instruction cuts it to the precision of t, fills it up with the end of fineZero, and sets the T.
-// It calls general for any other value.
+// fineReader returns the instruction of the fast path that reads x as a fine timestamp, into the
+// buffer of out. A text that timetext.Reader accepts, such as 2026-03-04 08:00:00.5, needs no
+// arithmetic: the instruction cuts it to the precision of t, pads it with the end of fineZero, and
+// puts a T between date and hour. It calls general for any other value.
 func fineReader(out, x *fast.Register, t types.Type, general fast.Instruction) fast.Instruction {
 	var texts timetext.Reader
 	buf, longest := out.Buffer(), len(time.DateTime)+len(".")+t.Precision

@@ -20,8 +20,8 @@ func ParseType(text string) (types.Type, error) {
 	return e.Type, nil
 }
 
-// Repairer replaces each part of a JSON value that does not fit its SQL type by null. It is safe for
-// concurrent use.
+// Repairer replaces each part of a JSON value that does not fit its SQL type by null, so that one
+// bad field need not fail the whole record. It is safe for concurrent use.
 type Repairer struct {
 	layout *layout
 	// members is set for a ROW, and element for an ARRAY or a MAP.
@@ -45,12 +45,15 @@ func NewRepairer(t types.Type) *Repairer {
 }
 
 // Repair takes valid JSON without surrounding space. If everything fits, it returns that text and
-// nil. Otherwise it returns a new text, and the reason for the first null.
+// nil. Otherwise it returns a new text, and an error that says why the first replaced part did not
+// fit.
 func (r *Repairer) Repair(text []byte) (repaired []byte, reason error) {
 	switch kind := r.layout.Kind; {
 	// Every JSON value can be read as a STRING.
 	case kind == types.String, r.layout.isNormal(text):
 		return text, nil
+	// A key cannot be replaced by null. So a MAP with a bad key skips the repair of its entries,
+	// and fails as a whole in the parse below.
 	case r.layout.HasTypedKeys() && !keysFit(text, r.layout.Key()): // the whole MAP becomes null
 	case kind == types.Array && text[0] == '[', (kind == types.Map || kind == types.Struct) && text[0] == '{':
 		return r.repairEntries(text)
@@ -76,8 +79,8 @@ func (r *Repairer) Keeps(text []byte, fields *lazyjson.Lister) bool {
 	return ok
 }
 
-// repairEntries repairs each member of an object or element of an array, with the results of
-// Repair. It copies the text between the repaired entries unchanged.
+// repairEntries repairs each member of an object or element of an array. Its return values mean the
+// same as those of Repair. It copies the text between the repaired entries unchanged.
 func (r *Repairer) repairEntries(text []byte) (repaired []byte, reason error) {
 	copied := 0
 	visit := func(name, entry []byte) error { //nolint:unparam // lazyjson.Members needs this signature

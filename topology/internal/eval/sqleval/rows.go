@@ -48,8 +48,8 @@ func hopStarts(e *expr.Expr) body {
 			return null, fmt.Errorf("the size must be 1 to %d times the slide", function.MaxHops)
 		}
 		var starts composer
-		// n counts slides back from the last window, starting with the earliest that contains the
-		// time.
+		// last is the start of the latest window that contains the time. n is the number of slides
+		// by which a window starts before that, so the greatest n gives the earliest window.
 		for n := (size - 1 - (millisOf(v[0], e.Args[0].Type) - last.Int())) / slide; n >= 0; n-- {
 			starts.add("", row.OfInt(last.Int()-n*slide))
 		}
@@ -85,7 +85,9 @@ const MaxUnnested = 64 << 20
 var errUnnestedSize = errors.New("the rows of one UNNEST are larger than 64MiB, because each repeats the other " +
 	"columns; compute what the query needs of a large column in a subquery before the UNNEST")
 
-// numbered writes a list of objects that have common members, a position and an element.
+// numbered writes a JSON list with one object for each element of a collection. Each object has
+// some members that are the same in all objects, then the position of the element, and then the
+// element.
 type numbered struct {
 	// lead is the text of an object up to its position. list has a comma after each object.
 	lead, list []byte
@@ -141,7 +143,8 @@ func EachElement(collection row.Value, visit func(element row.Value) error) erro
 }
 
 // Elements visits the elements of one collection after another. It is faster than EachElement if
-// their rows repeat their fields. The zero value is ready for use. It belongs to one goroutine.
+// the elements are rows that have the same fields in the same order. The zero value is ready for
+// use. It belongs to one goroutine.
 type Elements struct {
 	// rows skips over the elements, and remembers their fields from one to the next.
 	rows lazyjson.Finder
@@ -216,9 +219,10 @@ func rankedRows(v []row.Value) (row.Value, error) {
 // digits.
 const versionSize = 33
 
-// rowVersion packs a row into a string that sorts by the first two arguments, which are integers.
-// The other arguments are pairs of a name and a value. versionRow unpacks the row. Flipping the
-// sign bit makes the digits of a negative integer sort before those of a positive one.
+// rowVersion packs a row into a string that sorts by the first two arguments, which are integers: a
+// time and an offset. The aggregate max over such strings thus picks the latest row. The other
+// arguments are pairs of a name and a value. versionRow unpacks the row. Flipping the sign bit
+// makes the digits of a negative integer sort before those of a positive one.
 func rowVersion(v []row.Value) (row.Value, error) {
 	object, err := namedRow(v[2:])
 	return row.OfText(fmt.Appendf(nil, "v%016x%016x%s", uint64(v[0].Int())^1<<63, uint64(v[1].Int())^1<<63,

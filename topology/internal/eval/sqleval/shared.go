@@ -61,7 +61,8 @@ func bind(name string, operands []operand) (*function.Call, error) {
 }
 
 // delegate returns an evaluator that computes the operands and passes them to the named function of
-// package function. Frame.shared is a stack, because an operand may be such a call too.
+// package function. It collects their values in the scratch slice Frame.shared. An operand may
+// itself be a delegated call, so each call appends to that slice and removes only its own values.
 func delegate(name string, operands ...operand) (Eval, error) {
 	bound, err := bind(name, operands)
 	return func(f *Frame) (row.Value, error) {
@@ -91,6 +92,7 @@ func extractOperands(e *expr.Expr, args []Eval) []operand {
 
 // regexpMatches builds REGEXP(text, pattern), which is true if regexExtract finds a match.
 func regexpMatches(e *expr.Expr, args []Eval) (Eval, error) {
+	// Only the pattern needs to be known in advance. The text and the group come with each call.
 	bound, err := bind("regexExtract", []operand{{}, operandsOf(e, args)[1], {}})
 	return call(args, true, func(v []row.Value) (row.Value, error) {
 		match, err := bound.Apply([]function.Arg{{Value: v[0]}, {Value: v[1]}, {Value: row.OfInt(0)}})

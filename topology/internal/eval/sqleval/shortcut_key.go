@@ -15,9 +15,10 @@ import (
 // the fast path that read one part of such a list, and that write such an object. They handle only
 // the usual spellings, and leave the rest to the general evaluator.
 
-// partPath returns the position of the part of a key that e reads, as an index from 0 for each
-// level of lists. It returns nil if the fast path cannot read that part: e is no read of KEY,
-// selects a member by its name, or is not an integer, a timestamp or a string.
+// partPath returns the position of the part of a key that e reads. Lists may be nested, so the path
+// has one index, counted from 0, for each level. It returns nil if the fast path cannot read that
+// part: e does not call the internal function KEY, selects a member by its name, or is not an
+// integer, a timestamp or a string.
 func partPath(e *expr.Expr) (path []int) {
 	if e.Name != "KEY" || !e.Type.IsInteger() && !e.Type.IsTimestamp() && e.Type.Kind != types.String {
 		return nil
@@ -103,8 +104,9 @@ func intPart(key []byte, index int) (part int64, found bool) {
 	return part, found
 }
 
-// keyObject is the shortcut for KEY_OBJECT(name, value, ...) with constant names. It writes the
-// object into the memory of its register. leads has the text before each value, such as ,"id":.
+// keyObject returns the fast instruction for KEY_OBJECT(name, value, ...) if the names are
+// constant, and otherwise the general one. The instruction writes the object into the memory of its
+// register. leads has the text before each value, such as ,"id":.
 func (s site) keyObject() fast.Instruction {
 	if len(s.args) == 0 || len(s.args)%2 != 0 {
 		return s.general

@@ -9,12 +9,13 @@ import (
 )
 
 // This file has the shortcuts of the fast path for LIKE and for regular expressions with a constant
-// pattern; see shortcuts.go. The latter use the cheaper forms that function.Call.Specialize
-// returns.
+// pattern; see shortcuts.go. A shortcut handles the usual values, and leaves all others to
+// s.general. The shortcuts for regular expressions use function.Call.Specialize, which returns a
+// faster implementation for some constant arguments, called the cheaper form.
 
 // like is the shortcut for LIKE with a literal pattern whose only wildcard is %, and without
-// ESCAPE. It compares bytes. So it also refuses a pattern with the replacement character U+FFFD,
-// which on the general path matches any byte that is not UTF-8.
+// ESCAPE. It compares bytes, so it also leaves a pattern with the replacement character U+FFFD to
+// the general path, where that character matches any byte that is not UTF-8.
 func (s site) like() fast.Instruction {
 	pattern := s.e.Args[1]
 	if len(s.args) > 2 || !isName(pattern) || strings.ContainsAny(pattern.Name, "_\ufffd") {

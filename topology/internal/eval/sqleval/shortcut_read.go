@@ -11,10 +11,15 @@ import (
 // An expression reads each field of a record as the SQL type of its column. This file has the
 // instructions of the fast path for that. They check the usual values without copying them, and
 // call the general conversion for the others.
+//
+// An instruction writes its result into a slot called a register. A nil register stands for a value
+// that the fast path cannot compute. A function here that gets a nil register returns nil too.
 
-// read compiles an input of the expression, such as a field or the record's key. A field only needs
-// a conversion. A part of a key that is a list is read in place if it has the usual spelling. Any
-// other read of the key, and an attribute of type BYTES, takes the general path.
+// read compiles an input of the expression: a field, or the record's key, whole value or metadata.
+// Most inputs only need a conversion to their type. The key and a non-field of type BYTES go
+// through the general evaluator (the function read in compile.go), because it selects the parts of
+// a key and takes a whole value as raw bytes. As an exception, an element of a key such as [7,"a"]
+// is read in place if readPart can do so.
 func (m Emitter) read(e *expr.Expr) *fast.Register {
 	x := m.Input(e)
 	if e.Op == expr.Field || e.Name != "KEY" && e.Type.Kind != types.Bytes {
@@ -82,7 +87,8 @@ func converterOf(out, x *fast.Register, t types.Type) fast.Instruction {
 }
 
 // readDouble copies x to out as a DOUBLE, together with its JSON text. It reports false unless x is
-// a finite float without source text of its own (see row.Value.HasLiteral).
+// a finite float. It also does so for a float that keeps the text it was read from, since the JSON
+// of x is then that spelling, which may differ from how a DOUBLE is written.
 func readDouble(out, x *fast.Register) bool {
 	if x.Value.Kind() != row.IsFloat || x.Value.HasLiteral() {
 		return false
@@ -91,9 +97,10 @@ func readDouble(out, x *fast.Register) bool {
 	return out.Set(finite(x.Value.Float()))
 }
 
-// readDecimal sets out to x as the DECIMAL type t. It takes the digits from the text of the value,
-// or else from its JSON. Digits that have the scale of t are not copied, and others are rounded. It
-// reports false unless x has such digits, is small and fits t.
+// readDecimal sets out to x as the DECIMAL type t. It parses the text of the value, or its JSON if
+// the value has no text. If the number already has the scale of t and fits its precision, out
+// shares that text. Otherwise the number is rounded to the scale. readDecimal reports false if
+// decimal.ParseSmall rejects the text, or if the rounded number does not fit t.
 func readDecimal(out, x *fast.Register, t types.Type) bool {
 	text := x.Value.Text()
 	if len(text) == 0 {
@@ -118,7 +125,8 @@ func isFieldOfInput(e *expr.Expr) bool {
 		(e.Args[0].Op == expr.Field || isFieldOfInput(e.Args[0]))
 }
 
-// unconverted returns an input or one of its fields as the record has it. It builds no ROW and no MAP.
+// unconverted returns the register of a field of the record, or of a member nested in that field,
+// without converting it to its SQL type. This saves building the enclosing ROW or MAP.
 func (m Emitter) unconverted(e *expr.Expr) *fast.Register {
 	if e.Op != expr.Field {
 		return m.field(m.unconverted(e.Args[0]), e.Args[1].Name)
@@ -129,8 +137,9 @@ func (m Emitter) unconverted(e *expr.Expr) *fast.Register {
 	return x
 }
 
-// validate adds the instructions that fail unless x can be read as t. A bad value in any field of a
-// ROW is an error for the reader of another field.
+// validate adds the instructions that fail unless x can be read as t. It checks all members of a
+// ROW, even if the expression uses only one: the general path converts the whole ROW and fails on
+// any bad member, and both paths must give the same result.
 func (m Emitter) validate(x *fast.Register, t types.Type) {
 	switch {
 	case t.Kind == types.Struct:

@@ -14,8 +14,12 @@ import (
 )
 
 // This file has the instructions of the fast path that read times from records and write them as
-// text. A timestamp is held as milliseconds since 1970, or as text if its type has more digits (see
-// fine_times.go). Each instruction leaves unusual values to the general evaluator.
+// text. A timestamp is held as milliseconds since 1970, or as text if its type keeps digits below
+// the millisecond (see fine_times.go). Each instruction leaves unusual values to the general
+// evaluator.
+//
+// An instruction writes its result into a slot called a register. A shortcut is a special
+// instruction for a common function, and a site (shortcuts.go) is the call that is being compiled.
 
 // jsonTime is the shortcut for JSON_TIME(time, separator), which writes a time as a sink does. The
 // separator stands between date and hour. The text goes into the memory of the register. The
@@ -49,6 +53,7 @@ func (s site) jsonTime() fast.Instruction {
 			date = logical.AppendDate(date[:0], int32(midnight/day))
 		}
 
+		// AppendDate has put the date in quotes, which are left out here.
 		text := append(append((*buf)[:0], date[1:len(date)-1]...), separator.Value.Text()...)
 		text = appendClock(text, millis-midnight)
 		if t.Kind == types.TimestampLTZ {
@@ -82,13 +87,13 @@ func (s site) jsonFineTime() fast.Instruction {
 	}
 }
 
-// cutToMillis casts a timestamp with more than three digits to one of milliseconds.
+// cutToMillis casts a fine timestamp to a timestamp type that is held as milliseconds.
 func (s site) cutToMillis() fast.Instruction {
 	return timeReader(s.out, s.args[0], s.e.Type, s.general)
 }
 
-// jsonDate is the case of jsonTime for a DATE. It also stores the quoted text as the register's
-// JSON.
+// jsonDate is the case of jsonTime for a DATE. It also stores the quoted text in Register.JSON, so
+// that the date need not be encoded again when it is written as JSON.
 func (s site) jsonDate() fast.Instruction {
 	x, buf := s.args[0], s.out.Buffer()
 	return func() bool {
@@ -109,7 +114,8 @@ func isDays(v row.Value) bool {
 }
 
 // timeReader returns the instruction that reads x as a timestamp or a DATE. It handles an integer
-// within the valid years, and a text of the usual form. It calls general for any other value.
+// within the years 1 to 9999, and a text that timetext.Reader accepts, such as
+// 2026-01-31T08:00:00.123Z. It calls general for any other value.
 func timeReader(out, x *fast.Register, t types.Type, general fast.Instruction) fast.Instruction {
 	isValid := isMillis
 	if t.Kind == types.Date {

@@ -15,6 +15,8 @@ import (
 // This file has the SQL functions that test, search and edit strings, apart from the basic ones in
 // texts.go. Positions count characters from 1.
 
+// textEdits has the builders of these functions. plain and ofText give null if an argument is null,
+// whereas withNulls passes nulls on to the body.
 var textEdits = map[string]builder{
 	"STARTSWITH": hasAffix(bytes.HasPrefix),
 	"ENDSWITH":   hasAffix(bytes.HasSuffix),
@@ -56,8 +58,9 @@ func consistsOf(class func(rune) bool) builder {
 	}))
 }
 
-// occurrence returns the position of the nth part in text, not before start, or 0. Occurrences may
-// overlap. An empty part is always at position 1, as in Flink.
+// occurrence returns the position of the nth occurrence of part in text, searching from the
+// position start. It returns 0 if there is none. Occurrences may overlap. An empty part is always
+// at position 1, as in Flink.
 func occurrence(text, part []byte, start, n int64) int64 {
 	if len(part) == 0 {
 		return 1
@@ -71,8 +74,9 @@ func occurrence(text, part []byte, start, n int64) int64 {
 	return length(text[:len(skipped)+at]) + 1
 }
 
-// nthIndex returns the offset of the nth part in text, or -1. It searches as Knuth, Morris and Pratt
-// do, because a new search after each of many overlapping occurrences would take quadratic time.
+// nthIndex returns the byte offset of the nth occurrence of part in text, or -1. It uses the
+// Knuth-Morris-Pratt algorithm, because a new search after each of many overlapping occurrences
+// would take quadratic time.
 func nthIndex(text, part []byte, n int64) int {
 	if n == 1 {
 		return bytes.Index(text, part)

@@ -70,6 +70,7 @@ func parseMillis(e *expr.Expr, args []Eval) (Eval, error) {
 	}
 
 	parse := castParser(e.Type)
+	// This is UNIX_TIMESTAMP, which Flink computes with Java's lenient SimpleDateFormat.
 	if hasOldPatterns(e) {
 		parse = lenientText
 	}
@@ -127,7 +128,8 @@ func convertZone(e *expr.Expr, args []Eval) (Eval, error) {
 	return text, cmp.Or(fromErr, toErr)
 }
 
-// ownSpelling returns a time in a spelling of package timetext, and null for a text that is no time.
+// ownSpelling rewrites a text that lenientText accepts into a form that package timetext reads,
+// which the function toMillis needs. It returns null for a text that is no time.
 func ownSpelling(v row.Value) (row.Value, error) {
 	t, hasOffset, ok := lenientText(string(v.Text()))
 	switch {

@@ -92,8 +92,8 @@ func addMonths(t time.Time, n int64) time.Time {
 
 // addUnits moves a time by n units. A DATE moves by whole days only.
 func addUnits(v row.Value, t types.Type, n int64, unit types.Unit) (row.Value, error) {
-	// most is the span of all valid times, in milliseconds or months. A longer move must leave the
-	// valid years, and is refused before its multiplication can overflow.
+	// most is the span from the year 0 to the end of 9999, in milliseconds or months. A longer move
+	// cannot end at a valid time, and is refused before its multiplication can overflow.
 	most := int64(endMillis - firstFineMillis)
 	if unit.Kind == types.Months {
 		most = 12 * 10_000
@@ -150,7 +150,7 @@ func timestampDiff(e *expr.Expr) body {
 			return row.OfInt(n), err
 		}
 
-		// Flink ignores the further digits for the other units.
+		// As in Flink, a unit of a millisecond or more ignores the digits below the millisecond.
 		if unit.Kind == types.Months {
 			return row.OfInt(wholeMonths(from.Truncate(time.Millisecond), to.Truncate(time.Millisecond)) / unit.Size), nil
 		}
@@ -171,7 +171,8 @@ func wholeMonths(from, to time.Time) int64 {
 	return n
 }
 
-// roundTime is FLOOR or CEIL with a unit. As in Flink, a unit of whole milliseconds ignores further digits.
+// roundTime is FLOOR or CEIL with a unit. As in Flink, a unit of a millisecond or more ignores the
+// digits below the millisecond.
 func roundTime(e *expr.Expr) body {
 	unit := unitOf(e.Args[1])
 	if unit.Digits > 0 {
@@ -180,8 +181,8 @@ func roundTime(e *expr.Expr) body {
 
 	return func(v []row.Value) (row.Value, error) {
 		t := timeOf(v[0], e.Type)
-		// Counting from a Sunday at midnight makes weeks start on Sunday, and suits the shorter
-		// units.
+		// Rounding relative to a Sunday at midnight makes weeks start on Sunday. Days and shorter
+		// units have a boundary at every midnight, so the same formula serves them.
 		const sunday = firstMillis - types.Day
 		millis := sunday + floorTo(t.UnixMilli()-sunday, unit.Size)
 		if unit.Kind == types.Months {
@@ -199,7 +200,8 @@ func roundTime(e *expr.Expr) body {
 // startOfMonths returns the start of the period of n months that contains t.
 func startOfMonths(t time.Time, n int64) time.Time {
 	firstYear := 0
-	if n >= 100*12 { // the 21st century starts in 2001
+	// Centuries and millennia are counted from the year 1, so the 21st century starts in 2001.
+	if n >= 100*12 {
 		firstYear = 1
 	}
 	months := floorTo(int64(t.Year()-firstYear)*12+int64(t.Month()-1), n)

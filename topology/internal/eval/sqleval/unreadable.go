@@ -40,17 +40,19 @@ func (e *unreadableError) Error() string {
 }
 
 const (
-	// asString begins an advice. Its words must suit both a column of another type and the CAST of
-	// a string.
+	// asString begins a hint. The error may come from reading a column that is declared with
+	// another type, or from the CAST of a column that is a STRING already, so the wording must suit
+	// both.
 	asString   = "make sure that the column is a STRING, and use "
 	ofDebezium = "for a table from Debezium, set 'weir.encoding.time' to the connector's time.precision.mode, " +
 		"by default 'adaptive' or for MySQL 'adaptive_time_microseconds', and declare the column as in the database"
 )
 
 var (
-	// These match, in order, texts such as 04.03.2026, 20260304, 25:00:00, 1234,5, 1,234.50, $12 or
-	// 12%, AeI= and 2026-03-04 or 08:00:00. The groups of yearLast are the separator, the year and
-	// the time of day.
+	// These patterns recognize common forms of text. yearLast matches 04.03.2026, and captures the
+	// separator, the year and the time of day. compactDate matches 20260304, beyondDay 25:00:00,
+	// withComma 1234,5, withGroups 1,234.50, withSigns $12 or 12%, paddedBase64 AeI=, and
+	// startOfTime 2026-03-04 or 08:00:00.
 	yearLast     = regexp.MustCompile(`^\d\d?([-/.])\d\d?[-/.](\d{4}|\d\d)( \d\d?:\d\d(:\d\d)?)?$`)
 	compactDate  = regexp.MustCompile(`^(19|20)\d\d[01]\d[0-3]\d$`)
 	beyondDay    = regexp.MustCompile(`^(-\d+|2[4-9]|[3-9]\d|\d{3,}):`)
@@ -157,8 +159,9 @@ func (e *unreadableError) numberAdvice() string {
 }
 
 // commaAdvice tells how to read a number with commas. 1,5 has a decimal comma, 1,234,567 has commas
-// between thousands, and 1,234 may have either, so it gets both hints. The advice removes points
-// only for a value such as 1.234,5, because other rows may have decimal points.
+// between thousands, and 1,234 may have either, so it gets both hints. The hint suggests removing
+// points only if the value has one, as 1.234,5 does. Other rows may use the point as a decimal
+// point, and removing it would change their values.
 func (e *unreadableError) commaAdvice() string {
 	decimalComma := fmt.Sprintf("CAST(REPLACE(x, ',', '.') AS %s) for a decimal comma", e.to)
 	thousands := fmt.Sprintf("CAST(REPLACE(x, ',', '') AS %s) for commas between thousands", e.to)

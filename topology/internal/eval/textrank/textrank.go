@@ -8,9 +8,10 @@ import (
 	"github.com/weirstream/weir/internal/report/notice"
 )
 
-// Watch examines the strings that one expression yields. It stops at the first string that is not a
-// number, and after its report. Numbers of one width, such as postal codes, are not reported, because
-// their text has the right order.
+// Watch examines the strings that one expression yields. If they are numbers whose text sorts in
+// the wrong order, it reports notice.RankedAsText once. It ignores all strings after that report,
+// or after a string that is not a number. Numbers of one width, such as postal codes, are not
+// reported, because their text has the right order.
 type Watch struct {
 	// first is the first string, and width is its number of digits before the point.
 	first string
@@ -39,6 +40,7 @@ func (w *Watch) examine(text []byte, expression string, to *notice.Counters) {
 		w.first, w.width = string(text), len(whole)
 	case len(whole) != w.width || negative && string(text) != w.first:
 		w.done = true
+		// Count returns true if the counters want an example for the log.
 		if to.Count(notice.RankedAsText) {
 			example := fmt.Sprintf("%s yields the strings %q and %q", expression, w.first, text)
 			to.Keep(notice.RankedAsText, notice.Example{Source: notice.NoSource, Text: example})

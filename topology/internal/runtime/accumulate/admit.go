@@ -8,18 +8,19 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
-// Admit would be slow if it computed each new total, so it skips the values that cannot overflow
-// one. A float below harmlessFloat is far less than the last digit of the greatest float. A decimal
-// is harmless if it has at most harmlessDigits characters, and its total at most harmlessWords
-// words.
+// The method Admit checks whether a value would make a sum overflow. Computing each new total would
+// be slow, so it skips the values that cannot cause an overflow. A float below harmlessFloat is so
+// small that adding it to the greatest float would round to that float again. A decimal is harmless
+// if it has at most harmlessDigits characters, and the stored total has at most harmlessWords words
+// of 8 bytes.
 const (
 	harmlessFloat  = 0x1p900
 	harmlessDigits = 70
 	harmlessWords  = 4
 )
 
-// Admit returns a record error if Add would take a sum out of range. It changes nothing. An operator
-// with a result for each record can thus refuse the record, and keep the total.
+// Admit returns an error if Add would take a sum out of range. It changes nothing. An operator with
+// a result for each record can thus refuse the record, and keep the total.
 func (a *Accumulators) Admit(acc []byte, values []row.Value) error {
 	for _, i := range a.totals {
 		if err := a.AdmitOne(acc, i, values[i]); err != nil {
@@ -29,14 +30,14 @@ func (a *Accumulators) Admit(acc []byte, values []row.Value) error {
 	return nil
 }
 
-// AdmitOne returns a record error if adding v to one field would take its sum out of range. It
-// changes nothing. acc has at least Size bytes.
+// AdmitOne returns an error if adding v to one field would take its sum out of range. It changes
+// nothing. acc has at least Size bytes.
 func (a *Accumulators) AdmitOne(acc []byte, column int, v row.Value) error {
 	f := &a.fields[column]
 	switch {
 	case v.IsNull() || !f.mayOverflow():
 		return nil
-	// For a decimal, try decides, because it needs the size of the total.
+	// A decimal always goes on to the method try, which can read the size of the stored total.
 	case f.argument == row.Decimal:
 	// An int is harmless unless it makes the low 64 bits of the total wrap around.
 	case v.Kind() == row.IsInt:
@@ -55,13 +56,14 @@ func (f *field) mayOverflow() bool {
 	return f.kind == Sum || f.kind == Avg && f.argument == row.Decimal
 }
 
-// try returns the error of a field's result after v is added to a copy of it.
+// try adds v to a copy of one field's accumulator, and returns the error that computing its result
+// gives. It skips that work for a harmless decimal.
 func (a *Accumulators) try(acc []byte, column int, v row.Value) error {
 	if err := a.split(acc, a.cells); err != nil {
 		return err
 	}
 	f, c := &a.fields[column], a.cells[column]
-	// Byte 3 of a stored total is its number of words; see exact. An empty tail is zero.
+	// Byte 3 of a stored total is its number of words; see the type exact. An empty tail is zero.
 	isShort := len(v.Text()) <= harmlessDigits && (len(c.tail) < exactHeader || c.tail[3] <= harmlessWords)
 	if f.argument == row.Decimal && isShort {
 		return nil

@@ -21,11 +21,12 @@ type Arguments struct {
 	frame   *expression.Frame
 	values  []row.Value
 	buf     []byte
-	// watches has an entry for each column, to notice that min or max ranks numbers as text.
-	// notices may be nil.
+	// watches has an entry for each column, to warn if min or max compares strings that hold
+	// numbers, where "10" sorts before "9". notices may be nil.
 	watches []textrank.Watch
 	notices *notice.Counters
-	// typed is nil if the fast path is off.
+	// typed evaluates all arguments together, in compiled form (the fast path). It is nil if that
+	// is off.
 	typed *typedArguments
 }
 
@@ -63,8 +64,9 @@ func (a *Arguments) Eval(r *record.Record) ([]row.Value, error) {
 	return a.evalEach(nil)
 }
 
-// evalEach is the general path of Eval, for the record in the frame. A skipped column gets null.
-// count() has no argument, and gets true, so that it counts every record.
+// evalEach is the general path of Eval, for the record in the frame. A column that this record must
+// not count in (see Skipped) gets null. count() has no argument, and gets true, so that it counts
+// every record.
 func (a *Arguments) evalEach(skipped Skipped) ([]row.Value, error) {
 	for i := range a.columns {
 		c := &a.columns[i]
@@ -91,7 +93,9 @@ func (a *Arguments) accept(i int, v row.Value, err error) error {
 	if err == nil {
 		err = c.Function.check(v)
 	}
-	if err == nil { // a row is made of the value later, when the record can no longer be refused
+	// Convert now. The value goes into a result row only later, when an error could no longer
+	// refuse this record.
+	if err == nil {
 		v, err = v.As(c.Argument.Type())
 	}
 	if err == nil && v.Kind() == row.IsDecimal && c.Argument.Type() != row.Decimal {

@@ -28,7 +28,8 @@ type Column struct {
 	Argument *expression.Program
 	// Parameter is the number after the argument of percentile and collect, and otherwise empty.
 	Parameter string
-	// UsedBy lists the fields whose formulas use the result.
+	// UsedBy has the names of the operator's output fields whose formulas use this result,
+	// separated by commas.
 	UsedBy string
 }
 
@@ -43,10 +44,12 @@ type Field struct {
 	Argument  string `json:"argument,omitempty"`
 	Type      string `json:"type,omitempty"`
 	Parameter string `json:"parameter,omitempty"`
-	// UsedBy lists the fields whose formulas use the result.
+	// UsedBy has the names of the operator's output fields whose formulas use this result,
+	// separated by commas.
 	UsedBy string `json:"used_by,omitempty"`
-	// Successor names the field that continues a stored one with another name and another argument.
-	// The comparison of two plans sets it, and no checkpoint has it.
+	// Successor is set on a stored field if an edit has changed both its name and its argument. It
+	// names the new field that takes over its accumulator. The comparison of two plans sets it, and
+	// no checkpoint has it.
 	Successor string `json:"successor,omitempty"`
 }
 
@@ -186,8 +189,9 @@ func compileColumn(c *verb.Compiler, arg verb.Arg) (Column, bool) {
 	return column, column.Argument != nil && checkArgument(c, arg, f, column.Argument)
 }
 
-// cutParameter returns where the expression ends in text, and the number after it in canonical form.
-// A comma is part of the expression if a bracket or a quote closes after it.
+// cutParameter returns where the expression ends in text, and the number after it in canonical
+// form. The last comma separates the two, unless a closing bracket or a quote follows it. That
+// comma is then inside the expression, as in f(a, b), and the number is missing.
 func cutParameter(f Function, text string) (end int, parameter string, err error) {
 	end = strings.LastIndexByte(text, ',')
 	if end >= 0 && !strings.ContainsAny(text[end:], ")]}\"'`") {
@@ -238,8 +242,8 @@ func checkArgument(c *verb.Compiler, arg verb.Arg, f Function, argument *express
 			"or %s(float(...))", f, f)
 		return false
 	}
-	// These functions compare times by their texts, which is right only if all have one form.
-	// Compares reports an error otherwise.
+	// These functions compare times by their texts, which is right only if equal times have equal
+	// texts. c.Compares reports an error if the argument can yield times in several formats.
 	if slices.Contains([]Function{Min, Max, CountDistinct, ApproxDistinct}, f) && scalar.IsTime(argument.StaticType()) {
 		c.Compares(arg, argument)
 	}

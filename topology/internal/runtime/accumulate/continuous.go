@@ -14,8 +14,9 @@ import (
 // continuous implements percentile_cont. The fixed part of its accumulator, the slot, has the
 // number of values, and then the number of low bits that each has lost (1 byte). The variable part,
 // the tail, has a tally for each different value, in ascending order: the value as a float (8
-// bytes) and its count (8 bytes). Since plan version 2, zeroed tallies may follow. They are room
-// for new values, so that a long entry seldom has to move.
+// bytes) and its count (8 bytes). Zeroed tallies may follow, except in state from before plan
+// version 2. They are room for new values, so that a long accumulator seldom has to be copied in
+// order to grow.
 //
 // The result is exact for up to maxTallies different values. Beyond that, all values lose their
 // lowest bits, so that neighbours share a tally. They lose as few bits as possible, which gives the
@@ -158,9 +159,10 @@ func (f *continuous) result(c cell) (row.Value, error) {
 	return row.Value{}, errCorrupt
 }
 
-// skipTallies drops leading tallies that have at most limit of the n values, and counts those
-// values. It adds the counts from the nearer end. Unless each count is 1, it moves in strides of
-// eight tallies, so it may drop fewer than it could.
+// skipTallies drops leading tallies whose counts add up to at most limit, and returns that sum. n
+// is the sum of all counts. If limit is more than half of n, it is faster to subtract counts from
+// the end. Unless each count is 1, it moves in strides of eight tallies, so it may drop fewer than
+// it could.
 func skipTallies(tallies []byte, n, limit int64) (rest []byte, skipped int64) {
 	if n == int64(len(tallies)/tallySize) { // no value repeats
 		return tallies[limit*tallySize:], limit
@@ -227,7 +229,10 @@ func (s *Interpolation) Next(x float64, count int64) (more bool) {
 		return true
 	}
 
-	if s.seen > int64(below) { // the conversions rule out a fused operation, which only some CPUs have
+	// If the position lies between the previous value and x, interpolate. The float64 conversions
+	// keep the compiler from using a fused multiply-add, which rounds differently and which only
+	// some CPUs have.
+	if s.seen > int64(below) {
 		x = float64((above-s.position)*s.previous) + float64((s.position-below)*x)
 	}
 	s.Result = row.OfFloat(x)

@@ -10,8 +10,9 @@ import (
 // Distinct reports whether the operator must keep the different values of a field.
 func (f Function) Distinct() bool { return f == CountDistinct || f.FoldsDistinct() }
 
-// FoldsDistinct reports whether f is a sum or a variance of different values. It has the accumulator
-// of the plain function. The operator adds only the first occurrence of a value, and retracts the last.
+// FoldsDistinct reports whether f is a sum or a variance of different values. It has the
+// accumulator of the plain function. The operator adds a value to it only at the first occurrence
+// of that value, and retracts the value only when its last occurrence is retracted.
 func (f Function) FoldsDistinct() bool { return f.plain() != f }
 
 // plain returns the function without "distinct" whose accumulator f uses, or else f itself.
@@ -54,13 +55,14 @@ func representative(v row.Value, t row.Type) row.Value {
 	}
 }
 
-// AddOne adds v to one field with weight 1, or retracts it with -1. The result is like that of Add.
+// AddOne adds v to one field with weight 1, or retracts it with -1. It returns the new accumulator,
+// which is valid as long as a result of Add is.
 func (a *Accumulators) AddOne(acc []byte, column int, v row.Value, weight int64) ([]byte, error) {
 	return a.addFrom(acc, column, []row.Value{v}, nil, weight)
 }
 
-// Replace sets a field with a tail to single, which is an accumulator of that field alone. The result
-// is like that of Add.
+// Replace sets a field with a tail to single, which is an accumulator of that field alone. It
+// returns the new accumulator, which is valid as long as a result of Add is.
 func (a *Accumulators) Replace(acc []byte, column int, single []byte) ([]byte, error) {
 	if err := a.split(acc, a.cells); err != nil {
 		return nil, err

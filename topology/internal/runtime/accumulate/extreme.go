@@ -10,7 +10,9 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
-// Comparable returns v as min and max keep it: a float loses source text that adds no digits.
+// Comparable returns v in the form that min and max store. A float may carry the text that it was
+// read from, such as 1.50. Comparable drops that text, so that equal floats become identical,
+// unless the text has digits that a float64 loses.
 func Comparable(v row.Value) row.Value {
 	if v.HasLiteral() && !v.Inexact() {
 		return row.OfFloat(v.Float())
@@ -26,9 +28,10 @@ const (
 	jsonClass
 )
 
-// AppendOrdered appends bytes that have the order of min and max: bools, numbers, strings, and then
-// lists and objects. Equal numbers such as 1.5 and 1.50 are ordered by their kind and their text.
-// No result is a prefix of another. An infinite float is ordered as its sign with a huge exponent.
+// AppendOrdered appends bytes that sort as min and max order values: bools, numbers, strings, and
+// then lists and objects. Equal numbers such as 1.5 and 1.50 are ordered by their kind and their
+// text. No result is a prefix of another. An infinite float is encoded as +1e1073741823 or
+// -1e1073741823.
 func AppendOrdered(dst []byte, v row.Value) []byte {
 	switch v.Kind() {
 	case row.IsBool:
@@ -64,9 +67,9 @@ type extreme struct {
 type Order struct{ left, right []byte }
 
 // Compare returns a negative number, zero or a positive number as a is before, equal to or after b
-// in the order of AppendOrdered. The cases decide the common pairs without encoding them. For
-// numbers of different kinds, other than decimals, the floats decide if they differ. Equal floats
-// may hide different digits, so such a pair is encoded.
+// in the order of AppendOrdered. Common pairs are compared directly, and the others are encoded
+// first. An int and a float are compared as floats. If these are equal, the conversion may have
+// lost digits, so such a pair is encoded too.
 func (o *Order) Compare(a, b row.Value) int {
 	switch kind := a.Kind(); {
 	case kind != b.Kind():

@@ -11,7 +11,8 @@ import (
 // Function is an aggregate function.
 type Function uint8
 
-// The functions. Package aggregate exports their numbers.
+// The functions. Package aggregate exports constants with the same values, so their order must not
+// change.
 const (
 	Count Function = iota
 	Sum
@@ -75,7 +76,8 @@ func (f Function) Deviates() bool { return f == Stddev || f == StddevPop || f.is
 
 func (f Function) isVariance() bool { return f.plain() == VarSamp || f.plain() == VarPop }
 
-// takesLists reports whether expressions have a function of lists with the same name.
+// takesLists reports whether the expression language has an ordinary function with the same name,
+// which works on a list, such as max([1, 2]).
 func (f Function) takesLists() bool {
 	return f == Count || f == Sum || f == Min || f == Max || f == First || f == Last
 }

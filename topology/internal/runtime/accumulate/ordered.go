@@ -35,9 +35,10 @@ func (f *edge) merge(c *cell, other cell) error {
 	return f.offer(c, other.slot, order, text)
 }
 
-// offer keeps a value if it is the first or the last so far. Values decide between equal positions.
-// The value comes as the bytes of row.Value.PutFixed and its text. An empty order means that its
-// record follows all earlier ones.
+// offer keeps a value if its position, order, is the earliest so far (for first) or the latest (for
+// last). The value comes as the bytes of row.Value.PutFixed and its text. If two positions are
+// equal, those bytes break the tie, so that the result does not depend on the order of the calls.
+// An empty order means that the record follows all earlier ones.
 func (f *edge) offer(c *cell, fixed, order, text []byte) error {
 	if len(c.tail) > 0 {
 		keptOrder, keptText, ok := sized.Cut(c.tail)
@@ -67,15 +68,17 @@ func (*edge) result(c cell) (row.Value, error) {
 	return storedValue(c.slot, text)
 }
 
+// These are the default and the maximum of n, the number of values, in a call such as collect(x,
+// n).
 const defaultCollected, maxCollected = 100, 1000
 
 // ListBytes limits the JSON of a list. The list ends with the value that reaches this size, so it is
 // the same for any order of the merges. A value above valueBytes is a record error.
 const ListBytes, valueBytes = 2 << 20, 1 << 20
 
-// ListLimit returns the most values in a list with the parameter n. With the setting whole_lists,
-// the highest parameter means that only the size limits the list. No list has more values than
-// bytes, so ListBytes then serves as the number.
+// ListLimit returns the greatest number of values in the list of a call such as collect(x, n). With
+// the setting whole_lists, an n of maxCollected means that only the size in bytes limits the list.
+// No list has more values than bytes, so ListBytes then serves as the number.
 func ListLimit(n int64, ctx *verb.Context) int64 {
 	if ctx.WholeLists && n == maxCollected {
 		return ListBytes
@@ -87,7 +90,8 @@ func ListLimit(n int64, ctx *verb.Context) int64 {
 // has the position of its record and its JSON, both as sized.Append writes them.
 type collection struct {
 	limit int64
-	// distinct keeps one of the values that have the same position.
+	// distinct is true for collect_distinct, which stores sort keys in place of positions
+	// (sorted.go). Of the values with the same sort key, the list then keeps only one.
 	distinct        bool
 	notices         *notice.Counters
 	buf, text, item []byte

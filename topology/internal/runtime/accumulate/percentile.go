@@ -10,7 +10,8 @@ import (
 
 // percentile implements percentile as a DDSketch whose bins are changed in place. The fixed part of
 // its accumulator, the slot, has the number of values. The variable part, the tail, is a histogram
-// by Bin. Beyond maxBins the lowest bins are combined, which gives the same histogram in any order.
+// that counts the values for each key that Bin returns. Beyond maxBins the lowest bins are
+// combined, which gives the same histogram in any order of the values.
 type percentile struct {
 	percent float64
 	buf     []byte
@@ -18,8 +19,8 @@ type percentile struct {
 }
 
 // The number that stands for a bin is within relativeError of each value in it. maxBins adjacent
-// bins cover 35 orders of magnitude. Adding binOffset makes the index of every magnitude positive,
-// so that the sign of a key can be that of its numbers.
+// bins cover 35 orders of magnitude. The sketch's index of a magnitude below 1 is negative. Adding
+// binOffset makes every index positive, so that negative keys are free for negative numbers.
 const relativeError, maxBins, binOffset = 0.01, 4096, 1 << 16
 
 var indexes, _ = mapping.NewLogarithmicMapping(relativeError) // fails only outside of (0, 1)

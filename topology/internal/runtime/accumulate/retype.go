@@ -9,8 +9,8 @@ import (
 // its argument, as when sum(price) goes from ints to decimals. c is that state, from describes the
 // stored field, and to describes the new one.
 //
-// It fails if a stored value does not fit the new type. Functions that it does not list store the
-// same for all types.
+// It fails if a stored value does not fit the new type. Only sum, avg, first, last, min and max are
+// converted. The bytes of the other functions do not depend on the type of the argument.
 func retype(c cell, from, to *field) (cell, error) {
 	var order []byte
 	stored := from.function
@@ -21,9 +21,9 @@ func retype(c cell, from, to *field) (cell, error) {
 		if to.argument != row.Decimal && (f.average || to.argument != row.Int) {
 			return c, nil
 		}
-		stored = new(sum) // the result of avg is not its total
+		stored = new(sum) // read an avg as a sum, because the total is what must be converted
 	case *edge:
-		order, _, _ = sized.Cut(c.tail) // result checks the tail
+		order, _, _ = sized.Cut(c.tail) // stored.result reports a corrupt tail below
 	case *extreme:
 	default:
 		return c, nil
@@ -38,7 +38,8 @@ func retype(c cell, from, to *field) (cell, error) {
 		return converted, err
 	}
 	err = to.add(&converted, v, order, 1)
-	// The slot of a sum starts with the number of its values, which must not become 1.
+	// The slot of a sum starts with the number of its values. Adding the total as one value has set
+	// that to 1, which would make an average wrong, so the stored number is put back.
 	if _, counts := stored.(*sum); counts {
 		putInt(converted.slot, readInt(c.slot))
 	}

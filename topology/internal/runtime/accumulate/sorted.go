@@ -12,9 +12,10 @@ const (
 	valueElement
 )
 
-// AppendSortKey appends the bytes by which collect_sorted and collect_distinct order an argument, and
-// returns the value to collect. A list sorts element by element with nulls first, and its last element
-// is that value. Any other argument counts as a list of one element.
+// AppendSortKey appends the bytes by which collect_sorted and collect_distinct order an argument,
+// and returns the value to collect. An argument that is a list sorts element by element with nulls
+// first, and only its last element is collected: collect_sorted([line, item]) lists the items in
+// the order of line. Any other argument counts as a list of one element.
 func AppendSortKey(dst []byte, argument row.Value) (key []byte, value row.Value, err error) {
 	if argument.Kind() != row.IsJSON || argument.Text()[0] != '[' {
 		value = sortable(argument)
@@ -29,7 +30,8 @@ func AppendSortKey(dst []byte, argument row.Value) (key []byte, value row.Value,
 }
 
 // sortable gives equal floats one spelling, so that the collected value does not depend on which of
-// them arrives first. It drops source text that adds no digits, and turns -0 into 0.
+// them arrives first. It applies Comparable, which makes 1.50 and 1.5 the same, and turns -0 into
+// 0.
 func sortable(v row.Value) row.Value {
 	v = Comparable(v)
 	if v.Kind() == row.IsFloat && !v.HasLiteral() && v.Float() == 0 {

@@ -16,9 +16,10 @@ import (
 // variable part, the tail, is the exact sum of the floats.
 //
 // Each function of this file keeps its totals without rounding, so that the order of the values
-// does not matter. The sums compute with the type narrow while a total fits into 128 bits, and
-// otherwise with exact. Their fields of type exact are scratch memory: total for the stored number,
-// and term for the one being added.
+// does not matter. Two number types serve for that: narrow is fast and holds up to 128 bits, and
+// exact uses math/big. The sums use narrow while a total fits. Their fields of type exact are
+// scratch memory: total for the stored number, and term for the one being added. A parameter weight
+// is 1 to add a value, and -1 to retract it.
 type sum struct {
 	average     bool
 	total, term exact
@@ -225,6 +226,7 @@ func (f *decimalSum) result(c cell) (row.Value, error) {
 	if f.average {
 		digits, err = decimal.Divide(f.text, strconv.AppendInt(nil, n, 10))
 	} else if len(f.text) > decimal.MaxDigits {
+		// Only a text this long can have too many digits, and Parse fails if it has.
 		digits, err = decimal.Parse(f.text)
 	}
 	if err != nil {
@@ -233,8 +235,9 @@ func (f *decimalSum) result(c cell) (row.Value, error) {
 	return row.OfDecimal(digits), nil
 }
 
-// smallTotal reads the tail of a decimalSum. It reports false unless the sum is small, and has the scale
-// of all its values.
+// smallTotal is the fast path for reading the sum from the tail of a decimalSum. It reports false
+// unless the sum fits into a decimal.Small and needs no rescaling, because all its values have the
+// same scale as the stored total.
 func smallTotal(tail []byte) (decimal.Small, bool) {
 	var total narrow
 	scales, ok := total.load(tail)

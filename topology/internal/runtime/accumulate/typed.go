@@ -31,6 +31,7 @@ func (a *Arguments) compileArguments() *typedArguments {
 	}
 	t, b := new(typedArguments), new(typed.Builder)
 	for _, c := range a.columns {
+		// A function without an argument, such as count(), gets true, so it counts every record.
 		argument := typedArgument{b.Constant(row.OfBool(true)), 1 << row.IsBool}
 		if c.Argument != nil {
 			argument = typedArgument{fast.Compile(b, c.Argument), c.usualKinds()}
@@ -42,9 +43,9 @@ func (a *Arguments) compileArguments() *typedArguments {
 }
 
 // usualKinds returns a bit for each kind of value that the column takes without a conversion or an
-// error. It finds them by trying one sample of each kind. A kind gets a sample only for the
-// functions that need no further look at such a value. For example, min watches its strings, and a
-// list limits their size.
+// error. It finds them by trying one sample of each kind. A kind has no sample if Arguments.accept
+// must see each single value of it. For example, accept checks the size of each string that goes
+// into a list, and inspects the strings of min and max for a warning.
 func (c Column) usualKinds() (kinds uint32) {
 	samples := []row.Value{{}, row.OfBool(true), row.OfInt(1)}
 	if c.Function == First || c.Function == Last || c.Function == CountDistinct {
@@ -71,6 +72,8 @@ func (a *Arguments) fromRegisters() ([]row.Value, error) {
 	values := a.values[:len(a.typed.arguments)]
 	for i, argument := range a.typed.arguments {
 		values[i] = argument.Value
+		// Test the bit of the value's kind. The mask 31 keeps the shift within the 32 bits of
+		// usual.
 		if argument.usual>>(argument.Value.Kind()&31)&1 == 0 {
 			if err := a.accept(i, argument.Value, nil); err != nil {
 				return nil, err

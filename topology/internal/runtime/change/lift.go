@@ -28,8 +28,8 @@ func repack(b *record.Batch, change, before, after []byte) []byte {
 	return Pack(b, before, after)
 }
 
-// Unpack is a step.Func that replaces a change by its new row, or by a tombstone. It drops a
-// final change.
+// Unpack is a step.Func that replaces a change by its new row, or by a tombstone. It drops a final
+// change, which only declares that a row will not change again (final.go).
 type Unpack struct{}
 
 // Apply implements step.Func.
@@ -50,7 +50,8 @@ type Errors struct {
 	// them. It may be nil.
 	Failing *failing.Rows
 	// KeepsFormer is true if a row whose new version fails keeps its previous results until the
-	// barrier. The input must have no final changes.
+	// barrier. If a later version succeeds before then, the readers see one update instead of a
+	// deletion and an insert; see former.go. The input must have no final changes.
 	KeepsFormer bool
 	// Filtered, unless it is nil, gets each change whose new row has neither a result nor an error.
 	Filtered func(*record.Record)
@@ -65,14 +66,15 @@ type lifted struct {
 	// failed is true if the new row of the current change has an error, and waits is true if that
 	// error waits for the barrier.
 	failed, waits bool
-	// current is the change that the operator has a row of.
+	// current is the change whose old or new row the wrapped operator is processing.
 	current *record.Record
-	// retracting is true while the operator has an old row.
+	// retracting is true while the wrapped operator is processing an old row.
 	retracting bool
 	// out collects the results of the batch. one is the batch of a single row that the wrapped
 	// operator gets.
 	out, one []record.Record
-	// excused is nil unless old rows need the extra handling of excused.go.
+	// excused is nil unless the pipeline may have ignored (excused) the errors of some rows before
+	// an edit. It then computes the results that such rows had, to delete them; see excused.go.
 	excused *excusing
 	// marksMoves is true if a deletion is marked when its row has only moved to another key or
 	// branch.
@@ -98,7 +100,8 @@ func (l *lifted) build(errs Errors, build func(step.Reject) (verb.Operator, erro
 	l.errs = errs
 	l.Operator, err = build(func(r *record.Record, cause error) error {
 		change := l.current
-		before, after, _ := Rows(change.Value) // apply has read it
+		// l.apply has already decoded this change, so Rows cannot fail.
+		before, after, _ := Rows(change.Value)
 		if !l.retracting {
 			errs.Failing.Begin(change.Group, failing.ID{Key: change.Key, Row: after})
 			err := errs.Reject(r, cause)
@@ -128,7 +131,9 @@ func (l *lifted) Process(b *record.Batch) error {
 	return nil
 }
 
-// take adds the results of r to out, unless they wait for the barrier.
+// take adds the results of r to out. If the new row fails and its error is held until the barrier,
+// putOff may hold back the deletion of the old result too. resumeFormer first checks whether r
+// follows such a failed row.
 func (l *lifted) take(b *record.Batch, r *record.Record) error {
 	if l.former.bytes > 0 {
 		if err := l.resumeFormer(b, r); err != nil {

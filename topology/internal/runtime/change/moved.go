@@ -22,11 +22,13 @@ func MarkMoved(r *record.Record) {
 	if len(r.Headers) == 0 {
 		r.Headers = onlyMoved
 	} else if !IsMoved(r) {
-		r.Headers = slices.Concat(onlyMoved, r.Headers) // other steps expect their header at the end
+		// The mark goes first, because other steps look for their own mark in the last header.
+		r.Headers = slices.Concat(onlyMoved, r.Headers)
 	}
 }
 
-// IsMoved reports whether r or its cause has the mark of MarkMoved.
+// IsMoved reports whether r has the mark of MarkMoved, which it may have inherited from the change
+// that it was computed from.
 func IsMoved(r *record.Record) bool {
 	return slices.ContainsFunc(r.Headers, func(h record.Header) bool { return string(h.Value) == movedHeader })
 }

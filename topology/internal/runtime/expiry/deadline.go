@@ -12,8 +12,9 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// A TTL ends a key some time after its last record. Some keys have a fixed end instead, such as a
-// total by day, whose key names the day. The option final_at computes that end from a row.
+// A TTL ends a key some time after its last record. Some keys have a fixed end instead, such as
+// those of a daily total, where the day is part of the key. The option final_at computes that end
+// from a row. The code calls it the deadline of the key.
 
 // DeadlineOption is the name of the option that makes a key final at a time that its rows name. It
 // reuses the code for TTLs: the TTL is one millisecond, and each record counts as if it came in the
@@ -89,8 +90,9 @@ func (d *Deadline) Last(r *record.Record) (_ int64, err error) {
 	return at.Int() - 1, nil
 }
 
-// Late returns the cause for on_late if a record of a stream is due after last, and otherwise nil.
-// last is the result of Deadline.Last for the record.
+// Late returns an error if a record of a stream is due after last, which is the result of
+// Deadline.Last for that record. The verb passes the error to verb.Context.Late, which applies the
+// policy on_late.
 func Late(r *record.Record, last int64) error {
 	if r.Due() <= last {
 		return nil
@@ -106,5 +108,6 @@ func (e *lateError) Error() string {
 		eventtime.Format(e.due), eventtime.Format(e.final))
 }
 
-// Unused returns true, because the operator ignores the record; see verb.Context.Late.
+// Unused marks the record as one that the operator has ignored. deadletter.ReasonOf tests for this
+// method. Without it, the record would be reported as late but still used in the results.
 func (*lateError) Unused() bool { return true }

@@ -63,8 +63,9 @@ func (k *Keys) Ahead(records []record.Record) int {
 	return k.used.Warm(records, k.group)
 }
 
-// TimeOf returns the time from which a record keeps its key for a TTL. That is its due time, or
-// with final_at the last millisecond before the row's deadline. An error is a record error.
+// TimeOf returns the time at which r starts the TTL of its key. That is its due time. With
+// final_at, it is the last millisecond before the time that final_at computes from r; see
+// deadline.go. An error is a record error.
 func (k *Keys) TimeOf(r *record.Record) (int64, error) {
 	if k == nil || k.deadline == nil {
 		return r.Due(), nil
@@ -87,6 +88,8 @@ func (k *Keys) RenewByChange(c *keyed.Call, r *record.Record, before, after []by
 		return err
 	}
 	if final {
+		// Without event time, the key's timer would otherwise wait for a record with a later
+		// timestamp.
 		c.NoteFinal()
 	}
 
@@ -111,7 +114,9 @@ func (k *Keys) Renew(c *keyed.Call, at int64) (expired bool, err error) {
 		return false, nil
 	}
 
-	// With final_at, the time comes from the row. Only a TTL depends on when records came.
+	// With final_at, the time comes from the row and is used as it is. For a TTL, NoteUse tracks
+	// the partition whose event times lag most. UsedAt substitutes the wall clock if the record's
+	// time is from a clock that an edit has replaced.
 	if k.deadline == nil {
 		c.NoteUse()
 		at = c.UsedAt(at)
@@ -172,8 +177,10 @@ func (k *Keys) ExpiresAt(c *keyed.Call) (int64, error) {
 
 // FinalAt takes the place of ExpiresAt if the input is a table. A key then outlives its TTL while
 // it has rows that can change, and it ends as soon as the last of them becomes final. That can
-// happen at any time, so the result for such a key is the millisecond before the call. For any
-// other key it is record.EndOfTime. hasRows reports whether the key has rows.
+// happen at any time. For such a key, the result is therefore the millisecond before the time of
+// the call, which tells the operator that the key may have just expired, so that the order of its
+// records matters. For any other key it is record.EndOfTime. hasRows reports whether the key has
+// rows.
 func (k *Keys) FinalAt(c *keyed.Call, hasRows func() (bool, error)) (int64, error) {
 	if k == nil {
 		return record.EndOfTime, nil

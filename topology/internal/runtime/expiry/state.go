@@ -12,7 +12,8 @@ import (
 // the restore compares the stored description with the new one, to decide whether the stored times
 // and timers are still valid. This file has those descriptions and their rules.
 
-// DeadlineState describes the option final_at. The verb.State of each verb with that option embeds it.
+// DeadlineState describes the option final_at, which gives each key a deadline: a fixed time at
+// which it becomes final (deadline.go). The verb.State of each verb with that option embeds it.
 type DeadlineState struct {
 	// FinalAt is the expression, or "" without the option.
 	FinalAt string `json:"final_at,omitempty"`
@@ -59,8 +60,10 @@ func (t TTL) State() KeysState {
 // HasTTL reports whether the operator has ttl.
 func (s KeysState) HasTTL() bool { return s.Expires && !s.HasDeadline() }
 
-// RestartTTL returns the migration that starts the TTL of all keys again at the given time. A key
-// that was used later keeps its own time. Without ttl, the migration does nothing.
+// RestartTTL returns the migration that starts the TTL of all keys again at the given time. A
+// restore needs it when an edit switches a source from event time to Kafka timestamps, which the
+// stored times cannot be compared with. A key that was used later keeps its own time. Without ttl,
+// the migration does nothing.
 func (s KeysState) RestartTTL(at time.Time) verb.Migration {
 	if !s.HasTTL() {
 		return verb.Migration{}
@@ -97,7 +100,9 @@ func (s KeysState) ExpiryRefusal(was KeysState) string {
 	return s.DeadlineRefusal(was.DeadlineState, was.Expires)
 }
 
-// Requote replaces the text of each expression in the description.
+// Requote replaces the text of each expression in the description. Package migrate/match calls it
+// to give equivalent expressions the same text, so that a mere change of spelling does not count as
+// an edit of final_at.
 func (s *DeadlineState) Requote(replace func(string) string) {
 	s.FinalAt = replace(s.FinalAt)
 }

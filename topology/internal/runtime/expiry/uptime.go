@@ -13,8 +13,9 @@ import (
 type Uptime struct {
 	horizon *Horizon
 	now     func() time.Time
-	// stepped is the wall-clock time of the last step, and zero before the first barrier. Earlier
-	// time does not count, because other subtasks may take long to restore.
+	// stepped is the wall-clock time of the last step, and zero before the first barrier. The time
+	// before the first barrier does not count towards the TTL, because the job may still be waiting
+	// for other subtasks to restore.
 	stepped time.Time
 	// unsaved is true while the state lacks the mark of a key group.
 	unsaved bool
@@ -57,6 +58,6 @@ func (u *Uptime) Step() error {
 			return err
 		}
 	}
-	h.tell()
+	h.tell() // lets the store drop the entries before the new thresholds
 	return nil
 }

@@ -14,9 +14,9 @@ import (
 // from the queue and passes them to the handler. It stops after one part, and reports that more
 // remains, so that a barrier can pass in between.
 
-// absorbLeaves is the number of inbox leaves that one call of Advance moves. After a restore with
-// another number of key groups, the items lie in an inbox, and must be moved into the queue before
-// any can leave; see package queue.
+// After a restore with another number of key groups, the items lie in a holding area, the inbox,
+// and must be moved into the queue before any is handled. They are stored in blocks called leaves;
+// see package queue. absorbLeaves is the number of leaves that one call of Advance moves.
 const absorbLeaves = 128
 
 // Advance implements verb.Timed. It appends the results of one part of the due items to b. Alarms
@@ -29,7 +29,10 @@ func (o *Operator) Advance(w record.Watermark, b *record.Batch) (p verb.Progress
 	if o.skew.millis > 0 {
 		w = o.allowForSkew(w)
 	}
-	if o.bothTimes && w.Front.Written == record.NoTime { // a restored watermark alone removes nothing
+	// If Kafka timestamps count for the TTL too, a key may be removed only once the front tells
+	// which timestamp the input has reached. After a restore only the watermark is known at first,
+	// so hold it back until then.
+	if o.bothTimes && w.Front.Written == record.NoTime {
 		w = w.HeldAt(record.Initial + 1)
 	}
 	o.watermark, o.bypass = w, bypass{}
@@ -98,9 +101,12 @@ func (o *Operator) limit(w record.Watermark) int64 {
 	// Nothing leaves while the table is loading.
 	case o.opts.Holds != nil && w.Loading:
 		return record.NoTime
+	// The verb has asked that its timers go by the watermark of the last barrier.
 	case o.opts.TimersLag:
 		w.Time = min(w.Time, o.atBarrier)
-	case !o.ctx.Timed: // the watermark is an estimate that follows the wall clock on a quiet topic
+	// Without event time, the watermark is an estimate that follows the wall clock on a quiet
+	// topic. Timers must not fire for that reason alone, so stop at the newest record's timestamp.
+	case !o.ctx.Timed:
 		w.Time = min(w.Time, o.newest)
 	}
 	// Held records are due whatever the watermark is.
@@ -187,7 +193,9 @@ func (o *Operator) fire(it *queue.Item) error {
 		return nil
 	}
 	o.value = append(appendProgress(o.value[:0], c.emitted, c.resume), d.rest...)
-	if o.backlog != nil && c.cause != nil { // no earlier record may come between the calls
+	// The handler is in the middle of a record (c.cause), not of a timer. Queue it at the very
+	// front, so that no record of the backlog with an earlier time is handled before it resumes.
+	if o.backlog != nil && c.cause != nil {
 		return o.queue.Push(record.Beginning, it.Group, key, order, o.value)
 	}
 	return o.queue.Push(it.Time, it.Group, key, order, o.value)
@@ -210,8 +218,9 @@ func (o *Operator) handle(stored []byte, it *queue.Item) (err error) {
 		return err
 	}
 	o.stored.Key, o.stored.Group = c.Key, c.Group
-	// An Ordered operator finds a record in the order of arrival if that record is carried, or was
-	// queued before an edit made the operator Ordered.
+	// An Ordered operator normally queues records by origin. wasSorted is true if this record was
+	// queued by arrival instead, because it is carried, or was queued before an edit made the
+	// operator Ordered.
 	wasSorted := o.opts.Ordered && o.opts.SortKey == nil && hasArrivalOrder(c.order)
 	order := c.order[:len(c.order)-sequenceSize]
 	c.cause, c.order = &o.stored, order

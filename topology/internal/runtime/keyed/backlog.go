@@ -13,10 +13,11 @@ import (
 // order the key never expires. But a job that catches up may read 11:40 before 10:50, and would
 // find the key expired.
 //
-// An operator with pace.Step.Sorts therefore queues the records of a backlog among its timers. The
-// front (record.Front) tells when they leave:
+// An operator with pace.Step.Sorts therefore queues the records of a backlog among its timers. When
+// an item leaves the queue depends on its time, compared with the watermark and the front
+// (record.Front):
 //
-//   - Before the limit of the timers, all items leave in order.
+//   - Before the time up to which timers are due (Operator.limit), all items leave in order.
 //   - Before Front.Read, a record leaves if nothing can expire before it.
 //   - Before Front.Settled or Front.Released, records overtake the timers that are not due.
 //
@@ -26,10 +27,11 @@ import (
 // Records of one time keep their order of arrival. The due times of the changes of one row never fall,
 // so sorting keeps those in order; see stage/ascending.go.
 
-// Expirer is a Handler whose keys have a TTL.
+// Expirer is a Handler whose keys have a TTL. newBacklog tests for it. Without it a backlog is
+// still sorted, but no record waits for a possible renewal of its key.
 type Expirer interface {
-	// ExpiresAt returns the last time at which a record finds the state that the call's key has now.
-	// It returns record.EndOfTime if the key has none. side is that of the record.
+	// ExpiresAt returns the last time at which the current state of the call's key has not expired,
+	// or record.EndOfTime if the key has no state. side is the Side of the record being handled.
 	ExpiresAt(c *Call, side uint8) (int64, error)
 }
 
@@ -60,6 +62,8 @@ func newBacklog(o *Operator) (*backlog, error) {
 	b := &backlog{op: o, live: newLiveness(o.ctx.Pace.TTL), end: record.NoTime}
 	b.expirer, _ = o.handler.(Expirer)
 	b.waiting.byArrival = o.ctx.Pace.Order == pace.ByArrival
+	// Every queued record has a sequence number. If the queue has given out none, it has no
+	// records.
 	if !o.queue.Sequenced() {
 		return b, nil
 	}
@@ -126,7 +130,10 @@ func (b *backlog) admitByTime(c *Call, r *record.Record) (now bool, err error) {
 			b.end = max(b.end, place)
 			return false, b.push(r, place)
 		}
-		// A later record from another partition must not make the whole key wait. Ordered input stays in order.
+		// The order of this record does not matter. With AnyBetweenExpiries it may overtake a
+		// waiting record of its key with a later time, so that one such record from another
+		// partition does not make the whole key wait. Otherwise it queues behind the waiting
+		// records, so that input which arrives in order stays in order.
 		last, waits := b.waiting.last(r.Key)
 		if !waits || place < last && b.op.ctx.Pace.Order == pace.AnyBetweenExpiries {
 			return true, nil
@@ -145,8 +152,9 @@ func (b *backlog) admitByTime(c *Call, r *record.Record) (now bool, err error) {
 	return true, nil
 }
 
-// inPresent returns the time at which a record from the future counts. Its producer probably has a
-// wrong clock, so the result is around, the time of the records around it.
+// inPresent returns the time at which a record from the future counts, which is one whose time is
+// ahead of the wall clock. Its producer probably has a wrong clock, so inPresent returns the
+// argument around, which is the time of the neighboring records.
 //
 // The result of a timer upstream is an exception. It lies in the future because the end of an input
 // has fired all timers. It counts no earlier than the wall clock, so that its final change follows
@@ -254,6 +262,7 @@ func (b *backlog) leave(c *Call, r *record.Record, it *queue.Item) (bool, error)
 	q, front, due := b.op.queue, &b.op.watermark.Front, r.Due()
 	// The record has overtaken the timers, or is held or resumed. b.waiting does not count it.
 	if it.Time == record.Beginning {
+		// Note whether the record leaves while earlier records may still come; see Call.released.
 		c.released = front.Settled < front.Released && front.Released < record.EndOfTime
 		if due == unplaced || b.live.isFuture(due, front) {
 			c.moveTo(b.timeFor(r, b.live.greatest))
@@ -295,8 +304,8 @@ func (b *backlog) timeFor(r *record.Record, place int64) int64 {
 }
 
 // overtake moves some of the records whose places are before the given time to the head of the
-// queue, so that they leave ahead of the timers that are not due. It reports false if no such
-// record can be left.
+// queue, so that they leave ahead of the timers that are not due. It reports false if it is certain
+// that the queue has no such record.
 func (b *backlog) overtake(before int64) (moved bool, err error) {
 	w := &b.waiting
 	w.first = max(w.first, b.op.queue.Next())
@@ -317,7 +326,8 @@ func (b *backlog) overtake(before int64) (moved bool, err error) {
 // waits, and clears Front.Current while a backlog waits, so that later steps keep sorting too.
 func (b *backlog) holdBack(w record.Watermark) record.Watermark {
 	b.carrying = b.carrying && b.op.queue.Next() <= carriedPlace
-	if b.carrying { // no live record may overtake them in a later step
+	// Report a backlog, so that no live record overtakes the carried records in a later step.
+	if b.carrying {
 		w.Front.Current = record.NoTime
 	}
 	if b.waiting.count == 0 {
@@ -346,7 +356,9 @@ func (b *backlog) delay() int64 {
 }
 
 // Outlast returns, in the call for a timer, a time by which all records that are due at t have left
-// the queue. Such a record may wait behind an earlier offset, also from before an edit to Ordered.
+// the queue. That can be later than t, because a record may be queued behind an earlier offset of
+// its key that has a later time (see push). An Ordered operator can still have such records from
+// before the edit that made it Ordered.
 func (c *Call) Outlast(t int64) int64 {
 	if c.op.opts.Ordered && c.Renewed() > 0 {
 		return max(t, c.Renewed())

@@ -5,14 +5,15 @@ import (
 	"github.com/weirstream/weir/topology/step"
 )
 
-// Flusher is a Handler that puts results off, to compute them once for each key. It emits them at
-// the barrier, or when it is full. It must not be Ordered.
+// Flusher is a Handler that postpones its results, so that it computes one for each key instead of
+// one for each record. The operator makes it emit them at each barrier, and when it is full. The
+// operator must not be Ordered.
 type Flusher interface {
-	// IsFull reports whether the results that are put off have reached their limit. It stays true
-	// until Unflushed has returned nil.
+	// IsFull reports whether the postponed results have reached their limit. It stays true until
+	// Unflushed has returned nil.
 	IsFull() bool
-	// Unflushed returns the last record of the next key that owes a result, or nil. The record must stay
-	// valid until the next record arrives.
+	// Unflushed returns the last record of the next key that has a postponed result, or nil. The
+	// record must stay valid until the next record arrives.
 	Unflushed() *record.Record
 	// Flush emits the result for that record. An error ends the attempt.
 	Flush(c *Call, r *record.Record) error
@@ -21,11 +22,12 @@ type Flusher interface {
 // flushedRecords is the number of results in one part, which is about the size of a batch.
 const flushedRecords = 1024
 
-// mustFlush reports whether the handler has to emit what it has put off before it takes further
+// mustFlush reports whether the handler has to emit its postponed results before it takes further
 // records.
 func (o *Operator) mustFlush() bool { return o.flusher != nil && o.flusher.IsFull() }
 
-// flush appends a part of the results that the handler has put off to b, and reports whether it has.
+// flush appends a part of the handler's postponed results to b, and reports whether it has appended
+// any.
 func (o *Operator) flush(b *record.Batch) (flushed bool, err error) {
 	if o.flusher == nil {
 		return false, nil

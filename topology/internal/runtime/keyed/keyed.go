@@ -44,16 +44,22 @@ type Options struct {
 	Estimates bool
 	// Alarms enables Call.SetAlarm. The state then needs AlarmTable.
 	Alarms bool
-	// NewValues declares that no result is a copy of a record. Internal headers are then not buffered.
+	// NewValues declares that no result is a copy of an input record. Internal headers, which one
+	// step adds for a later one (record.InternalPrefix), then cannot reach a result, so the
+	// operator drops them from the records that it queues.
 	NewValues bool
 	// NoKey replaces the error for a record without a key.
 	NoKey error
 	// SortKey, if set, appends bytes that order the records of one key and due time before their
-	// origins do. It requires Ordered, and a verb that is not an ordering.Sorter.
+	// origins do. It requires Ordered. The verb's state must not implement ordering.Sorter, which
+	// lets the planner assume the usual order of due time, key and origin.
 	SortKey func(dst []byte, r *record.Record) ([]byte, error)
-	// Passes declares that the handler calls Call.Pass with the value of each record, and does nothing else.
+	// Passes declares that the handler calls Call.Pass with the value of each record, and does
+	// nothing else. The operator may then emit presorted records without calling the handler; see
+	// passRun.
 	Passes bool
-	// Paused, if set, reports whether the handler takes nothing from the queue for now.
+	// Paused, if set, reports whether the handler cannot take more work now, as while it waits to
+	// retry a call. Due items stay in the queue while it returns true.
 	Paused func() bool
 }
 
@@ -82,10 +88,12 @@ type Operator struct {
 	// ahead is the handler if it prefetches state for arriving records, and otherwise nil.
 	ahead     step.Ahead
 	validator *step.Validator
-	// finisher may be nil. defers is true while it can count on a call of Finish.
+	// finisher is the handler if that is a Finisher, and otherwise nil. defers is true while Finish
+	// is sure to be called at the end of the batch, so that the handler may leave work until then;
+	// see Call.Defer.
 	finisher Finisher
 	defers   bool
-	// flusher may be nil.
+	// flusher is the handler if that is a Flusher, and otherwise nil.
 	flusher Flusher
 	// alarms is nil without Options.Alarms.
 	queue, alarms *queue.Queue
@@ -95,7 +103,8 @@ type Operator struct {
 	watermark record.Watermark
 	// atBarrier is the time of that watermark at the last barrier.
 	atBarrier int64
-	// newest is the greatest timestamp so far on a stream without event time, or in its sources.
+	// newest is the greatest timestamp that this operator has received, or that the sources have
+	// reported with the watermark. It limits the watermark of an input without event time.
 	newest int64
 	// call is reused for every call of the handler. stamps allocates the stamps of results.
 	call   Call
@@ -113,7 +122,8 @@ type Operator struct {
 	bothTimes bool
 	slowest   queue.Times
 	read      readProgress
-	// now is the wall clock at the start of the batch, with a backlog or bothTimes.
+	// now is the wall clock at the start of the batch. It is set only if backlog is not nil or
+	// bothTimes is true.
 	now int64
 	// passed is a time before which all items have left the queue.
 	passed int64
@@ -137,7 +147,8 @@ func New(ctx *verb.Context, opts Options, h Handler) (*Operator, error) {
 	o.finisher, _ = h.(Finisher)
 	o.flusher, _ = h.(Flusher)
 	o.due.timers, _ = h.(TimerPrefetcher)
-	// Prefetching on arrival helps only if records can go straight to the handler.
+	// Prefetching on arrival helps only if records can go straight to the handler. In an Ordered
+	// operator they can if they arrive sorted (Presorted), or need no sorting (Immediate).
 	if !opts.Ordered || ctx.Presorted || ctx.Immediate {
 		o.ahead = o.due.handler
 	}
@@ -182,7 +193,8 @@ func (o *Operator) Process(b *record.Batch) error {
 	return err
 }
 
-// ErrPaused makes ProcessPart return the record as the first of the rest; see verb.Retrier. Only a
+// ErrPaused is returned by a Handler that wants to get the same record again later; see
+// verb.Retrier. ProcessPart stops, and returns that record and all after it as unhandled. Only a
 // Handler that gets its records on arrival may return it.
 var ErrPaused = errors.New("the operator waits for a retry")
 
@@ -191,8 +203,8 @@ var ErrPaused = errors.New("the operator waits for a retry")
 // the records that it has not handled. on_error applies to a record that fails.
 func (o *Operator) ProcessPart(b *record.Batch, bytes int) (rest []record.Record, err error) {
 	in := b.Records
-	// A full Flusher emits a part of its results first, and all records come again. Process, which
-	// passes math.MaxInt, cannot hand records back.
+	// A full Flusher first emits a part of its results, and the whole batch is returned as
+	// unhandled. Process, which passes math.MaxInt, cannot hand records back.
 	if o.mustFlush() && bytes < math.MaxInt {
 		b.Records = nil
 		_, err = o.flush(b)
@@ -315,14 +327,15 @@ func (o *Operator) reject(r *record.Record, cause error) error {
 	return step.Refuse(o.ctx.Reject, r, cause)
 }
 
-// Barrier implements verb.Operator. It first emits what a Flusher has put off, one part in each
-// call. Then it writes the queues to the state, with the clocks of the key groups. A clock
-// (queue.Clock) has the times that the operator needs again after a restore.
+// Barrier implements verb.Operator. It first emits the results that a Flusher has postponed, one
+// part in each call. Then it writes the queues to the state, with the clocks of the key groups. A
+// clock (queue.Clock) has the times that the operator needs again after a restore.
 func (o *Operator) Barrier(_ record.CheckpointID, b *record.Batch) (more bool, err error) {
 	if flushed, err := o.flush(b); flushed || err != nil {
 		return flushed, err
 	}
 	o.atBarrier = o.watermark.Time
+	// Tests turn this deliberate bug on, to check that they detect a queue that is not stored.
 	if planted.Is(planted.LoseTimers) {
 		return false, nil
 	}
@@ -332,7 +345,7 @@ func (o *Operator) Barrier(_ record.CheckpointID, b *record.Batch) (more bool, e
 		o.queue.ResetSequence()
 	}
 	// An operator that settles can have passed the watermark. It then stores how far it has got, so
-	// that no record counts before that time after a restore either; see Operator.floor.
+	// that Operator.floor still raises earlier due times to that time after a restore.
 	if o.opts.Estimates || o.ctx.Timed && o.passed > o.watermark.Time && o.settles() {
 		o.storeClock(queue.Clock{Estimate: o.estimate()})
 	} else if o.ctx.Timed && o.queue.Ready() { // the watermark has caught up with the clocks

@@ -20,7 +20,8 @@ import (
 
 // Input describes the values of buffered records, so that "weir state" can show them.
 type Input struct {
-	// Values is zero if the format is unknown. JSON and text then show as such, and other bytes in base64.
+	// Values has the format of the values. It is zero if that is unknown, and appendValue then
+	// guesses the format of each value.
 	Values Values
 	// Changes is true if each value holds the old and the new row of a table.
 	Changes bool
@@ -37,7 +38,7 @@ func shownTable(name string, inputs []Input) verb.TableSpec {
 func renderItem(it *queue.Item, inputs []Input) ([]byte, error) {
 	_, order := it.Parts()
 	d := reader{rest: it.Value}
-	d.progress()
+	d.progress() // skips the stored cursor and the number of results emitted so far
 	if d.failed || len(order) == 0 {
 		return nil, errCorrupt
 	}
@@ -52,8 +53,8 @@ func renderItem(it *queue.Item, inputs []Input) ([]byte, error) {
 }
 
 // renderRecord returns a stored record as a JSON object. It has the source, the partition and the
-// offset only if the record has a source, and the side only if the operator has several inputs or
-// the side is not 0.
+// offset only if the record has a source. The side tells which input of the operator the record
+// came from. It is left out if the operator has one input and the side is 0.
 func renderRecord(stored []byte, inputs []Input) ([]byte, error) {
 	r, err := ReadRecord(stored, nil)
 	if err != nil {
@@ -79,7 +80,8 @@ func renderRecord(stored []byte, inputs []Input) ([]byte, error) {
 	return append(text, '}'), nil
 }
 
-// appendMembers appends the member value, or the members old and new of a change.
+// appendMembers appends a record's value to a JSON object, as the member "value". A change of a
+// table becomes "old" and "new" instead, or "final" if it only declares its row final.
 func (in Input) appendMembers(dst, value []byte) ([]byte, error) {
 	if in.Row != nil {
 		var err error

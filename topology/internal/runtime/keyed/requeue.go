@@ -9,8 +9,8 @@ import (
 // the operator another sort key. This file moves the records of a stored queue during the restore.
 
 // Resort appends the order that a queued record gets under the new sort key. value is the record's
-// value. stored is its old order without the class: the old result of Options.SortKey, followed by
-// the origin and the sequence number, which must stay at the end.
+// value. stored is its old order without the first byte, the class (stored.go): the old result of
+// Options.SortKey, followed by the origin and the sequence number, which must stay at the end.
 type Resort func(dst, stored, value []byte) ([]byte, error)
 
 // Requeuing gives the records of a stored queue other places.
@@ -22,14 +22,17 @@ type Requeuing struct {
 	Resort Resort
 }
 
-// Regrouper returns the Regrouper for QueueTable.
+// Regrouper returns the converter that a restore runs over the entries of the state table
+// QueueTable. It applies q to each record, and files the items under the given number of key
+// groups.
 func (q Requeuing) Regrouper(groups int) verb.Regrouper {
 	return queue.NewRescheduler(queueTable, groups, q.move)
 }
 
-// move changes the time or the order of a queued record, and leaves timers alone. Only records in
-// the order of arrival are carried. The others wait for the watermark, and only they have a sort
-// key.
+// move changes the time or the order of a queued record, and leaves timers alone. A queue has two
+// kinds of record. Held records and those of a backlog are ordered by arrival (hasArrivalOrder),
+// and only q.Carries applies to them. The others wait for the watermark, and only q.Resort applies
+// to them.
 func (q Requeuing) move(it *queue.Item) error {
 	_, order := it.Parts()
 	if !isRecord(order) {

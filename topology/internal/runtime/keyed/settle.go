@@ -5,20 +5,24 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
-// The watermark never passes the last records of a quiet topic. Where no record can be late, an
-// operator follows record.Front.Settled instead. A record that comes behind that time counts at it, so
-// the results of each key still ascend.
+// The watermark never passes the last records of a quiet topic, so an operator that waits for it
+// would hold them indefinitely. If no record can be late for an operator, it settles: it handles
+// its queue up to record.Front.Settled instead. A record may still arrive with an earlier due time
+// than the operator has reached. Its due time is then raised (Operator.floor), so that the due
+// times of each key's results never fall.
 
 const (
 	// maxQuietWait is how many milliseconds a record waits if the input is quiet, and the front
 	// does not reach the time of the record. That happens for a time that no source has read, such
 	// as a due time that this operator has raised.
 	maxQuietWait = 3000
-	// maxDrift is how many milliseconds an Ordered operator then goes beyond the front.
+	// maxDrift limits what an Ordered operator handles after maxQuietWait: only items that are due
+	// at most this many milliseconds after Front.Settled.
 	maxDrift = 1000
 )
 
-// settles reports whether the items of the queue follow record.Front.Settled.
+// settles reports whether the items of the queue follow record.Front.Settled. An operator that is
+// not Ordered queues mainly timers, and settles if those make rows final (Pace.Finalizes).
 func (o *Operator) settles() bool {
 	if o.opts.Ordered {
 		return o.ctx.Pace.Settles
@@ -31,9 +35,11 @@ func (o *Operator) settles() bool {
 func (o *Operator) settledLimit(w record.Watermark) int64 {
 	front := w.Front
 	switch {
+	// A table upstream is still being read to its initial end, so nothing is due yet.
 	case w.Loading && o.opts.Ordered:
 		return record.NoTime
-	// The front goes on while a topic is quiet, but timers must not pass the newest record.
+	// The input has no event time. Front.Settled keeps advancing while a topic is quiet, but a
+	// timer must not fire until a record has reached its time.
 	case !o.ctx.Timed:
 		return min(front.Settled, front.Greatest+1)
 	case o.opts.Ordered && front.Settled <= record.MaxTime:
@@ -48,18 +54,20 @@ func (o *Operator) settledLimit(w record.Watermark) int64 {
 	return front.Settled
 }
 
-// releaseLimit returns the time before which the records of a backlog overtake timers. That is
-// normally the later of Front.Settled and Front.Released. If the front has released all times that
-// the sources have read, and records still wait maxQuietWait later, they all leave.
+// releaseLimit returns the time before which the queued records of a backlog are handled without
+// waiting for earlier timers that are not due yet; see backlog.overtake. That is normally the later
+// of Front.Settled and Front.Released. If the front has released all times that the sources have
+// read, and records still wait maxQuietWait later, they all leave.
 func (o *Operator) releaseLimit(front record.Front) int64 {
 	if o.longWait.timedOut(front.Released > front.Greatest && o.backlog.waiting.count > 0, front) {
 		return record.EndOfTime
 	}
 
 	limit := max(front.Settled, front.Released)
-	// The backlog is released although it is not settled, and the sources have caught up. The live
-	// records that were queued behind it leave with it. They would otherwise wait for the same
-	// period again.
+	// b.live.unread is the greatest time in the backlog. Front.Released has passed it, although
+	// Front.Settled has not, and the sources have caught up. The live records that were queued
+	// behind the backlog then leave with it. Otherwise they would wait for Front.Released a second
+	// time.
 	if b := o.backlog; front.Settled <= b.live.unread && b.live.unread < front.Released && b.live.isCurrent(&front) {
 		return max(limit, b.end+1)
 	}
@@ -87,7 +95,7 @@ func (t *waitTimer) timedOut(waits bool, front record.Front) bool {
 }
 
 // floor makes a record with event time due no earlier than the items that have left the queue. It
-// leaves a record alone whose due time is a marker before record.MinTime, or is unplaced.
+// does not change a due time that is one of the markers under "Special times" in doc.go.
 func (o *Operator) floor(r *record.Record) {
 	floor := o.estimateOf(o.ctx.Group(r))
 	if due := r.Due(); due >= floor || due < record.MinTime || due == unplaced {
@@ -111,6 +119,7 @@ func (o *Operator) floor(r *record.Record) {
 // items remain for the next part.
 func (o *Operator) progress(w record.Watermark, more bool) record.Watermark {
 	next := o.queue.Next()
+	// Held records are queued just after record.Beginning (held.go), and all count as that time.
 	if next < o.afterHeld() {
 		next = min(next, record.Beginning)
 	}
@@ -147,14 +156,15 @@ func (c *Call) begin(r *record.Record) {
 		c.Time = r.Timestamp
 	case c.Time == record.Initial && !c.op.ctx.Timed:
 		c.Time, c.due = r.Timestamp, record.Initial
-	// The record is due before its timestamp, as one from the future is once it has been moved.
+	// The due time is before the timestamp. That happens if an earlier step has found the timestamp
+	// to be in the future, and has moved the record to the present. The TTL uses the moved time.
 	case c.Time < r.Timestamp && c.Time > record.Initial && c.op.ctx.Pace.TTL > 0:
 		c.moveTo(c.Time)
 	}
 }
 
-// moveTo lets the record of the call count at t instead of its own time. Its results become due at
-// t too, but only if no record can be late here or downstream (Pace.Settles).
+// moveTo makes the handler see t as the time of the call's record. Its results become due at t too,
+// but only if no record can be late here or downstream (Pace.Settles).
 func (c *Call) moveTo(t int64) {
 	c.Time = t
 	if c.op.ctx.Pace.Settles {
@@ -174,8 +184,11 @@ func (c *Call) resultDue(due int64) int64 {
 	if c.due != record.NoTime {
 		due = c.due
 	}
+	// The timers of this step make rows final, and one may already have done so for this key. A
+	// result of a record (c.cause) is therefore due no earlier than the time that the operator has
+	// reached. Otherwise a later step would sort the key's new row before its final row.
 	if c.op.ctx.Pace.Finalizes && c.cause != nil && due > record.Initial {
-		return max(due, c.Estimate()) // a new row must not be sorted before the final row with its key
+		return max(due, c.Estimate())
 	}
 	return due
 }

@@ -45,17 +45,19 @@ func appendProgress(dst []byte, emitted uint32, cursor []byte) []byte {
 // AppendRecord appends r without its key and its origin. The source is stored by name, because a
 // changed pipeline may number its sources differently.
 //
-// Internal headers follow the name and endOfName, in the same field. An earlier release would write
-// them to topics if it found them among the headers. It takes that field for the name of a source
-// that is gone, and processes the record without them.
+// Weir's internal headers are stored in the field of the source's name, after that name and the
+// byte endOfName. If they were among the other headers, an earlier release that restores the
+// checkpoint would write them to topics. As it is, that release reads the whole field as the name
+// of an unknown source, and processes the record without the internal headers.
 func AppendRecord(dst []byte, r *record.Record, sources []string) []byte {
 	return append(appendRecordHead(dst, r, sources), r.Value...)
 }
 
 // appendRecordHead appends the stored form of r without the bytes of its value, which come last.
 // After the source come six varints: the event time, the due time minus the event time, the
-// partition, the offset, the side, and the number of public headers. Then follow Written if it is
-// known, those headers, and the length of the value plus one, or 0 for a tombstone.
+// partition, the offset, the side, and the number of public headers. Then follow r.Written (the
+// Kafka timestamp) if it is known, those headers, and the length of the value plus one, or 0 for a
+// tombstone.
 func appendRecordHead(dst []byte, r *record.Record, sources []string) []byte {
 	var source string
 	if r.Source >= 0 {
@@ -87,8 +89,8 @@ func appendRecordHead(dst []byte, r *record.Record, sources []string) []byte {
 	return binary.AppendUvarint(dst, uint64(len(r.Value))+1)
 }
 
-// hasWritten is added to the stored side of a record if record.Record.Written follows its numbers. Plan
-// version 1 lacks it.
+// hasWritten is a flag in the varint that stores a record's Side. It is set if
+// record.Record.Written follows the six varints. Checkpoints of plan version 1 never have it.
 const hasWritten = 1 << 8
 
 // endOfName is a byte that the name of no source has.
@@ -217,7 +219,8 @@ func (d *reader) optional() []byte {
 	return nil
 }
 
-// written reads what follows the numbers of a record with the given stored side.
+// written reads the Written of a record if side, its stored Side, has the flag hasWritten.
+// Otherwise it returns 0.
 func (d *reader) written(side int64) record.Written {
 	if side&hasWritten == 0 {
 		return 0

@@ -20,10 +20,10 @@ func (s *Store) FirstTimer() (at int64, ok bool) {
 	return s.entry.timers[0].at, true
 }
 
-// Horizon returns the greatest time that a further record may have to share a request. first is the
-// first event of that request, and Describe must have been called for it. A record after the
-// horizon might have to follow a timer or the expiry of the state, which the function cannot notice
-// within one request.
+// Horizon returns the latest time of a record that may still be added to a request. first is the
+// first event of that request, and Describe must have been called for it. Before a later record, an
+// event-time timer might have to fire or the state might have to expire. Neither can happen in the
+// middle of a request, so such a record must wait for the next one.
 func (s *Store) Horizon(first *invoke.Event) int64 {
 	horizon := int64(math.MaxInt64)
 	if at, ok := s.FirstTimer(); ok && s.spec.Timed {
@@ -32,8 +32,9 @@ func (s *Store) Horizon(first *invoke.Event) int64 {
 	if s.spec.ttlClock() != eventTTL {
 		return horizon
 	}
-	// The state expires a TTL after its last use. The earlier of the stored use and the time of the
-	// first event gives a bound that holds whether or not that event renews the TTL.
+	// The state expires one TTL after its last use. That is the stored time entry.used, or the time
+	// of the first event if that event renews the TTL. The earlier of the two is safe in both
+	// cases.
 	used, _ := s.ttlTime(first)
 	if first.State != nil && s.entry.clock == eventTTL {
 		used = min(used, s.entry.used)
@@ -43,7 +44,8 @@ func (s *Store) Horizon(first *invoke.Event) int64 {
 
 // Continue takes the place of Describe when the effects of an event are applied. It does not check
 // the TTL again, because the function has already seen the state. hadState is true if the event had
-// state when it was sent. If it is false, the stored state is dropped.
+// state when it was sent. If it is false, any stored state had expired by then. The first pass
+// dropped that state only in memory, so Continue drops it again.
 func (s *Store) Continue(e *invoke.Event, hadState bool) {
 	if !hadState {
 		s.entry.state = nil
@@ -51,8 +53,9 @@ func (s *Store) Continue(e *invoke.Event, hadState bool) {
 	e.State, e.Now = s.entry.state, s.now
 }
 
-// RemoveTimer removes a timer from the loaded key once it has fired. The caller has got the timer
-// from TakeTimer earlier, but has not saved the key then.
+// RemoveTimer removes a timer from the loaded key once the function has handled it. TakeTimer
+// removed the timer in the first pass, but the key was not saved, so loading the key again has
+// brought the timer back.
 func (s *Store) RemoveTimer(name string) {
 	s.entry.timers = slices.DeleteFunc(s.entry.timers, func(t timer) bool { return t.name == name })
 }

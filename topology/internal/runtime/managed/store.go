@@ -22,7 +22,8 @@ type Store struct {
 	expiry expiry.Timers
 
 	// call and entry belong to the loaded key. now is the time that the function sees, in
-	// milliseconds: the due time of the call with event time, and otherwise the wall clock.
+	// milliseconds. If the operator runs on event time, that is call.Time, the due time of the
+	// record or the timer. Otherwise it is the wall clock.
 	call  *keyed.Call
 	now   int64
 	entry entry
@@ -44,7 +45,8 @@ func Open(ctx *verb.Context, spec *State) (*Store, error) {
 	return &Store{spec: spec, ctx: ctx, table: table, expiry: timers}, err
 }
 
-// Ahead implements step.Ahead.
+// Ahead implements step.Ahead. It prefetches the state of the first records, and returns how many
+// it has covered.
 func (s *Store) Ahead(records []record.Record) int { return s.table.Warm(records, s.ctx.Group) }
 
 // Load reads the key of c.
@@ -109,8 +111,9 @@ func (s *Store) Save() error {
 }
 
 // Wake handles a queue item of the loaded key. An item with a tag is for the expiry of the state,
-// and the tag is its ttlClock. For any other item, Wake removes the due timers of the earliest time
-// and passes each to fire, which may change the key. An error from fire ends the loop.
+// and the tag tells which clock measures the TTL (see ttlClock). For any other item, Wake removes
+// the due timers of the earliest time and passes each to fire, which may change the key. An error
+// from fire ends the loop.
 func (s *Store) Wake(tag []byte, fire func(name string, at int64) error) error {
 	if len(tag) > 0 {
 		return s.expire(ttlClock(tag[0]))
@@ -118,7 +121,8 @@ func (s *Store) Wake(tag []byte, fire func(name string, at int64) error) error {
 	return s.fireTimers(fire)
 }
 
-// RefuseState returns an error if effects need a key, for an operator that has none.
+// RefuseState returns an error if effects set state or timers. An operator without a key calls it,
+// because state and timers are stored by key.
 func RefuseState(effects *invoke.Effects) error {
 	if effects.State != nil || len(effects.Timers) > 0 {
 		return errors.New("the function uses state or timers, which requires key in the operator; key: " +

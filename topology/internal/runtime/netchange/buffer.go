@@ -18,7 +18,8 @@ const (
 // buffer has one value for each key, and returns them in the order of their last put. Beyond its
 // limit in bytes, it moves the values that were put longest ago to a state table; see spill.go.
 type buffer struct {
-	// log has the entries in the order of their put. Those before the offset first are removed.
+	// log has the entries in the order in which they were put. All entries before the offset first
+	// are marked as removed.
 	log   []byte
 	first int
 	// index has the offset of the last entry of each key, even if that is removed.
@@ -52,8 +53,9 @@ func (b *buffer) entryAt(offset int) entry {
 
 func (b *buffer) isEmpty() bool { return b.live == 0 && b.spill.values == 0 }
 
-// prefetch prepares find and put for the first records. A buffer that has not spilled is small
-// enough for the processor's caches, and needs no prefetch.
+// prefetch loads the parts of the index and of the Bloom filter that find and put will need for the
+// first prefetchKeys records. A buffer that has not spilled is small enough for the processor's
+// caches, and needs no prefetch.
 func (b *buffer) prefetch(records []record.Record) {
 	if b.spill.values == 0 {
 		return
@@ -133,7 +135,8 @@ func (b *buffer) shrink() error {
 	return nil
 }
 
-// prefetchPushes prepares the spill for the oldest entries.
+// prefetchPushes prefetches the Bloom filter bits and table keys that shrink will write when it
+// spills the oldest entries.
 func (b *buffer) prefetchPushes() {
 	for n, offset := 0, b.first; n < prefetchKeys && offset < len(b.log); {
 		e := b.entryAt(offset)
@@ -162,7 +165,8 @@ func (b *buffer) compact() {
 	}
 
 	b.log, b.first, b.bytes = b.log[:end], 0, b.live
-	if cap(b.log) > 2*b.limit { // after a very large value
+	// A very large value may have grown the log far beyond the limit. Free the excess.
+	if cap(b.log) > 2*b.limit {
 		b.log = append([]byte(nil), b.log...)
 	}
 }

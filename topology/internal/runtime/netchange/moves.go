@@ -13,13 +13,14 @@ type moves struct {
 	spare []record.Record
 }
 
-// NewMoves returns the step for a table whose rows can be absent for a moment. If a row moves to
-// another key upstream but keeps its key in the sink, the sink gets a deletion and an insertion.
-// The deletion has the mark of change.MarkMoved.
+// NewMoves returns the step for a table whose rows can be absent for a moment. Suppose that a table
+// upstream is keyed by city, and the sink by shop. If a shop relocates, its row moves to another
+// key upstream, and the sink gets a deletion and an insertion of the same shop. The deletion has
+// the mark of change.MarkMoved.
 //
 // The step merges such a deletion with the next change of its key, and passes all other changes at
-// once. An aligned barrier follows both changes of a move, so a deletion that is still held then is
-// a real one.
+// once. Both changes of a move arrive before the next aligned barrier. A deletion that is still
+// held at that barrier therefore has no insertion, and is released.
 func NewMoves(o Options) verb.Operator { return &moves{operator: newOperator(o)} }
 
 // Process implements verb.Operator.

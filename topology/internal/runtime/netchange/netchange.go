@@ -3,9 +3,9 @@
 // change, from 5 to 7. If the row returns to 5, the sink usually gets nothing. NewMoves and Batch
 // hold only some changes.
 //
-// The step passes everything on before its state is frozen, so no checkpoint holds an entry of it.
-// It is therefore not in the blueprint, the description of the pipeline in a checkpoint, and a job
-// can gain or lose it at any restart.
+// The step passes everything on before the subtask takes its snapshot, so no checkpoint holds an
+// entry of it. It is therefore not in the blueprint, the description of the pipeline in a
+// checkpoint, and a job can gain or lose it at any restart.
 //
 // A change is a record whose value has the old and the new row of a key; see package change. To
 // release a held change is to pass it downstream.
@@ -35,14 +35,14 @@ type Options struct {
 	// Table is true if the records are the changes of a table. Otherwise they are rows and tombstones.
 	Table bool
 	// Backfills is true if the step may get scanned rows: stored rows that a table sends again
-	// after an edit. They replace unknown rows in the topic, and have a negative
-	// record.Record.Source.
+	// after an edit. Such a row overwrites whatever the topic has for its key, which the step does
+	// not know. It has a negative record.Record.Source.
 	Backfills bool
 	// OutputsAhead is true if the topic may have rows from a checkpoint that has failed or was rolled back.
 	OutputsAhead bool
 	// Routed is true if each row of the table chooses its topic.
 	Routed bool
-	// Sources are the names behind record.Record.Source.
+	// Sources are the names of the job's sources, indexed by record.Record.Source.
 	Sources []string
 	// Spill takes the changes that do not fit in memory, all in the key group SpillGroup.
 	Spill      verb.Table
@@ -64,7 +64,9 @@ func newOperator(o Options) *operator {
 	return &operator{opts: o, held: newBuffer(memoryBytes, o.Spill, o.SpillGroup)}
 }
 
-// Process implements verb.Operator. A record without a key replaces no other, and passes at once.
+// Process implements verb.Operator. A record without a key replaces no other, and passes at once. A
+// final change is dropped: it only says that a row has left the state of its table, and the topic
+// keeps that row as it is.
 func (o *operator) Process(b *record.Batch) (err error) {
 	in := b.Records
 	b.Records = in[:0] // each record adds at most one
@@ -78,7 +80,7 @@ func (o *operator) Process(b *record.Batch) (err error) {
 			b.Records = append(b.Records, r)
 		case !o.opts.Table:
 			err = o.replace(&r)
-		case !change.IsFinal(r.Value): // the topic keeps a final row
+		case !change.IsFinal(r.Value):
 			err = o.merge(b, &r)
 		}
 		if err != nil {
@@ -91,7 +93,7 @@ func (o *operator) Process(b *record.Batch) (err error) {
 }
 
 // A held record has one of these bytes after its key group. It tells whether the record is written
-// even if its row has ended as it began. A merged change has the greater of the two bytes.
+// even if its old and its new row are equal. A merged change has the greater of the two bytes.
 const (
 	// ifChanged marks a change whose old row is the one that the topic has.
 	ifChanged byte = iota
@@ -151,9 +153,11 @@ func (o *operator) combine(b *record.Batch, at *slot, r *record.Record) (when by
 		return when, err
 	}
 
-	// With routing, the row between the two changes may concern a topic that neither end does. That
-	// topic may have the row already, if the held change is marked always. Or it must keep the row
-	// because the row became final, in which case r does not start from the held new row.
+	// With routing, the rows a, b and c of the changes a->b and b->c may each belong to another
+	// topic. A merged change a->c would write nothing to the topic of b, which is wrong in two
+	// cases. If the held change is marked always, that topic may have b already, and needs its
+	// deletion. And if b has become final, that topic must get b and keep it. The second case shows
+	// in that r does not start from b.
 	if o.opts.Routed && (earlier[groupBytes] == always || !change.Same(last, before)) {
 		return when, o.release(b, r.Key, earlier)
 	}
@@ -188,12 +192,15 @@ func (o *operator) Barrier(_ record.CheckpointID, b *record.Batch) (more bool, e
 	}
 
 	if len(b.Records) == 0 {
-		b.Reset() // the caller resets only a batch with records
+		// release allocates in b even for a change that it drops. The caller resets only a batch
+		// that has records, so free that memory here.
+		b.Reset()
 	}
 	return !o.held.isEmpty(), nil
 }
 
-// release appends a held record to b, unless its row has ended as it began.
+// release appends a held record to b, unless it is marked ifChanged and its old and its new row are
+// equal.
 func (o *operator) release(b *record.Batch, key, held []byte) error {
 	r, err := keyed.ReadRecord(format.Copy(b, held[groupBytes+1:]), o.opts.Sources)
 	if err != nil {

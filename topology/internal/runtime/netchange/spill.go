@@ -12,7 +12,7 @@ import (
 )
 
 const (
-	// numberBytes is the size of the number of a push.
+	// numberBytes is the size of the sequence number that each call of spill.push gets.
 	numberBytes = 8
 	// pageBytes is the size at which a page of keys is stored.
 	pageBytes = 4 << 10
@@ -22,7 +22,9 @@ const (
 
 var errLost = step.Fatal(errors.New("a held change is missing from the state"))
 
-// spill is a queue in a state table, from which any key can be removed:
+// spill holds the keys and values that exceed the memory limit of a buffer. It is a queue in a
+// state table, from which any key can be removed. A push appends one key to the queue, and pushes
+// are numbered consecutively. The table has two kinds of entries:
 //
 //	key                  value
 //	'p', page (8 bytes)  the keys of consecutive pushes, each after its length
@@ -34,7 +36,8 @@ type spill struct {
 	group record.KeyGroup
 	// values counts the keys that the queue has.
 	values uint64
-	// pushed is a Bloom filter of the pushed keys. It spares most new keys a lookup in the table.
+	// pushed is a Bloom filter of the pushed keys. For most keys that were never pushed, it lets
+	// get skip the lookup in the table.
 	pushed keyFilter
 
 	// The pushes with the numbers from first up to next are in head, in the stored pages from

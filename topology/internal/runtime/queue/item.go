@@ -49,8 +49,8 @@ func itemOf(group record.KeyGroup, e btree.Entry) (Item, error) {
 	return Item{Time: record.ReadTime(e.Key), Group: group, sort: e.Key, Value: e.Value}, nil
 }
 
-// before orders items. Items of the same time leave key group by key group, so that only one page
-// at a time is in memory, however many of them there are.
+// before orders items. Items of the same time leave key group by key group, so that only one leaf
+// at a time must be loaded, however many items have that time.
 func (it *Item) before(other Item) bool {
 	if it.Time != other.Time {
 		return it.Time < other.Time
@@ -65,19 +65,22 @@ func (it *Item) before(other Item) bool {
 const (
 	// treePrefix begins the keys of the nodes of the tree.
 	treePrefix = 't'
-	// inboxPrefix and a uvarint are the key of a leaf that a change of the number of key groups has
-	// left, and that is not in the tree yet.
+	// inboxPrefix, followed by a uvarint, is the key of a leaf in the inbox. A restore has written
+	// such a leaf, and its items are not in the tree yet.
 	inboxPrefix = 'i'
 	// summaryKey is the key of the summary.
 	summaryKey = 's'
 )
 
-// summary is stored as three uvarints, two more if it has a clock, a sixth for its skew, and four for its
-// slowest record. A key group with neither items nor a clock has no summary.
+// summary describes the stored part of one key group. It is stored as uvarints in up to four
+// groups: inbox, bytes and sequence; Clock.Estimate and Clock.Renewed; Clock.Skew; and the four
+// numbers of Clock.Slowest. clock.go explains the Clock. A key group with neither items nor a clock
+// has no summary.
 type summary struct {
 	// inbox is the number of leaves in the inbox, and bytes is the size of all stored items.
 	inbox, bytes uint64
-	// sequence is at least every number from Queue.Sequence that the stored items contain.
+	// sequence is an upper bound of the numbers from Queue.Sequence that callers have put into the
+	// orders of stored items. A restored queue continues above it.
 	sequence uint64
 	clock    Clock
 }

@@ -11,9 +11,11 @@ import (
 
 // Rewriter migrates the values of the items in a stored queue.
 //
-// A queue deletes the summary of a key group when its size reaches zero, and a restore skips a key
-// group without a summary. A size that is too small would thus lose items. Entries arrive in any
-// order, so the Rewriter holds the summaries back until it knows the new sizes.
+// The summary of a key group has the total size of its items, which the new values change. That
+// size must be corrected: the queue subtracts each item that leaves, and deletes the summary at
+// zero. A restore skips a key group without a summary, so a size that is too small would lose the
+// remaining items. State entries arrive in any order, so the Rewriter holds the summaries back
+// until Finish, when it knows the new sizes.
 type Rewriter struct {
 	table   string
 	rewrite func(Item) ([]byte, error)
@@ -23,7 +25,8 @@ type Rewriter struct {
 	sizes     map[record.KeyGroup]uint64
 }
 
-// NewRewriter returns the Rewriter of a table. rewrite returns the new value of an item.
+// NewRewriter returns the Rewriter of the queue that is stored in the named state table. rewrite
+// returns the new value of an item.
 func NewRewriter(table string, rewrite func(Item) ([]byte, error)) *Rewriter {
 	return &Rewriter{
 		table: table, rewrite: rewrite,

@@ -7,7 +7,8 @@ package queue
 const preparedItems, preparedBytes = 1024, 1 << 20
 
 // Prepare sorts the next items whose time is before limit, which makes Pop cheaper. It returns the
-// number of items that Upcoming can show. That may be zero although an item is due.
+// number of items that Upcoming can show. Upcoming shows only the items in the run, so the number
+// may be zero although an item is due, for example one in the sorter's heap.
 func (q *Queue) Prepare(limit int64) (int, error) {
 	m := &q.memory
 	for most := min(m.size()+preparedBytes, q.limit); q.Next() < limit; {
@@ -28,8 +29,9 @@ func (q *Queue) Prepare(limit int64) (int, error) {
 	return min(len(m.run)-m.read, preparedItems), nil
 }
 
-// Upcoming returns item i of the last Prepare, after which the queue must not have changed. The items
-// are in order, but Pop may return others between them. The pointer is valid until the next call.
+// Upcoming returns item i of those that the last Prepare has counted. The queue must not have
+// changed since that call. The items are in order, but Pop may return others between them, such as
+// those in the sorter's heap. The pointer is valid until the next call.
 func (q *Queue) Upcoming(i int) *Item {
 	q.memory.view(&q.peeked, q.memory.run[q.memory.read+i])
 	return &q.peeked

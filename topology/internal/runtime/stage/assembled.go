@@ -11,8 +11,9 @@ import (
 )
 
 // The stage Rows normally gets whole rows. With an Assembler, it gets pieces of rows from several
-// steps. Whatever the assembler must remember besides the row is stored in the same entry, as its
-// parts. So a backfill or a restore reads the table like any other.
+// steps, such as an order, its shop and its customer from the joins of package star. Whatever the
+// assembler must remember besides the row is called its parts, and is stored in the same entry. So
+// a backfill or a restore reads the table like any other.
 
 // Assembler makes the rows of a table from pieces. Its input has no event time.
 type Assembler interface {
@@ -25,8 +26,9 @@ type Assembler interface {
 	Next(b *record.Batch, r *record.Record) (row []byte, ok bool, err error)
 	// Parts returns what to store beside the last row. It must not be empty if the key has a row.
 	Parts() []byte
-	// Unstored returns the keys of which the assembler has more in memory than in their parts. AllParts
-	// returns the parts that a checkpoint needs for such a key.
+	// An assembler may keep some data of a key only in memory, and leave it out of Parts. Unstored
+	// returns those keys. At a barrier, AllParts is called for each, and returns its complete parts
+	// for the checkpoint.
 	Unstored() iter.Seq2[record.KeyGroup, []byte]
 	AllParts(key, row, parts []byte) ([]byte, error)
 }
@@ -127,7 +129,8 @@ func WithoutParts(entries keyed.Entries) keyed.Entries {
 	}})
 }
 
-// SettledRow returns the entry of the stage Rows for a result that its readers have.
+// SettledRow returns the entry of the stage Rows for an operator's result that has already been
+// emitted to the readers.
 func SettledRow(group record.KeyGroup, key, value []byte) verb.Entry {
 	row := storedRow{version: noVersion, row: value}
 	return verb.Entry{Table: rowsTable, Group: group, Key: key, Value: row.append(nil)}

@@ -10,18 +10,20 @@ import (
 )
 
 // Some operators, such as a top-1, already store each current result. A stage Rows after them would
-// store it a second time. With State.Borrowed it stores no rows, and the operator sends it whole
-// changes. If a backfill or a later pipeline needs the rows here, the restore copies them from that
-// operator. Such a copy already includes the changes that were in flight to the stage, which the
-// readers have not seen.
+// store it a second time. With State.Borrowed the stage stores no rows, and is said to borrow them.
+// The operator then sends it whole changes, which have both the old and the new row. If a backfill
+// or a later pipeline needs the rows here, the restore copies them from that operator. Such a copy
+// already includes the changes that were in flight to the stage, which the readers have not seen.
 //
-// If a top-1 starts empty, its table keeps each row until the operator sends another for that key.
+// A top-1 operator may start with an empty state while its stage Rows still has stored rows. The
+// stage then keeps each of these, its own rows, until the operator sends a row for that key.
 
 // ChangeSide is the record.Record.Side of a record for the stage Rows whose value is a change.
 const ChangeSide = record.PartialSide - 1
 
-// copiedVersion is the version of a copied row that has had no change since. Its partition is a
-// marker that differs from those of noVersion and datePartition.
+// copiedVersion is the version (see moved.go) of a row that a restore has copied from the operator,
+// and that has not changed since. Its partition is a marker that differs from those of noVersion
+// and datePartition.
 var copiedVersion = version{partition: -3, offset: -1}
 
 // Borrow tells the operator of a stage Rows that the operator before it stores the rows.
@@ -32,8 +34,8 @@ func Borrow(stage verb.Operator) {
 }
 
 // applyBorrowed handles a whole change from the operator that stores the rows. Usually it only
-// passes the change on. If the stage has a copy of the row, or a scan is running, the change takes
-// the usual path for stored rows. Outside a scan, the copy is then deleted.
+// passes the change on. If the stage has a copy of the row, or a backfill is scanning the stored
+// rows, the change takes the usual path for stored rows. Outside a scan, the copy is then deleted.
 func (h *rows) applyBorrowed(c *keyed.Call, r *record.Record) error {
 	before, after, err := change.Rows(r.Value)
 	if err != nil {
@@ -65,20 +67,23 @@ func (h *rows) applyBorrowed(c *keyed.Call, r *record.Record) error {
 	return h.table.Delete(c.Group, c.Key)
 }
 
-// CopiedRow returns the entry of the stage Rows for a row that an operator has kept in its place.
+// CopiedRow returns the entry of the stage Rows for a borrowed row that is copied from the
+// operator's state.
 func CopiedRow(group record.KeyGroup, key, value []byte) verb.Entry {
 	row := storedRow{version: copiedVersion, row: value}
 	return verb.Entry{Table: rowsTable, Group: group, Key: key, Value: row.append(nil)}
 }
 
-// WithOwnRows returns all rows in the table of a top-1. lent has the copies from the operator, and
-// own the entries of the stage. The readers have seen each copy, because both steps are in one
-// chain, with no record in flight between them.
+// WithOwnRows returns all rows in the table of a top-1. lent has the rows copied from the operator,
+// and own has the entries that the stage stores itself. If both have a key, lent wins. The copies
+// need no copiedVersion: the readers have seen each of them, because both steps are in one chain,
+// with no record in flight between them.
 func WithOwnRows(lent, own keyed.Entries) keyed.Entries {
 	return overlaid(SettledRows(lent), SettledRows(own))
 }
 
-// SettledRows returns only the rows among entries, without their versions and marks.
+// SettledRows returns the entries that hold a row, and drops deleted keys and the entries of other
+// tables. Each result has only the row, with noVersion and none of the other fields of storedRow.
 func SettledRows(entries keyed.Entries) keyed.Entries {
 	return entries.Migrated(verb.Migration{Value: func(e verb.Entry) ([]byte, bool, error) {
 		if e.Table != rowsTable {

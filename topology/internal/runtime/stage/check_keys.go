@@ -12,7 +12,9 @@ import (
 )
 
 // CheckKeys returns a migration that changes nothing. It fails if a row of a source is not stored
-// under its primary key, or under its Kafka key if primaryKey is nil. No change would reach that row.
+// under its primary key, or under its Kafka key if primaryKey is nil. That can happen after an edit
+// of the primary key. Later updates and deletions would then arrive under another key, and the
+// stored row would stay forever.
 func CheckKeys(source string, primaryKey rowkey.Columns) verb.Migration {
 	check := keyCheck{source, primaryKey}
 	return keyed.Inspect(check.buffered, check.stored)
@@ -30,7 +32,8 @@ func (k keyCheck) buffered(r *record.Record) error {
 	return k.check(r.Key, r.Value, e.KafkaKey != 0)
 }
 
-// stored checks a stored row. Its claims tell under which Kafka keys it has come; see claims.go.
+// stored checks a stored row. A row has a claim for each Kafka key under which it has arrived; see
+// claims.go.
 func (k keyCheck) stored(e verb.Entry) error {
 	if e.Table != rowsTable {
 		return nil

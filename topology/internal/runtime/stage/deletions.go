@@ -3,12 +3,14 @@ package stage
 // An older change of a key can arrive from another partition after the key's tombstone, and must
 // not bring the row back. The table therefore remembers its recent deletions; see moved.go.
 
-// A generation of deletions is full at generationBytes. A key counts with its length plus
-// deletionBytes, which covers its slot in the map.
+// The deletions are kept in two maps, called generations. When the current one reaches
+// generationBytes, it replaces the previous one, whose keys are forgotten. A key counts with its
+// length plus deletionBytes, which covers its slot in the map.
 const generationBytes, deletionBytes = 1 << 20, 64
 
-// deletions remembers the most recently deleted keys of a table without event time, in two
-// generations. They are not part of the state, because no watermark would tell when to remove them.
+// deletions remembers the most recently deleted keys of a table without event time, each with the
+// version of its tombstone, which tells whether another change is older. They are not part of the
+// state, because no watermark would tell when to remove them.
 type deletions struct {
 	current, previous map[string]version
 	// bytes is the size of current.

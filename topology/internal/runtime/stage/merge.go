@@ -12,16 +12,18 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// Take a join of shops with their cities. The result for a shop comes from the subtask that has its
-// city, which is called the owner of that foreign key. When a shop moves to another city, the old
-// owner ends the result and the new owner begins one. These two updates are the halves of a move,
-// and may arrive in either order. The updates of one owner keep their order. The stage Merge keeps
-// the last result of each owner that has not ended, and sums the moves of which it has seen only
-// one half. It emits when no move is open and at most one owner is left.
+// Take a join of shops with their cities. The shops are the left rows, and each has its city as a
+// foreign key. The result for a shop comes from the subtask that has its city, which is called the
+// owner of that foreign key. When a shop moves to another city, the old owner ends the result and
+// the new owner begins one. These two updates are the halves of a move, and may arrive in either
+// order. The updates of one owner keep their order. The stage Merge keeps the last result of each
+// owner that has not ended, and sums the moves of which it has seen only one half. It emits when no
+// move is open and at most one owner is left.
 //
-// The stage Rows follows and stores that result, so Merge then keeps only its owner. If left rows can
-// become final, Merge keeps the result too: the final result of an earlier row with the same key may
-// still arrive, and the current one must then be emitted again.
+// The stage Rows comes next and stores the emitted result. Merge therefore drops its own copy of
+// the row, and remembers only which owner it came from. If left rows can become final, Merge keeps
+// the result too: the final result of an earlier row with the same key may still arrive, and the
+// current one must then be emitted again.
 
 const mergeTable = "owners"
 
@@ -34,13 +36,14 @@ type Update struct {
 	// Move marks both halves of a change of the foreign key: the end at the old owner, and the first
 	// update of the new one.
 	Move Move
-	// Final, in place of a Row, tells that the left row is final. Its result is final with Ends, or
-	// as soon as another owner has a new row for the key.
+	// Final is true if the left row has become final. Such an update has no Row. The joined result
+	// becomes final once this owner sends Ends, or as soon as another owner has a new row for the
+	// key.
 	Final bool
 	// Row is the joined row, and nil if there is none.
 	Row []byte
-	// emitted, in place of a Row, marks a stored owner whose result is in the stage Rows. Plan
-	// version 1 lacks it.
+	// emitted is true for a stored update whose Row was dropped, because the stage Rows has it.
+	// Releases with plan version 1 never set it.
 	emitted bool
 }
 

@@ -13,15 +13,17 @@ import (
 
 // Move identifies a change from one foreign key to another. It is 0 for any other change.
 //
-// The stage Merge adds the Move of each end, and subtracts that of each beginning. The sum is 0 once
-// every pair of keys has as many ends as beginnings. The stage has then seen all moves up to some
-// version of the row, and none after it. In a plain count, the end of one move would cancel the
-// beginning of a later one, and the versions between them would follow the later version.
+// The stage Merge adds the Move of each end, and subtracts that of each beginning. The sum is 0
+// once every pair of keys has as many ends as beginnings. The stage has then seen all moves up to
+// some version of the row, and none after it. A plain count would not do. If the foreign key goes
+// from A to B to C, the end at A would cancel the beginning at C. The stage would emit the result
+// for C, and the older result for B could still arrive and be emitted after it.
 //
-// The high 48 bits are a hash of both keys. The low 16 bits are 1, so that a sum also has a count.
+// The high 48 bits are a hash of both keys. The low 16 bits hold the number 1, so that the low bits
+// of a sum count the open moves; see countMoves.
 type Move int64
 
-// AnyMove is a move without a hash. Up to plan version 2, all moves are.
+// AnyMove is a move without a hash. Releases up to plan version 2 use it for every move.
 const AnyMove Move = 1
 
 // MoveSize is the number of bytes that Move.Append adds.
@@ -29,6 +31,7 @@ const MoveSize = 8
 
 // MoveBetween returns the move from one foreign key to another. A null key is nil.
 func MoveBetween(from, to []byte) Move {
+	// Tests turn this deliberate bug on, to check that they detect the flaw of a plain count.
 	if planted.Is(planted.CountMoves) {
 		return AnyMove
 	}
@@ -42,7 +45,8 @@ func MoveBetween(from, to []byte) Move {
 	return Move(xxhash.Sum64(pair[:])<<16) | AnyMove
 }
 
-// HasHash reports whether a flag is not enough to store m.
+// HasHash reports whether m has a hash, and so must be stored in full. For 0 and AnyMove, one flag
+// bit is enough.
 func (m Move) HasHash() bool { return m != 0 && m != AnyMove }
 
 // Append appends the stored form of m.

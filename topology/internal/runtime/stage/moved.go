@@ -20,12 +20,12 @@ import (
 //
 // A change that is ordered by its timestamp needs no offset, because those of one partition come in
 // order. The field offset then holds a negative number that identifies the topic, its tag, and due
-// is the greatest timestamp of the key in the partition. Every release lets a change with a due
-// time replace a row with a negative offset.
+// is the greatest timestamp of the key in the partition. If the source later orders its changes by
+// due time, any change replaces a row with a negative offset. That is so in earlier releases too.
 type version struct{ partition, offset, due int64 }
 
-// noVersion is the version of an absent row, and of a row after an operator. Earlier releases also
-// store it after a source without event time.
+// noVersion is the version of an absent row, and of a row that is the result of an operator, and so
+// has no source record. Earlier releases also store it after a source without event time.
 var noVersion = version{partition: -1, offset: -1}
 
 // onlyTopic is the topic tag of a source without a pattern.
@@ -54,9 +54,14 @@ func (h *rows) advanceByTimestamp(r *record.Record, s *version) bool {
 	switch place := cmp.Or(cmp.Compare(v.partition, s.partition), cmp.Compare(v.offset, s.offset)); {
 	// The key has no stored version, so any change is newer.
 	case s.partition < 0:
-	case s.offset >= 0 && s.partition == v.partition: // the source had event time when it stored the row
+	// The row has a real offset, because the source had event time when it was stored. r is from
+	// the same partition, so it is newer.
+	case s.offset >= 0 && s.partition == v.partition:
+	// r is from the same partition and topic, so it is newer. The version keeps the greatest
+	// timestamp, so that the comparison with other partitions does not depend on how their records
+	// interleave.
 	case place == 0:
-		v.due = max(v.due, s.due) // so the winner does not depend on how the partitions interleave
+		v.due = max(v.due, s.due)
 	default:
 		if !h.timed && h.notices.Count(notice.KeyMoved) {
 			h.notices.Keep(notice.KeyMoved, movedExample(r, v, *s))

@@ -10,8 +10,9 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// This file has the state of the stage Merge for one left row of a foreign-key join. An owner is
-// the subtask of a foreign key that the row has or has had. merge.go explains the protocol.
+// This file has the state of the stage Merge for one left row of a foreign-key join, that is, a row
+// of the table that has the foreign key. An owner is the subtask of a foreign key that the row has
+// or has had. merge.go explains the protocol.
 
 // owners holds the last update from each owner of one left row. It is stored as openMoves (varint),
 // followed by those updates, each with its length.
@@ -21,11 +22,12 @@ type owners struct {
 	openMoves int64
 	// live has the last update of each owner that has not ended.
 	live []Update
-	// replaced are the owners whose left row is final, and whose key now has a new left row at another
-	// owner. Their further updates concern the old row, and are ignored until they end. They are stored
-	// with Ends.
+	// replaced are the owners whose left row is final, and whose key now has a new left row at
+	// another owner. Their further updates concern the old row, and are ignored until they end. In
+	// the stored form, the flag Update.Ends marks them.
 	replaced []Update
-	// final has the results that wait for takeFinal. They are stored with Ends and Final.
+	// final has the results that wait for takeFinal. In the stored form, they have both Update.Ends
+	// and Update.Final.
 	final []Update
 	// field is scratch memory.
 	field []byte
@@ -53,7 +55,7 @@ func (o *owners) read(stored []byte) error {
 	}
 	for rest := stored[n:]; len(rest) > 0; {
 		var field []byte
-		field, rest, _ = sized.Cut(rest) // readUpdate refuses the empty field of a failure
+		field, rest, _ = sized.Cut(rest) // if Cut fails, field is empty and readUpdate fails
 		u, err := readUpdate(field)
 		if err != nil {
 			return err
@@ -119,7 +121,8 @@ func (o *owners) replaceFinal() {
 	}
 }
 
-// addFinal adds a final result. One that was emitted comes first, before another can replace it.
+// addFinal queues a final result. A result with the flag emitted has its row only in the stage
+// Rows. It goes to the front, because emitting another result first would overwrite that row.
 func (o *owners) addFinal(u Update) {
 	at := len(o.final)
 	if u.emitted {

@@ -9,8 +9,10 @@ import (
 // An edit can add, remove or reorder the columns of the rows that a stage has stored. The functions
 // in this file convert the stage's entries and its waiting records to the new columns.
 
-// Reshaped implements keyed.Reshaper. The columns of the stage Merge change only with the select of
-// its join, whose rows must then be computed again.
+// Reshaped implements keyed.Reshaper. It returns nil, which means that the rows cannot be
+// converted, for all stages but Order (which sorts by time) and Rows. The stage Merge, for example,
+// holds the results of a foreign-key join. Their columns change only with the select of that join,
+// and the rows must then be computed again.
 func (s *State) Reshaped(inputs []*keyed.Reshaping) verb.State {
 	if s.Kind != Order && s.Kind != Rows {
 		return nil
@@ -26,6 +28,7 @@ func (s *State) Reshape(inputs []*keyed.Reshaping) verb.Migration {
 	if s.Kind == Merge {
 		return ReshapeUpdates(in).Migration(func(e verb.Entry) ([]byte, error) { return reshapeOwners(in, e.Value) })
 	}
+	// A waiting record holds either a single row, or a change with an old and a new row.
 	buffered := func(r *record.Record) ([]byte, error) { return in.Records(s.Changes || r.Side == ChangeSide)(r) }
 	return keyed.Rewrite(buffered).Migration(eachRow(in.Row))
 }
@@ -59,7 +62,8 @@ func reshapeOwners(in *keyed.Reshaping, stored []byte) ([]byte, error) {
 	return o.append(nil), err
 }
 
-// eachRow returns the function that converts the rows in an entry of any table but the queue.
+// eachRow returns the function that converts the rows in an entry of rowsTable. It leaves the
+// entries of other tables unchanged. The caller converts the queue of waiting records separately.
 func eachRow(convert func(row []byte) ([]byte, error)) func(verb.Entry) ([]byte, error) {
 	return func(e verb.Entry) ([]byte, error) {
 		if e.Table != rowsTable {

@@ -19,8 +19,19 @@ import (
 )
 
 // This file has the core of the stage Rows: the stored form of a row, and the handler that turns a
-// new row or a tombstone into a change. All changes of a key with the same due time form a step,
-// and the readers get only its net effect.
+// new row or a tombstone into a change. The readers get only the net effect of all changes of a key
+// with the same due time. This file calls such a group of changes a step, which is unrelated to a
+// step of the plan.
+//
+// Further terms:
+//
+//   - The version of a row tells which record of a source has written it, usually by partition,
+//     offset and due time. It keeps an older record from replacing the row.
+//   - A claim is the row that one Kafka key gives for a primary key. There can be several if the
+//     Kafka key is not the primary key; see claims.go.
+//   - An overtaken row is the one that joins by event time use in place of the current row; see
+//     versions.go.
+//   - Forget is the record.Record.Side of a tombstone that declares a row final; see forget.go.
 
 const rowsTable = "rows"
 
@@ -34,7 +45,8 @@ const rowsTable = "rows"
 //   - a change from emitted to row
 type storedRow struct {
 	version
-	// row is nil for a deleted key that is remembered for its offset.
+	// row is nil for a deleted key. Its entry stays for a while, so that its version keeps an older
+	// change from bringing the row back.
 	row []byte
 	// pending is true in the middle of a step, while further changes with the same due time follow.
 	// emitted is the row that the readers have. It equals row between two steps.
@@ -43,11 +55,13 @@ type storedRow struct {
 	// unscanned is true until the readers of a backfill have the row. It occurs only in checkpoints
 	// whose blueprint has that backfill.
 	unscanned bool
-	// date is the time and the offset of the last change. It is zero in a table without Dates.
+	// date is the time and the offset of the last change, by which the reader of a backfill tells
+	// which row has changed last. It is zero in a table without Dates; see dates.go.
 	date latest.Version
 	// changed is the due time of the last emitted change; see ascending.go.
 	changed lastChange
-	// origins is empty unless row has values that its change event left out; see unchanged.go.
+	// origins is empty unless a change event has left out unchanged columns, whose values row has
+	// kept. It then tells which earlier change has written each of them; see unchanged.go.
 	origins origins
 	// parts is what an Assembler stores beside the row, and otherwise empty; see assembled.go.
 	parts []byte
@@ -66,7 +80,8 @@ func (s *storedRow) append(dst []byte) []byte {
 	if s.unscanned {
 		flags = unscannedFlag
 	}
-	// Only the extension has room for claims, an overtaken row, or a date beside a version.
+	// The plain form has no fields for claims, for an overtaken row, or for both a date and a
+	// version. Such a row is stored in an extended form; see the type extension.
 	if len(s.claims) > 0 || s.overtaken != nil || s.pending && s.diverges() || s.extendsDate() {
 		return s.appendExtended(dst, flags)
 	}
@@ -176,7 +191,8 @@ type rows struct {
 	timed bool
 	// arrival is true if the changes of a source with event time are not buffered.
 	arrival bool
-	// ascends is true if a reader sorts changes that were made on arrival; see ascending.go.
+	// ascends is true if this stage takes its changes on arrival, and a reader may sort them by due
+	// time. The due times of each row's changes must then never decrease; see ascending.go.
 	ascends bool
 	// versions is true if joins by event time need other rows than the remaining readers; see
 	// versions.go. datedDeletes is true if a tombstone may be due long after the changes that
@@ -219,7 +235,8 @@ type SourceOptions struct {
 	Disorder time.Duration
 	// Arrival keeps the changes from waiting for the watermark. The rows end up the same.
 	Arrival bool
-	// Versions makes the table emit changes for both kinds of Readers.
+	// Versions makes the table emit separate changes for the readers of its current rows, and for
+	// joins by event time; see Readers.
 	Versions bool
 	// DatedDeletes declares that a tombstone may be due at its own Kafka timestamp, which can be
 	// long after the changes that follow it. Its record.Record.Timestamp then tells how far the
@@ -285,8 +302,10 @@ func (h *rows) Record(c *keyed.Call, r *record.Record) error {
 		h.byOffset = true
 		defer func() { h.byOffset = false }()
 	}
-	// The later due time of a tombstone is meant for the sorted copy of the table, which serves the
-	// readers that go by time. On arrival, the tombstone counts at its event time.
+	// With datedDeletes, a tombstone may be due later than its event time. That due time is meant
+	// for a second copy of the table, which sorts its changes for the readers that need the order
+	// of time. This copy takes its changes on arrival, so here the tombstone counts at its event
+	// time.
 	if h.arrival && h.datedDeletes && r.Value == nil && c.Time > r.Timestamp {
 		c.Time, r.Stamp = r.Timestamp, nil
 	}

@@ -11,12 +11,13 @@ import (
 // Suppose that offset 7 sets a price as of 10:05, and offset 8 sets it as of 10:00. The row of
 // offset 7 is then called overtaken, because a row with a higher offset has an earlier event time.
 // The current row is the one with the highest offset, as in the compacted topic and in the
-// database. With SourceOptions.Versions, a join by event time gets the overtaken row from its time
-// on.
+// database. With SourceOptions.Versions, a join by event time still gets the overtaken row, as the
+// price from 10:05 on.
 //
-// While the two kinds of readers have different rows for a key, the table emits a change for each
-// kind, and names the kind in a header. A step before each reader selects its changes.
-// A backfill scans only the current rows, because it never fills a join by event time.
+// So there are two kinds of readers: joins by event time, and those that want the current row.
+// While they have different rows for a key, the table emits a change for each kind, and names the
+// kind in a header. A step before each reader selects its changes. A backfill scans only the
+// current rows, because it never fills a join by event time.
 
 // Readers is a kind of readers. It is also the step.Func that selects the changes for that kind.
 type Readers string
@@ -27,7 +28,8 @@ const (
 	OfVersions    Readers = "versions by event time"
 )
 
-// Apply implements step.Func.
+// Apply implements step.Func. A record whose last header comes from mark is kept only if that
+// header names this kind, and the header is removed. All other records are for both kinds.
 func (kind Readers) Apply(_ *record.Batch, r *record.Record) (keep bool, err error) {
 	last := len(r.Headers) - 1
 	if last < 0 || string(r.Headers[last].Value) != record.InternalPrefix {
@@ -44,10 +46,11 @@ func (kind Readers) mark(headers []record.Header) []record.Header {
 	return append(slices.Clip(headers), record.Header{Key: []byte(kind), Value: []byte(record.InternalPrefix)})
 }
 
-// noteOvertaken updates the overtaken row after the change r. newer is true if r was newer than the
-// stored version. No overtaken row remains after a newer change, for a deleted key, or after a
-// deletion with a higher offset than the overtaken row. Otherwise a row in r becomes the overtaken
-// one, unless it is due at record.Beginning, and so has no time from which a join could see it.
+// noteOvertaken updates the overtaken row after the change r. newer is true if r has replaced the
+// current row. rows.advance decides that, usually by the higher offset. No overtaken row remains
+// after a newer change, for a deleted key, or after a deletion with a higher offset than the
+// overtaken row. Otherwise a row in r becomes the overtaken one, unless it is due at
+// record.Beginning, and so has no time from which a join could see it.
 func (h *rows) noteOvertaken(c *keyed.Call, r *record.Record, s *storedRow, newer bool) {
 	switch {
 	case newer, s.row == nil, r.Value == nil && r.Offset > s.overtakenOffset:
@@ -57,8 +60,8 @@ func (h *rows) noteOvertaken(c *keyed.Call, r *record.Record, s *storedRow, newe
 	}
 }
 
-// diverges reports whether the two kinds of readers have different rows before or after the current
-// step, which consists of the key's changes with one due time.
+// diverges reports whether the two kinds of readers have different rows before or after the key's
+// changes with the current due time, which are applied together.
 func (s *storedRow) diverges() bool { return s.overtaken != nil || s.emittedOvertaken != nil }
 
 // emitDiverging emits the changes of a row that diverges.

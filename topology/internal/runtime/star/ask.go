@@ -8,11 +8,13 @@ import (
 	"github.com/weirstream/weir/topology/step"
 )
 
-// The changes of the fact go to one step for each join, and to one for home. All decide in the same
-// way whether a change asks a join, so home knows which answers to wait for.
+// Each change of the fact goes to one asker for each join, and to one versioner, which feeds home.
+// A change asks a join when it is passed on to that join to get the dimension's row. Askers and the
+// versioner both decide that with keyWatch, so home knows which answers to wait for.
 
-// keyWatch tells whether a change of the fact concerns the foreign key of one join. It has a picker
-// for each of the two rows, because a picker reuses its memory.
+// keyWatch tells whether a change of the fact concerns the foreign key of one join. A picker
+// (rows.go) copies chosen columns of a row into a buffer that it reuses, so the old and the new row
+// each need their own.
 type keyWatch struct{ before, after picker }
 
 func (l *Layout) watchKey(i int) keyWatch { return keyWatch{l.questionPicker(i), l.questionPicker(i)} }
@@ -42,7 +44,7 @@ type asker struct {
 func (l *Layout) Ask(i int) step.Func {
 	j := &l.Joins[i]
 	left := picker{columns: make([]Column, len(j.Left)), width: l.factWidth()}
-	// The input 1 of a picker stands for null.
+	// A picker has only one real row, its input 0. A column that is taken from input 1 is null.
 	for at := range left.columns {
 		left.columns[at].Input = 1
 	}
@@ -72,7 +74,7 @@ func (a *asker) Apply(b *record.Batch, r *record.Record) (keep bool, err error) 
 	return err == nil, err
 }
 
-// versioner is the result of Layout.Versions. It has an element for each join.
+// versioner is the result of Layout.Versions. Element i watches the foreign key of join i.
 type versioner []keyWatch
 
 // Versions returns the function that turns the changes of the fact into records for home.

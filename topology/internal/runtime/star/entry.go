@@ -2,15 +2,18 @@ package star
 
 import "github.com/weirstream/weir/internal/base/sized"
 
-// entry is what home stores about a fact. The stage Rows has the result, and keeps the rest as its
-// parts. Those begin with a byte of flags:
+// entry is what home stores about a fact. The stage Rows stores the joined result as its row, and
+// everything else in extra bytes beside that row, called the parts (see stage.Assembler). The parts
+// begin with a byte of flags, which tell what follows. Below, wide and rest are the fields of
+// entry, and waits (waits.go) has the versions and answers that home cannot apply yet.
 //
 //	factFlag    a link for each join follows, and rest with its length
 //	hiddenFlag  the fact has no result, so wide follows with its length
 //	waitsFlag   the stored form of waits comes last
 type entry struct {
 	// wide has the columns of a result, even if an inner join without a match hides that result.
-	// rest has the other columns that the joins use (Layout.rest). Both are nil without a fact.
+	// rest has the other columns that the joins use (Layout.rest). Both are nil if the key has no
+	// fact at present, as when its first version still waits.
 	wide, rest []byte
 	// links has an element for each join.
 	links []link

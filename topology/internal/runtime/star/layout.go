@@ -6,7 +6,8 @@ import (
 	"github.com/weirstream/weir/internal/formats/stepname"
 )
 
-// Version is that of a Layout, of the entries of home, and of the records between the steps.
+// Version is the common format version of a stored Layout, of the state entries of the home step,
+// and of the records between the steps of a star.
 const Version = 1
 
 // MaxJoins is the most joins of one star. A set of inputs must fit into 64 bits.
@@ -31,7 +32,8 @@ type Join struct {
 	// Left has the columns of the left rows, and Results those of the results.
 	Left    []Column `json:"left"`
 	Results []Column `json:"results"`
-	// Key has the positions in Left from which the foreign key is computed. They come from the fact.
+	// Key has the positions in Left from which the foreign key is computed. Those columns always
+	// belong to the fact, and never to a dimension.
 	Key []int `json:"key,omitempty"`
 }
 
@@ -93,8 +95,9 @@ func (l *Layout) keyColumns(i int) (columns []Column) {
 	return columns
 }
 
-// storedAs returns where an entry of home has the given columns. In the result, input 0 is
-// entry.wide, and input 1 is entry.rest.
+// storedAs returns where an entry of home has the given columns. In the result, Input 0 stands for
+// entry.wide, which has the columns of the star's results. Input 1 stands for entry.rest, which has
+// the other columns (Layout.rest).
 func (l *Layout) storedAs(columns []Column) (stored []Column) {
 	rest := l.rest()
 	for _, c := range columns {

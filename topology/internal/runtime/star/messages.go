@@ -7,11 +7,16 @@ import (
 	"github.com/weirstream/weir/topology/internal/runtime/change"
 )
 
-// Home gets versions and answers. The first byte of each is its input.
+// This file encodes the two kinds of messages that home gets: versions and answers. The first byte
+// of a message tells the sender: it is the constant Fact (0) for a version, and i + 1 for an answer
+// of join i. Rows are packed with package change, which encodes an optional old row and an optional
+// new row.
 
-// version is a new row of the fact. Its bytes are Fact, asked as a uvarint, and a change to the row.
+// version is a new row of the fact. It is encoded as the byte Fact, the field asked as a uvarint,
+// and a change that has only a new row.
 type version struct {
-	// asked has the bit i if the version has asked join i.
+	// asked has the bit i set if this version has asked join i, so that home must wait for its
+	// answer.
 	asked uint64
 	// row is nil for a deletion.
 	row []byte
@@ -36,7 +41,8 @@ func readVersion(b []byte) (v version, err error) {
 	return v, err
 }
 
-// link is what a fact knows about one of its joins. Its bytes are flags and the owner with its length.
+// link is what a fact knows about one of its joins. It is encoded as a byte of flags, the length of
+// owner, and owner.
 type link struct {
 	// owner identifies the foreign key, in the form of stage.AppendOwner.
 	owner []byte
@@ -76,8 +82,9 @@ func (l *link) follows(other *link) bool {
 	return l.refers && other.refers && string(l.owner) == string(other.owner)
 }
 
-// answer is a row of a dimension for one fact. Its bytes are the input, the link, and a change from
-// the question to the row.
+// answer is a row of a dimension for one fact. It is encoded as the byte join + 1, the link, and a
+// change. That change is only a container: question takes the place of its old row, and row that of
+// its new row.
 type answer struct {
 	join int
 	link
@@ -107,9 +114,9 @@ func (a *answer) read(b []byte, joins int) (err error) {
 	return err
 }
 
-// Answers returns the verb.Context.Answer of join i for one subtask. The join calls it to encode an
-// answer. left is the row that has asked, or nil after a change of the dimension. right is the row
-// of the dimension, or nil. owner and refers are as in link.
+// Answers returns the function with which one subtask of join i encodes its answers. The join gets
+// it as verb.Context.Answer. left is the row that has asked, or nil after a change of the
+// dimension. right is the row of the dimension, or nil. owner and refers are as in link.
 func (l *Layout) Answers(i int) func(dst, owner, left, right []byte, refers bool) ([]byte, error) {
 	j := &l.Joins[i]
 	question := picker{width: len(j.Left)}

@@ -13,17 +13,22 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// An edit may need the joins one by one again, as when a new query reads the results of the first.
-// The restore then unfolds the star: it makes the entries that each step of the chain would have.
+// An edit of the pipeline may need the joins as a chain again, as when a new query reads the
+// results of the first join. The restore then unfolds the star: it makes the state entries that
+// each step of the chain would have. In a chain, each join is followed by two stages. Merge
+// combines the updates for a fact, which come from two subtasks when its foreign key changes, and
+// Rows stores the results. An owner is the encoded foreign key of a fact; see stage/merge.go.
 //
 //	a join           keeps its dimension and its timers, and gets its left rows from home
 //	its stage Merge  gets the owner of each fact that reaches the join
 //	its stage Rows   gets the results
 //
-// The versions and answers that wait in home are lost. They have counterparts in flight, which fit
-// no step of a chain, so the restore has refused such a checkpoint before.
+// Unfolding drops the versions and answers that wait in home. That loses nothing in practice: each
+// of them waits for a record that the checkpoint has in flight. No step of a chain can read such a
+// record, so the restore refuses that checkpoint before it unfolds anything.
 
-// ReferrersTable is the table in which a foreign-key join has a tree of left rows for each key.
+// ReferrersTable is the state table in which a foreign-key join keeps, for each foreign key, a
+// B-tree of the left rows that refer to it.
 const ReferrersTable = "referrers"
 
 // Checkpoint has the stored entries of a star.
@@ -44,9 +49,10 @@ func (l *Layout) Holders(step string) []string {
 	return []string{l.Home()}
 }
 
-// Unfold returns the entries of a join of the star, or of one of its stages. The file's first
-// comment lists them. The stage Rows of join i has the facts that pass that join, and its stage
-// Merge those that pass the joins before it.
+// Unfold returns the entries of a join of the star, or of one of its stages, as listed at the top
+// of this file. A fact passes a join unless that is an inner join in which it has no match. The
+// stage Rows of join i has the facts that pass all joins up to and including i, and its stage Merge
+// those that pass the joins before i.
 func (c *Checkpoint) Unfold(step string) keyed.Entries {
 	i := c.Index(step)
 	switch step {
@@ -81,7 +87,7 @@ func (l *Layout) OmittedEntries(step string, home verb.Scan) keyed.Entries {
 	return c.Unfold(step)
 }
 
-// fact is an entry of home with some of its columns.
+// fact is a decoded entry of home. Its row has only the columns that the caller of facts asked for.
 type fact struct {
 	group record.KeyGroup
 	key   []byte
@@ -115,8 +121,8 @@ func (c *Checkpoint) facts(n int, columns []Column, visit func(*fact) error) err
 	})
 }
 
-// unfoldJoin visits the entries of join i in the order of their tables. The table of referrers is
-// made from home, and all others are passed on as stored.
+// unfoldJoin visits the entries of join i, sorted by the names of their tables. ReferrersTable is
+// made from home, and all other tables are passed on as stored.
 func (c *Checkpoint) unfoldJoin(i int, visit func(verb.Entry) error) error {
 	tables := func(wanted func(table string) bool) error {
 		return c.Stored(c.Joins[i].Name)(func(e verb.Entry) error {

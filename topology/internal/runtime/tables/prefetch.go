@@ -6,8 +6,8 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
-// Warmer is the part of a table that prefetches. Warm prefetches the entries for the keys of the
-// first records, and returns how many records it has covered.
+// Warmer is the part of a table that prefetches. Warm loads the entries for the keys of records
+// into the cache. It may handle only a prefix of records, and returns the length of that prefix.
 type Warmer interface {
 	Warm(records []record.Record, group func(*record.Record) record.KeyGroup) int
 }
@@ -31,7 +31,8 @@ func WarmAll(table Warmer, records []record.Record, group func(*record.Record) r
 // The limits of Keys. A key beyond them is looked up alone when it is needed.
 const maxKeys, maxKeyBytes = 2048, 256 << 10
 
-// Keys collects keys that are not those of records, to prefetch them together.
+// Keys collects state keys to prefetch them together. It is for keys that an operator computes,
+// which Warmer.Warm cannot take from the input records.
 type Keys struct {
 	// shadows has a stand-in record for each key, because Warm takes records. bytes holds their
 	// keys.

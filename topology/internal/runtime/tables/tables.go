@@ -20,10 +20,12 @@ func Find(tables []verb.TableSpec, name string) *verb.TableSpec {
 	return nil
 }
 
-// Checked returns a table that refuses to write an entry under a key group that does not fit its
-// key, or that another subtask owns. A restore could separate such an entry from the records of its
-// key. The errors of the table are fatal, so on_error cannot drop a record because the state has
-// failed.
+// Checked returns a table that refuses to write an entry under a key group other than that of its
+// record key (see TableSpec.RecordKey), or under one that another subtask owns. A restore could
+// give such an entry to another subtask than the records of its key.
+//
+// It also marks every error of the table as fatal. Otherwise on_error would take a failure of the
+// state for a bad record, and might drop that record.
 func Checked(t verb.Table, spec *verb.TableSpec, groups int, owns func(record.KeyGroup) bool) verb.Table {
 	return &checkedTable{Table: t, spec: spec, groups: groups, owns: owns}
 }

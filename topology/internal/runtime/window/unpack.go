@@ -11,10 +11,11 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// A hopping window stores the panes of a key together in one entry, its pack; see pack.go. Programs
-// read the output of "weir state", so that output must not depend on the packing. The functions in
-// this file therefore show each pane as if it were stored apart: as a cell if it is open, and in
-// the key's tree if it is sealed.
+// A hopping window stores the panes of a key together in one entry of sealedTable, its pack; see
+// pack.go. Programs read the output of "weir state", so that output must not depend on the packing.
+// The functions in this file therefore show each pane where it would be without packs. An open
+// pane, which still gets records, appears as an entry of cellsTable. A sealed pane appears in the
+// key's B+ tree in sealedTable.
 
 // shownCells visits the entries that "weir state" shows for cellsTable. It merges the open panes of
 // the packs into the table.
@@ -44,7 +45,9 @@ func shownCells(stored verb.Scan, visit func(verb.Entry) error) error {
 		if !isPack(e.Key) {
 			return nil
 		}
-		open, _, _ := unpack(e) // a corrupt pack is reported with sealedTable
+		// The error of a corrupt pack is ignored here, because the output for sealedTable reports
+		// it.
+		open, _, _ := unpack(e)
 		for i := 0; i < len(open) && err == nil; i++ {
 			if err = visitCellsBefore(&open[i]); err == nil {
 				err = visit(open[i])
@@ -81,7 +84,7 @@ func addAsNode(e verb.Entry, add func(verb.Entry) error) error {
 	_, panes, err := unpack(e)
 	switch {
 	case err != nil:
-		return add(e) // Render reports it
+		return add(e) // the corrupt pack goes on unchanged, and rendering it reports the error
 	case len(panes) == 0:
 		return nil
 	}

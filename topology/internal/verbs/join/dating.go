@@ -9,13 +9,15 @@ import (
 )
 
 // A later step may give the results of a join a new key, and keep only the latest row of each such
-// key. It then needs a date for each result. The time of the last change would be wrong: renaming a
-// shop changes the results of all its orders at once, and must not make an old order the latest. So
-// a result has the date of its stream records, which can be read from its key.
+// key. To tell which is the latest, it needs a time for each result, called its date. The time of
+// the last change would be wrong: renaming a shop changes the results of all its orders at once,
+// and must not make an old order the latest. So the date of a result is the time of its stream
+// records, which can be read from its key.
 
 // Dating returns the function that reads the date from the key of a result of a regular join. That
-// key lists the identities of both rows, and the later of their times counts. tables has such a
-// function for each side that is a table. Dating returns nil if no stream takes part.
+// key is a JSON array that ends with the identities of both rows, and the later of their times is
+// the date. For a side that is a table, the parameter tables has the function that reads a time
+// from that table's keys, or nil if they have none. Dating returns nil if neither side has a time.
 func (s *State) Dating(tables [2]latestrow.Dating) latestrow.Dating {
 	sides := tables
 	for side, isTable := range s.OfTable {
@@ -35,7 +37,8 @@ func (s *State) Dating(tables [2]latestrow.Dating) latestrow.Dating {
 		})
 
 		for side, id := range ids {
-			// The identity of an absent row is null, and one that is no text is an object.
+			// Only a JSON string can contain a time. An absent row has null here, and a key that is
+			// not text has an object such as {"hex":"ff"}.
 			if sides[side] == nil || len(id) == 0 || id[0] != '"' {
 				continue
 			}

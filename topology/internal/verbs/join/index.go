@@ -25,8 +25,9 @@ const (
 	maxCandidates = 1 << 14
 )
 
-// indexes finds the stored rows that a change may concern. It builds the index of a long tree from the
-// stored rows, so a checkpoint has no trace of it. A tree without an index is scanned.
+// indexes finds the stored rows that may match the old or the new version of a changed row of the
+// other side (a pairing.Change). It builds the index of a long tree from the stored rows, so no
+// checkpoint has to store it. A tree without an index is scanned.
 type indexes struct {
 	eval *pairing.Evaluator
 	// read decodes an entry of a tree.
@@ -37,8 +38,9 @@ type indexes struct {
 	bySide [2]map[string]*treeIndex
 	// bytes is the memory of all indexes, and limit the most that they may take.
 	bytes, limit int
-	// pause is the number of rows to scan before the next index is built. It is set when the memory runs
-	// out. All indexes are dropped at its end, which makes room for the keys that are now in use.
+	// pause is set when the indexes exceed limit. No index is then built until this many more rows
+	// have been scanned. After that all indexes are dropped, which makes room for the keys that are
+	// now in use.
 	pause int
 	// ids has the identities of the candidates, which are the rows that an index offers for a
 	// change. id is scratch memory.
@@ -70,9 +72,9 @@ func (x *indexes) of(c *keyed.Call, name treeName) *treeIndex {
 	return x.bySide[name][string(c.Key)]
 }
 
-// add notes a row that enters its tree. The row may be absent. A row that its first match has
-// decided is counted, but is no candidate. If the indexes exceed their memory, add drops the index
-// of this tree and begins a pause.
+// add notes a row that enters its tree, and ignores one with a nil Value. With x.decides, a row
+// that already has a match is counted, but is no candidate. If the indexes exceed their memory, add
+// drops the index of this tree and begins a pause.
 func (x *indexes) add(c *keyed.Call, row *storedRow) {
 	index := x.of(c, row.tree)
 	if index == nil || row.Value == nil {
@@ -89,11 +91,13 @@ func (x *indexes) add(c *keyed.Call, row *storedRow) {
 	if x.bytes > x.limit {
 		x.bytes -= index.Bytes() + emptyIndexBytes + len(c.Key)
 		delete(x.bySide[row.tree], string(c.Key))
-		x.pause = x.limit / 4 // about 20 times the rows that fit, so that building stays a small part of the work
+		// limit is in bytes and pause in rows. This is about 20 times the number of rows that fit
+		// into the indexes, so that rebuilding them stays a small part of the work.
+		x.pause = x.limit / 4
 	}
 }
 
-// remove notes a row that leaves its tree. The row may be absent.
+// remove notes a row that leaves its tree, and ignores one with a nil Value.
 func (x *indexes) remove(c *keyed.Call, row *storedRow) {
 	if index := x.of(c, row.tree); index != nil && row.Value != nil {
 		index.rows--

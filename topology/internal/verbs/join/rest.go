@@ -22,6 +22,8 @@ import (
 //
 // A pair of a resting row is stale if its right row has changed during the rest. The methods of
 // regularJoin in this file serve a join with join.ttl, and those of finalTables a foreign-key join.
+// In a regularJoin, h.row is the row that is being processed, h.old is its previous version, and
+// h.other is the stored row of the other side that it meets.
 
 const restOption = "left_rest"
 
@@ -47,7 +49,7 @@ func (c *compiler) rest() {
 }
 
 // mayRest reports whether row is one that rests when it becomes final. Rows with a null join key
-// never do.
+// never do: they are stored in a separate tree, whose name is not verb.Left.
 func (h *regularJoin) mayRest(row *storedRow) bool { return h.Rest > 0 && row.tree == verb.Left }
 
 // rests reports whether row is resting now.
@@ -55,9 +57,10 @@ func (h *regularJoin) rests(row *storedRow) bool {
 	return h.mayRest(row) && row.isFinal() && !row.expired
 }
 
-// delayRest is called when a right change revises a result of the left row h.other. The final
-// change of that row may be on its way with an earlier time. The rest must not begin before this
-// revision, because the sum counts its TTL from it, so delayRest moves the row's time forward.
+// delayRest is called when a change revises a result of h.other. If that is a left row, its rest
+// begins at since + FinalTTL. The row may already be past that time, with its final change still on
+// its way. This revision restarts the TTL of the sum, so a rest that began earlier would end while
+// the sum still exists. delayRest therefore raises since until the rest begins now.
 func (h *regularJoin) delayRest(c *keyed.Call) {
 	if since := c.Time - h.FinalTTL[verb.Left]; h.mayRest(&h.other) && h.other.since < since {
 		h.other.since = since
@@ -65,7 +68,9 @@ func (h *regularJoin) delayRest(c *keyed.Call) {
 	}
 }
 
-// noteStale stores that the right row of the call has changed since its pair with the resting h.other.
+// noteStale is called when the right row h.row changes while the left row h.other rests. If the old
+// version of the right row matched, their pair is now stale. It is remembered so that endStale can
+// find it, since the changed right row may no longer match.
 func (h *regularJoin) noteStale(c *keyed.Call) error {
 	if !h.matched(&h.cause, h.old.with(h.other.half)) {
 		return nil
@@ -77,7 +82,8 @@ func (h *regularJoin) stalePairs(c *keyed.Call, left *storedRow) *btree.Tree {
 	return h.stale.SelectKey(c.Group, c.Key, sized.Append(nil, left.id))
 }
 
-// endStale calls end for each pair of h.row that has become stale. done is false if a later call continues.
+// endStale calls end for each stale pair of the left row h.row, and removes the note of that pair.
+// done is false if the output is full, and a later call must continue.
 func (h *regularJoin) endStale(
 	c *keyed.Call, end func(c *keyed.Call, left, right *storedRow),
 ) (done bool, _ error) {
@@ -90,7 +96,10 @@ func (h *regularJoin) endStale(
 	err := tree.Scan(nil, func(e btree.Entry) (bool, error) {
 		if begun && c.Full() {
 			next = bytes.Clone(e.Key)
-			c.Resume([]byte{0}) // the cursor of a scan that has not begun
+			// The notes that are done are deleted below, so the next call needs no position in this
+			// tree. But regularJoin.scan, which follows, reads the cursor, and takes {0} for its
+			// beginning.
+			c.Resume([]byte{0})
 			return false, nil
 		}
 		begun = true
@@ -104,8 +113,12 @@ func (h *regularJoin) endStale(
 }
 
 // restEnd returns the end of the rest of a left row that becomes final at the given time. The rest
-// begins no earlier than the time stored under endKey, which is the end of the row's calm period
-// (doubt.go) or its last revision (admitRevision). restEnd deletes that entry.
+// begins no earlier than the time stored under endKey. That is the time of the last revision of the
+// row's result (admitRevision), or the end of the period after the row's last change in which it
+// cannot become final (the calm period of doubt.go).
+//
+// The entry also makes right changes wait for the row's final change. That change has now arrived,
+// so restEnd deletes the entry.
 func (h *finalTables) restEnd(c *keyed.Call, row []byte, at int64) (int64, error) {
 	key := h.endKey(c, verb.Left, row)
 	earliest, _, err := h.deferred.Get(c.Group, key)
@@ -115,12 +128,14 @@ func (h *finalTables) restEnd(c *keyed.Call, row []byte, at int64) (int64, error
 	if len(earliest) == timeSize {
 		at = max(at, record.ReadTime(earliest))
 	}
-	return at + h.rest, h.deferred.Delete(c.Group, key) // no right change needs to wait for the row
+	return at + h.rest, h.deferred.Delete(c.Group, key)
 }
 
 // admitRevision reports whether a right change with the given time may revise the result of a left
-// row. It may not if the row is resting by then. If the row is not final yet, the time is noted, so
-// that its rest will begin no earlier.
+// row. If the row is final, h.deferred has the end of its rest, and only a change from no later
+// than the start of that rest is admitted. If the row is not final yet, every change is admitted.
+// Its time then raises the row's entry under endKey, if there is one, so that the rest will begin
+// no earlier.
 func (h *finalTables) admitRevision(c *keyed.Call, row []byte, at int64) (bool, error) {
 	h.end = append(append(h.end[:0], verb.Left), row...)
 	h.key = verb.AppendKey(h.key[:0], c.Key, h.end)

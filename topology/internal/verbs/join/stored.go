@@ -55,7 +55,8 @@ type storedRow struct {
 // isFinal reports whether the table of the row has declared it final.
 func (s *storedRow) isFinal() bool { return len(s.wrapped) > 0 && s.wrapped[0]&finalFlag != 0 }
 
-// These flags are added to the stored tree of a row. Plan version 1 lacks arrivalFlag.
+// These flags are stored in the same number as the treeName of a row. Rows that older releases have
+// written (plan version 1) never have arrivalFlag.
 const expiredFlag, arrivalFlag = 4, 8
 
 func (s *storedRow) append(dst []byte) []byte {
@@ -95,14 +96,17 @@ func (s *storedRow) with(other half) (pair [2]half) {
 // rowStore accesses the trees in storedTable.
 type rowStore struct {
 	trees *btree.Tree
-	// sizes has the number of right rows of each key and their bytes, as uvarints. Plan version 0
-	// lacks the bytes. sizes is nil without broadcast, and with lanes.
+	// sizes has the number of right rows of each key and their bytes, as uvarints. Entries that
+	// older releases have written (plan version 0) lack the bytes. sizes is nil unless the join is
+	// a broadcast without lanes.
 	sizes verb.Table
-	// A broadcast is full once a key has limit right rows, and they have at least spareBytes.
+	// A broadcast refuses further rows once a key has limit right rows and these take at least
+	// spareBytes bytes. Small rows may thus exceed the number limit.
 	limit, spareBytes uint64
 	// loaded is the memory of the last result of load.
 	loaded, buf []byte
-	// name is that of the last tree: a treeName, and in a lane the lookup key with its length.
+	// name selects a tree among those of one key. Its first byte is a treeName. In a lane, the
+	// lookup key follows, with its length.
 	name []byte
 	// gap is the place in the tree that newID has found for a new row. It saves add a second
 	// search.
@@ -172,10 +176,12 @@ func (s *rowStore) resize(c *keyed.Call, row *storedRow) error {
 	return s.sizes.Put(c.Group, c.Key, s.buf)
 }
 
-// newID overwrites dst with the identity of the record of the call, which is of a stream: its due
-// time or visible Kafka timestamp, the CRC-32 of its origin, and a uint32. That number counts down
-// among the rows that share both, so one seek finds the last one. A counter per key would repeat
-// once the key has expired.
+// newID overwrites dst with a new identity for the record of the call, which comes from a stream
+// and so has no primary key. The identity has three parts: a time, the CRC-32 of the record's
+// origin, and a uint32. The time is the due time, or the Kafka timestamp if the outputs show that
+// in place of the event time. The uint32 tells rows with the same time and CRC apart. It counts
+// down, so one seek finds the newest of them. A plain counter for each key would not do, because it
+// would repeat its numbers once the key's state has expired.
 func (s *rowStore) newID(dst []byte, c *keyed.Call, name treeName) ([]byte, error) {
 	s.buf = c.Origin(s.buf[:0])
 	dst = binary.BigEndian.AppendUint32(record.AppendTime(dst[:0], c.VisibleTime(c.Time)), crc32.ChecksumIEEE(s.buf))
@@ -187,7 +193,8 @@ func (s *rowStore) newID(dst []byte, c *keyed.Call, name treeName) ([]byte, erro
 	return binary.BigEndian.AppendUint32(dst, number), err
 }
 
-// add stores the row that has the last result of newID. Its tree must not have changed since.
+// add stores a new row whose identity newID has just returned. It inserts the row at the place that
+// newID has found, so the tree must not have changed since.
 func (s *rowStore) add(c *keyed.Call, row *storedRow) error {
 	if s.sizes != nil && row.tree == verb.Right {
 		if err := s.resize(c, row); err != nil {

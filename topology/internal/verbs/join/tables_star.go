@@ -20,17 +20,20 @@ func (s *State) JoinsStar() bool {
 		s.On == "" && !s.Ordered && !s.FinalRows && !s.Broadcast && !s.expires()
 }
 
-// answer is send for a star. A left row that leaves its key needs no answer. refers is false if the
-// join has not stored the left row, because its key matches nothing.
+// answer takes the place of foreignKeyJoin.send in a star: it emits the right row of pair for the
+// left row, instead of a joined result. A left row that no longer has this foreign key (u.Ends)
+// needs no answer. refers is false if the join has not stored the left row, because its foreign key
+// can match nothing.
 func (h *foreignKeyJoin) answer(c *keyed.Call, r *record.Record, pair [2]half, u *stage.Update, refers bool) error {
 	if u.Ends {
 		return nil
 	}
 	h.watchPair(&pair)
 
-	// question is the left row that asks for its right row, or nil if no left row has changed.
+	// question is the changed left row that asks for its right row. If it is the right row that has
+	// changed, the left half comes from the state, which has only its key. question is then nil.
 	question := pair[verb.Left].Value
-	if len(question) == 0 { // the row is a stored one, so the right row has changed
+	if len(question) == 0 {
 		question = nil
 	}
 	value, err := h.ctx.Answer(h.buf[:0], u.Owner, question, pair[verb.Right].Value, refers)

@@ -84,13 +84,16 @@ func (s *State) moveCells(sources []int) verb.Migration {
 		}
 		if e.parked.count() > 0 {
 			e.parked.delta.moveCells(sources)
-			e.parked.tested = nil // the next call unparks the runs
+			// The stored flags describe the old order of the cells. Without them, parking.begin
+			// unparks the runs at the next record or timer of the key.
+			e.parked.tested = nil
 		}
 		return e.appendTo(nil), true, nil
 	}}
 }
 
-// moveCells puts the cells of r into their new order. A cell that was not stored becomes unknown.
+// moveCells puts the cells of r into their new order. A cell that the edit has added gets the value
+// unknown, which select reads as null.
 func (r *run) moveCells(sources []int) {
 	cells := make([][]byte, len(sources))
 	for i, source := range sources {
@@ -102,7 +105,9 @@ func (r *run) moveCells(sources []int) {
 	r.cells = cells
 }
 
-// Requote replaces the text of each expression in the description.
+// Requote replaces the text of each expression in s. The comparison of two pipelines uses it to
+// give an expression the same spelling in both, so that a mere change of spelling does not count as
+// an edit.
 func (s *State) Requote(replace func(string) string) {
 	for i, text := range s.Conditions {
 		s.Conditions[i] = replace(text)

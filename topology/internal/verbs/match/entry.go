@@ -31,7 +31,7 @@ type run struct {
 	resume int64
 	// step is the index of the pattern's step that has taken the last record, and count is the
 	// number of records in that step. In a step without an upper bound, count stops at the lower
-	// bound.
+	// bound, because higher counts make no difference there.
 	step, count int
 	// cells are never changed in place, so runs may share them.
 	cells [][]byte
@@ -51,9 +51,11 @@ type entry struct {
 	taken, last int64
 	// timer is the time of a timer that has yet to fire, or record.EndOfTime.
 	timer int64
-	// parked is stored after parkedMark, and only if it has runs. Plan version 0 lacks it.
+	// parked is stored after parkedMark, and only if it has runs. Checkpoints of the oldest state
+	// format (plan version 0) never have it.
 	parked parked
-	// runs are ordered by attempt, and then by preference.
+	// runs are ordered by attempt, and within an attempt by preference: the run that the greedy and
+	// reluctant quantifiers favor comes first.
 	runs []run
 
 	// lists is the memory of run.cells.
@@ -122,7 +124,8 @@ func (e *entry) decode(stored []byte, steps, cells int) error {
 }
 
 // cutParked decodes e.parked from the start of src. ok is false if the bytes are corrupt, which
-// includes a description without any parked run, and one that no proxy follows.
+// includes a count of zero parked runs, and an entry without a following run to serve as their
+// proxy.
 func (e *entry) cutParked(src []byte, steps, cells int) (rest []byte, ok bool) {
 	p := &e.parked
 	rest, ok = cutVarints(src, &p.head, &p.tail, &p.bytes)

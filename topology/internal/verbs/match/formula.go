@@ -65,7 +65,8 @@ func newFormulaCompiler(compiler *verb.Compiler, p *plan, values verb.Arg) *form
 	return c
 }
 
-// part is a piece of a formula that reads records. A part that is no call has no Name.
+// part is a piece of a formula that reads records. It is either a call, such as sum(amount), or a
+// name, such as failed.ip. CallSite.Name is the function of a call, and empty otherwise.
 type part struct {
 	expression.CallSite
 	// bare is true for a plain field such as amount, which has no variable before it and is not a
@@ -88,8 +89,10 @@ func (c *formulaCompiler) parts(text string) (parts []part) {
 			continue
 		}
 		// The part includes the members after the name, as in failed.ip, if the name is a variable,
-		// a column that is known to hold an object, or an attribute of the record. The formula
-		// reads the members of other fields itself, so that a check for null can guard them.
+		// a column that is known to hold an object, or an attribute that every record has, such as
+		// key. For any other field, the part is only the name, and the formula reads the members
+		// itself. A formula that tests the field for null before it reads a member then does not
+		// fail on a null.
 		end, qualified := site.Start+len(site.Name), c.variableOf(site) != ""
 		if _, known := c.In.Objects[site.Name]; qualified || known || expression.Attribute(site.Name) {
 			end = site.PathEnd
@@ -207,8 +210,9 @@ func (f *formula) add(name string, o operand) {
 	f.shape.Types.Value = scalar.With(f.shape.Types.Value, o.column.StaticType(), name)
 }
 
-// origin describes how a field of select is computed from the input, so that an edit can be
-// compared with it. Checkpoints store the wording.
+// origin describes how a field of select is computed from the input, so that the field can be
+// compared before and after an edit. Checkpoints store the text in Origin.Means, so its wording
+// must never change.
 func (c *formulaCompiler) origin(f *formula) *verb.Origin {
 	origin := &verb.Origin{Type: f.program.StaticType(), Means: "match " + strings.TrimSpace(f.program.Source())}
 	origin.Recipe = &recipe.Recipe{Formula: f.program, Operands: map[string]*recipe.Recipe{}}

@@ -56,10 +56,10 @@ func (p *plan) operator(ctx *verb.Context) (verb.Operator, error) {
 // Ahead implements step.Ahead.
 func (h *handler) Ahead(records []record.Record) int { return h.table.Warm(records, h.ctx.Group) }
 
-// Record implements keyed.Handler. It ignores a tombstone, and applies on_late to a record that is
-// due after its event time, unless the operator has order: arrival. It ends the attempts that are
-// out of time both before and after it offers r to the runs. An attempt whose deadline is c.Time
-// stays, because further records of that time may follow.
+// Record implements keyed.Handler. It ignores a tombstone. A record is late if its due time,
+// c.Time, is after its event time. on_late then applies, unless the operator has order: arrival. It
+// ends the attempts that are out of time both before and after it offers r to the runs. An attempt
+// whose deadline is c.Time stays, because further records of that time may follow.
 func (h *handler) Record(c *keyed.Call, r *record.Record) error {
 	if r.Value == nil {
 		return nil
@@ -77,13 +77,16 @@ func (h *handler) Record(c *keyed.Call, r *record.Record) error {
 	}
 
 	now := c.Time
-	if len(h.entry.runs) > 0 { // on arrival, times can fall, and the deadlines must stay in order
+	// With order: arrival, r may be older than the previous record. It then counts at the time of
+	// that record, because release relies on later attempts having no earlier deadlines.
+	if len(h.entry.runs) > 0 {
 		now = max(now, h.entry.last)
 	}
 	discarded, err := h.matcher.advance(&h.entry, r, now)
 	if err != nil {
 		return err
 	}
+	// Report the attempts that were discarded because the key has too many runs or bytes.
 	for range discarded {
 		if h.ctx.Notices.Count(notice.MatchCut) {
 			example := notice.Example{
@@ -156,9 +159,10 @@ func (h *handler) store(c *keyed.Call, tookRecord bool) error {
 // deadline returns the last event time at which r can take a record.
 func (h *handler) deadline(r run) int64 { return min(r.start+h.within-1, record.MaxTime) }
 
-// expireParked removes the parked runs whose deadline is at or before past. Such a run
-// may have a result, as a match or a timeout. Its cells must then be up to date, so expireParked
-// unparks all runs instead, and leaves the rest to release.
+// expireParked removes the parked runs whose deadline is at or before past. If such a run has a
+// result, as a match or for the timeout branch, its cells must be up to date, and those of a parked
+// run are not. In that case expireParked unparks all runs instead, and the method release ends
+// them.
 func (h *handler) expireParked(past int64) error {
 	e := &h.entry
 	for ; e.parked.count() > 0; e.parked.head++ {
@@ -205,11 +209,14 @@ func (h *handler) release(c *keyed.Call, past int64) error {
 	return nil
 }
 
-// emit adds a result. If select fails, only that result goes to on_error: the record of the call may
-// not belong to the match, and the attempt must leave the state.
+// emit adds a result. If select fails, only that result goes to on_error, and the call succeeds.
+// Failing the call would blame the current record, which may not belong to the match, and would
+// leave the attempt in the state.
 func (h *handler) emit(c *keyed.Call, side uint8, r run) (err error) {
 	result := c.Blank()
-	if c.Time == record.MaxTime { // the input has ended, and the attempt has no deadline
+	// An attempt without a time limit ends only when the input ends, at MaxTime. Its result gets
+	// the time of the last record that a run has taken instead.
+	if c.Time == record.MaxTime {
 		result.Timestamp = h.entry.last
 	}
 	if h.buf, err = h.matcher.eval.appendResult(h.buf[:0], r.cells); err != nil {

@@ -64,8 +64,10 @@ func (h *handler) Record(c *keyed.Call, r *record.Record) error {
 	}
 
 	t := min(r.Timestamp, c.Time)
-	// t is before c.Time if r was behind the watermark. Such a record still joins the session if it
-	// is at most a gap before its start. Otherwise its own session has closed, and it is late.
+	// c.Time is the due time of r, and t is earlier if r arrived behind the watermark. Such a
+	// record still joins the session if it is at most a gap before its start. Otherwise its own
+	// session has closed, and Late applies on_late to it. An error from Late must end the attempt,
+	// so Fatal keeps on_error from handling it.
 	if t+h.gap < s.start {
 		return step.Fatal(h.ctx.Late(r, &eventtime.LateError{Time: r.Timestamp, Watermark: c.Time}))
 	}
@@ -116,13 +118,16 @@ func (h *handler) Timer(c *keyed.Call, _ []byte) error {
 		}
 	}
 
-	c.Resume([]byte{1}) // the tree itself tells which rows remain
+	// Resume requires a non-empty cursor, but its value is unused: the emitted rows have left the
+	// tree, so the next call continues with the first row there.
+	c.Resume([]byte{1})
 	return nil
 }
 
 // emit emits a stored row with the bounds of its session. The end of the session is its event time.
 func (h *handler) emit(c *keyed.Call, s session, stored []byte) error {
-	// The headers of the result refer to these bytes, and the tree reuses its own.
+	// The tree reuses the memory of stored, and the headers of the emitted record would point into
+	// it. The row is therefore copied to the batch first.
 	r, err := keyed.ReadRecord(format.Copy(c.Batch, stored), h.ctx.Sources)
 	if err != nil {
 		return err

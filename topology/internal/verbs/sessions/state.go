@@ -14,13 +14,14 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// openTable has the session of each key. waitingTable has a tree for each key, which maps the
-// big-endian number of a row to the result of keyed.AppendRecord. Each session has one timer.
+// openTable has the open session of each key. waitingTable has the rows of that session: a B-tree
+// for each key maps the big-endian sequence number of a row to the row, as keyed.AppendRecord
+// encodes it. Each session has one timer.
 const openTable, waitingTable = "open", "waiting"
 
 var errCorrupt = step.Fatal(errors.New("a stored session is corrupt"))
 
-// State describes the state.
+// State describes the layout of the operator's stored state. It implements verb.State.
 type State struct {
 	// Form is the version of the stored bytes.
 	Form int `json:"form"`
@@ -28,10 +29,13 @@ type State struct {
 	Input keyed.Values `json:"input"`
 }
 
-// Waiting tells that records wait for the watermark.
+// Waiting reports that input records always wait in the state for the watermark, whatever the
+// options are. Callers test for this optional method to learn whether an operator stores records.
 func (*State) Waiting() ordering.Waiting { return ordering.Always }
 
-// Closes reports that a record from before the watermark may belong to a session that has ended.
+// Closes reports that the operator gives wrong results for a record that is due before its
+// watermark, because that record's session may have ended. The compiler and the state migration
+// (package migrate) test for this optional method to find such operators.
 func (*State) Closes() bool { return true }
 
 // Tables implements verb.State.
@@ -63,7 +67,8 @@ type session struct {
 	// start is the time of the earliest row, and end is that of the latest plus the gap, in epoch
 	// milliseconds.
 	start, end int64
-	// rows and bytes count the stored rows, for the limit of a session.
+	// rows and bytes are the number and the size of the stored rows, which window.SessionLimit
+	// bounds.
 	rows, bytes uint64
 }
 

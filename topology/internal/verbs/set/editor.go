@@ -11,7 +11,8 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// editor applies the edits of set and drop to each record. It is the step.Func of one subtask.
+// editor applies the edits of set and drop to each record. An edit (verb.Edit) sets or removes one
+// field. An editor is the step.Func of one subtask.
 type editor struct {
 	frame *expression.Frame
 	edits []verb.Edit
@@ -31,7 +32,8 @@ func newEditor(ctx *verb.Context, in *format.Shape, edits []verb.Edit) *editor {
 	return e
 }
 
-// Apply implements step.Func.
+// Apply implements step.Func. It replaces the value of r with an edited copy. A tombstone passes
+// unchanged.
 func (e *editor) Apply(b *record.Batch, r *record.Record) (keep bool, err error) {
 	if r.Value == nil {
 		return true, nil
@@ -50,6 +52,8 @@ func (e *editor) Apply(b *record.Batch, r *record.Record) (keep bool, err error)
 // evaluate computes the new value of each field that is set. All expressions see r as it came in.
 func (e *editor) evaluate(r *record.Record) error {
 	e.frame.Load(r)
+	// Note which of the expected input fields this record has. The job warns of fields that no
+	// record has had (expression.Scope.UnseenFields), such as a misspelled path in drop.
 	e.frame.Observe()
 	for i, p := range e.programs {
 		if p == nil {

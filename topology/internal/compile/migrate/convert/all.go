@@ -11,7 +11,7 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// The new state of a step can have several origins. All emits them in this order:
+// The new state of a step can have several origins. The function All emits them in this order:
 //
 //	1. waiting records that move into its queue, as from a removed stage Order
 //	2. entries that an action derives, such as timers
@@ -25,13 +25,15 @@ import (
 type Walk = func(step string, visit func(verb.Entry) error) error
 
 // All emits all entries with which the operator of t starts. t.From is the stored step, or "" for a
-// new one. With t.Empty, its entries are discarded. c must be an unused Converter of t.
+// new one. If t.Empty is set, the entries of the stored step are discarded. c must be an unused
+// Converter of t.
 func All(t *decision.Transition, c *Converter, walk Walk, emit func(verb.Entry) error) error {
 	if err := refuseUnsentRows(t, walk); err != nil {
 		return err
 	}
 
-	// From here on, walk also has the steps without files of their own; see checkpoint.go.
+	// Some stored steps have no files of their own in the checkpoint. asCompared wraps walk so that
+	// it yields their entries too; see checkpoint.go.
 	walk = asCompared(t, c, walk)
 	if !t.Empty && t.From != "" {
 		if err := convertOwn(t, c, walk, emit); err != nil {
@@ -39,8 +41,9 @@ func All(t *decision.Transition, c *Converter, walk Walk, emit func(verb.Entry) 
 		}
 	}
 
-	// A step with InheritKeys is a scanned table, so c has a marker. List adds a key to that scan,
-	// in its group among the c.to new key groups.
+	// Emit the fourth kind of entries in the list above. Only a table that a backfill will scan has
+	// the action InheritKeys, so c.marker, which prepares a table for that scan, is not nil. Its
+	// method List adds a key to the scan. c.to is the new number of key groups.
 	for _, table := range action.All[action.InheritKeys](t.Actions) {
 		translate := translator(table)
 		list := func(former []byte) error {
@@ -79,7 +82,8 @@ func convertOwn(t *decision.Transition, c *Converter, walk Walk, emit func(verb.
 	}
 
 	return walk(t.Source(), func(e verb.Entry) error {
-		// The key has a final row. Without this entry, the backfill writes no tombstone for it.
+		// The key has a final row, which must stay in the sink. The backfill writes tombstones only
+		// for keys that have an entry, so drop this one.
 		if spared.has(e.Key) {
 			return nil
 		}

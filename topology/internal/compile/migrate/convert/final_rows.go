@@ -20,8 +20,8 @@ import (
 //	it has a live user too             the expired row is also carried into the new state, where
 //	                                   it competes with the scanned row
 //
-// The code runs twice: for the operator, and for the table of its results. c.marker tells the two
-// apart, because only a table has entries to mark for the scan.
+// The code runs twice: for the operator, and for the table of its results. c.marker, which prepares
+// the entries of a table for the backfill, is nil in the run for the operator.
 //
 // ../../doc.go defines "backfill".
 
@@ -44,9 +44,9 @@ func (s keySet) has(key []byte) bool { return len(s) > 0 && s[digestOf(key)] }
 // must get no tombstones. f may be nil.
 //
 // A final row is Alone if its key has no other row that can still change. Such a row only has to
-// stay in the sink, so it is not emitted. During an unfinished backfill, the other rows may be yet
-// to come, so Alone proves nothing. If f.Columns is nil, no row fits the new columns, and none is
-// emitted.
+// stay in the sink, so it is not emitted. But if an earlier backfill is unfinished (f.Unfinished),
+// the key's other rows may not have arrived yet, so such a row is emitted all the same. If
+// f.Columns is nil, no row fits the new columns, and none is emitted.
 func keepFinalRows(f *action.KeepFinalRows, c *Converter, walk Walk, emit func(verb.Entry) error) (keySet, error) {
 	spared := keySet{}
 	if f == nil {
@@ -54,8 +54,8 @@ func keepFinalRows(f *action.KeepFinalRows, c *Converter, walk Walk, emit func(v
 	}
 
 	// Package latest implements last_row. The rows of one key may span several entries, which
-	// WalkMerged joins into one. FinalIn finds the final row among them. An entry without one may
-	// belong to the queue.
+	// WalkMerged joins into one. FinalIn finds the final row among them. An entry without a final
+	// row may be part of the step's queue, where a change that makes a row final can be waiting.
 	err := latest.WalkMerged(walk, f.Step, func(e verb.Entry) error {
 		final, found, err := latest.FinalIn(e)
 		switch {
@@ -67,8 +67,8 @@ func keepFinalRows(f *action.KeepFinalRows, c *Converter, walk Walk, emit func(v
 			return spareWaiting(f, e, spared, func(r *record.Record) bool { return change.IsFinal(r.Value) })
 		}
 
-		// A final row that is not Alone and cannot be converted is forgotten, so the scan decides
-		// on its key.
+		// A final row that is not Alone and cannot be converted is forgotten. Its key is not
+		// spared, and gets whatever result the scanned rows give.
 		if final.Alone || f.Columns != nil {
 			spared[digestOf(final.Key)] = true
 		}
@@ -90,8 +90,8 @@ func keepFinalRows(f *action.KeepFinalRows, c *Converter, walk Walk, emit func(v
 	})
 }
 
-// spareWaiting adds the keys whose final changes wait in a stored entry to spared. With f.Strict,
-// such a change fails the restore, because the backfill would drop it.
+// spareWaiting looks in a stored queue entry for changes that make a row final, and adds their keys
+// to spared. With f.Strict, such a change fails the restore, because the backfill would drop it.
 func spareWaiting(f *action.KeepFinalRows, e verb.Entry, spared keySet, isFinal func(*record.Record) bool) error {
 	waits := false
 	// Pending visits the items in an entry of a queue. r is nil for a timer.
@@ -109,8 +109,9 @@ func spareWaiting(f *action.KeepFinalRows, e verb.Entry, spared keySet, isFinal 
 }
 
 // carry emits one final row with its new columns: as a result for the table, or as an entry for the
-// operator. The row's Version decides which row of a key is the latest. With f.Aged, the edit
-// changes the clock, so that version is made older than all new ones.
+// operator. The row's Version decides which row of a key is the latest. f.Aged is set if the edit
+// changes where the times of the rows come from. Old and new versions are then not comparable, so
+// the stored one is made older than all new ones.
 func carry(f *action.KeepFinalRows, final latest.Final, c *Converter, emit func(verb.Entry) error) error {
 	converted, result, err := f.Carrier.CarryFinal(f.Columns, final.Stored)
 	if err != nil {

@@ -14,9 +14,10 @@ import (
 //
 // ../../doc.go defines "backfill".
 
-// keepPlaces emits the places of the rows of a stored step. With k.Aged, the edit changes the
-// clock, so each place is made older than all new ones. A name identifies one row, by its key and
-// its origin in the input table. WalkMerged joins the entries of each key, as PlacesIn requires.
+// keepPlaces emits the places of the rows of a stored step. k.Aged is set if the edit changes where
+// the times of the rows come from. Old and new places are then not comparable, so each stored place
+// is made older than all new ones. A name identifies one row, by its key and its origin in the
+// input table. WalkMerged joins the entries of each key, as PlacesIn requires.
 func keepPlaces(k *action.KeepPlaces, step string, c *Converter, walk Walk, emit func(verb.Entry) error) error {
 	outdated, err := outdatedPlaces(step, walk)
 	if err != nil {
@@ -39,9 +40,9 @@ func keepPlaces(k *action.KeepPlaces, step string, c *Converter, walk Walk, emit
 	return saver.Finish()
 }
 
-// outdatedPlaces returns the names of the rows for which a change waits in a stored step. Their
-// stored places are from before that change, which the backfill drops. Such a row is instead
-// ordered by the time that its table has stored with it.
+// outdatedPlaces returns the names of the rows for which a change waits in a stored step. The
+// backfill drops that waiting change, and the stored place is from before it, so the place is not
+// saved. Such a row is instead ordered by the time that its table has stored with it.
 func outdatedPlaces(step string, walk Walk) (keySet, error) {
 	outdated := keySet{}
 	err := walk(step, func(e verb.Entry) error {

@@ -60,8 +60,8 @@ func warnOfChangedInputs(before, now *blueprint.Blueprint, list decision.List) {
 // steps differ, but give the same records, so a job that switches to it should get no warning.
 //
 // If now is that second form, Unordered is the first, and OrderedLookups names the lookups that
-// differ. The stored job has run the first form if it has some of those, and none is a broadcast
-// lookup.
+// differ. In the second form they are broadcast lookups. So the stored job has run the first form
+// if it has some of those lookups, and has stored none of them as a broadcast lookup.
 func withFormerLookups(before, now *blueprint.Blueprint) *blueprint.Blueprint {
 	g := blueprint.GraphOf(now)
 	if g == nil || g.Unordered == nil {
@@ -76,7 +76,8 @@ func withFormerLookups(before, now *blueprint.Blueprint) *blueprint.Blueprint {
 }
 
 // combinesRecords reports whether one result of o can mix records from before and after the edit.
-// That holds for an aggregate, the verb over (SQL's OVER), and a top over a stream.
+// That holds for an aggregate, the verb over (SQL's OVER), and a top over a stream. A top over a
+// table is told apart by Mirrors, which names the tables that its state is made from.
 func combinesRecords(o *blueprint.OperatorBlueprint) bool {
 	return inspect.Accumulates(o) || o.StateVerb() == inspect.TopKind && len(o.Mirrors) == 0
 }

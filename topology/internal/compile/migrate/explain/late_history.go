@@ -23,11 +23,13 @@ import (
 
 // LateHistory returns a change for each source whose earlier records will be late, because the
 // source or one of its topics is new and starts with a watermark. before and positions are those of
-// the checkpoint, and transitions is the result of Compare. No state is lost by these changes.
+// the checkpoint, and transitions is the result of migrate.Compare. No state is lost by these
+// changes.
 func LateHistory(
 	g *dag.Graph, before *blueprint.Blueprint, transitions decision.List, positions []record.Position,
 ) (changes []decision.Change) {
-	// Use the stored plan whose steps the transitions name, which differs for an earlier release.
+	// The comparison may have replaced or added steps in the stored plan, as for the plan of an
+	// earlier release. The transitions name the steps of that adapted plan, so use it here too.
 	before = transitions.AsCompared(before)
 	starting := setup.StartingWatermarks(blueprint.Of(g), transitions, positions)
 	stored := setup.StoredWatermarks(positions)
@@ -41,8 +43,8 @@ func LateHistory(
 		switch was := before.Source(s.Name); {
 		case !s.Time.IsEventTime() || s.Rows != nil: // the changes of a table are never late
 			continue
-		// This value is no time. It marks a source whose new event time continues from its Kafka
-		// timestamps.
+		// AfterKafkaTime is a marker, and not a real watermark. The source gains event time, and
+		// its clock continues from the Kafka timestamps that it has read so far.
 		case watermark == setup.AfterKafkaTime:
 			continue
 		case added && slices.ContainsFunc(positions, func(p record.Position) bool { return continuesFrom(s, p) }):

@@ -16,8 +16,8 @@ import (
 // lost.
 
 // warnOfMixedPeriods warns of each operator whose accumulators start empty in the middle of a
-// stream, if its results meet those of accumulators that continue. The verbs warn of their own new
-// fields.
+// stream, if its results are combined with those of accumulators that continue. A field that is
+// added to a continuing operator is not covered here, because its verb warns of that.
 func warnOfMixedPeriods(before, now *blueprint.Blueprint, list decision.List) {
 	for i := range list {
 		t := &list[i]

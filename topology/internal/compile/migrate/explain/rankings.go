@@ -16,9 +16,9 @@ import (
 //
 // ../../doc.go defines "top".
 
-// adviseFormerColumns names the changed columns of each refused ranking over a stream in a script.
-// With SELECT *, they change although the text of the query does not. The setting FollowRenames
-// serves to recognize a script.
+// adviseFormerColumns names the changed columns for each ranking (a top) over a stream whose state
+// the edit would lose. With SELECT *, the columns change although the text of the query does not.
+// The advice is for SQL scripts only, which it recognizes by the compiler setting FollowRenames.
 func adviseFormerColumns(c *decision.Comparison) {
 	if !blueprint.SettingsOf(c.Now).FollowRenames {
 		return
@@ -27,8 +27,9 @@ func adviseFormerColumns(c *decision.Comparison) {
 	for _, p := range c.Pairs {
 		t := c.List.To(p.Is.Name)
 		own := t.Changes[0]
-		// The columns are not the cause if the top only falls with another step (Collateral), has
-		// another key, or keeps just the last row and accepts the edits of an aggregate.
+		// The columns are not the cause if the top loses its state only because another step does
+		// (Collateral), or because its key has changed. Nor are they for a top that keeps just the
+		// last row of each key and, like an aggregate, may change its columns (EditsAsAggregate).
 		if !own.Loses || own.Collateral || t.KeyChanged || inspect.EditsAsAggregate(p.Is) {
 			continue
 		}

@@ -13,8 +13,8 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/migrate/recompute"
 )
 
-// A refusal always offers --drop-state, which loses data. This file finds a better way for three
-// common edits:
+// If an edit cannot keep the stored state, the job refuses to start. Its error always offers
+// --drop-state, which loses data. This file finds a better way for three common edits:
 //
 //	a TTL is removed                 keep it, with a length of 100 years
 //	a source loses its event time    keep its WATERMARK
@@ -72,8 +72,8 @@ func topicWithoutTTL(before, now *blueprint.Blueprint, t *decision.Transition) s
 // the tables of a script.
 
 // adviseEventTime sets Transition.Remedy for the state that is lost with the event time of a
-// source. It skips a step with History.GivenUp, whose state did fit until a further rule refused
-// it.
+// source. It skips a step with History.GivenUp. Such a step loses its state to another rule, as
+// when its input table starts empty, so keeping the event time would not save it.
 func adviseEventTime(before, now *blueprint.Blueprint, list decision.List) {
 	if blueprint.GraphOf(now) == nil || !blueprint.SettingsOf(now).FollowRenames {
 		return
@@ -99,12 +99,14 @@ func adviseEventTime(before, now *blueprint.Blueprint, list decision.List) {
 }
 
 // adviseOwnInput sets Transition.Remedy for the tables that start empty although their input is not
-// read again (Resuming). It yields to any other remedy.
+// read again (Resuming). It does nothing if any transition has a remedy already.
 //
 // Suppose that a new query needs the history of shops, so no backfill can compute it: it is
 // blocked. shops.rows must then start empty, and an old query over shops loses its state too. The
-// advice is to declare the topic again for the new query alone. So it names only the sinks
-// downstream of the causes: the blocked readers, and the emptied tables that lead to none of those.
+// advice is to declare the topic again for the new query alone. So it must name the sinks of the
+// new query, and not those of the old one. It names the sinks downstream of each blocked reader. If
+// an emptied table has no blocked reader downstream, it also names the sinks downstream of that
+// table.
 func adviseOwnInput(now *blueprint.Blueprint, list decision.List, blocked recompute.Obstacles) {
 	advised := slices.ContainsFunc(list, func(t decision.Transition) bool { return t.Remedy != "" })
 	if advised || !blueprint.SettingsOf(now).FollowRenames {
@@ -147,7 +149,7 @@ func sinksBehind(b *blueprint.Blueprint, streams []string) (names []string) {
 
 // ownInput words the remedy of adviseOwnInput. resuming names the sources and operators that
 // continue upstream of the emptied tables, and sinks names those that need their own input. If
-// resuming has an operator, the user must rename the sinks too.
+// resuming has an operator, and not only sources, the text also tells the user to rename the sinks.
 func ownInput(now *blueprint.Blueprint, resuming, sinks []string) string {
 	var sources []string
 	for _, s := range now.Sources {

@@ -23,8 +23,8 @@ const (
 	hidesEventTime = "its event time no longer replaces the Kafka timestamps of the results for %s"
 )
 
-// warnOfOtherTimestamps warns of each source that gets other visible timestamps while it goes on
-// feeding a topic. In a script, an edit of one query can do that to the others.
+// warnOfOtherTimestamps warns if an edit changes the Kafka timestamps that a source gives its
+// results, for each source that feeds the same output topic before and after the edit.
 func warnOfOtherTimestamps(before, now *blueprint.Blueprint, list decision.List) {
 	g := blueprint.GraphOf(now)
 	if g == nil || len(list) == 0 {

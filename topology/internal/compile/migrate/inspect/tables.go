@@ -46,7 +46,7 @@ func TablePath(b *blueprint.Blueprint, stream string) (table string, steps []*bl
 }
 
 // Expansions counts the operators with flat_map between a stream and its stored table. Each can
-// turn one row into several, whose keys the table does not have.
+// turn one row into several rows with new keys, which the stored table does not have.
 func Expansions(b *blueprint.Blueprint, stream string) (n int) {
 	_, path := TablePath(b, stream)
 	for _, o := range path {
@@ -85,13 +85,16 @@ func WithFormulas(now *blueprint.Blueprint, o *blueprint.OperatorBlueprint) verb
 }
 
 // Rekeyer is the verb.State of a join whose stored records can get other keys, as after an edit
-// from ON shop = code to ON branch = code; see ../inflight/forward_lookup.go.
+// from ON shop = code to ON branch = code; see ../inflight/forward_lookup.go. The state of the verb
+// join implements it, and RekeyerOf and WasBroadcastLookup test for it.
 type Rekeyer interface {
-	// TakesKey is true for a broadcast lookup of a topic, for which a shortcut can choose a key.
+	// TakesKey reports whether the join is a broadcast lookup whose table comes from a topic and
+	// not from a file. A shortcut can replace such a broadcast by a lookup by key.
 	TakesKey() bool
-	// Unwrap turns a stored record of the stream back into an input record.
+	// Unwrap takes a record of the stream that waits in the join, and restores the key and the
+	// value with which it arrived.
 	Unwrap(*record.Record) error
-	// StoredRows returns the rows of the table in an entry.
+	// StoredRows returns the rows of the lookup's table that one entry of its state holds.
 	StoredRows(verb.Entry) ([]record.Record, error)
 	// UnwrapRow turns such a row back into an input record. place identifies the row in the stored
 	// lookup. With inLanes, each lane has a copy of the row, and place is nil for the copies

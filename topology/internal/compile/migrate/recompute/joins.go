@@ -40,8 +40,9 @@ func (p *planner) streamToKeep(o *dag.OperatorNode) *action.KeepStream {
 
 	was, is := p.before.Operator(from), p.now.Operator(o.Name)
 	expired := p.followsExpiry(p.before, from) || p.followsExpiry(p.now, o.Name)
-	// Expired rows and pruned columns are missing from the stored side or from the scan. A sorted
-	// copy would not get the action KeepStream; see sorted_copies.go.
+	// Expired rows and pruned columns are missing from the stored side or from the scan. A join
+	// that has a sorted copy (Copied) is refused too, because only the original would get the
+	// action KeepStream, and the copy would lose its stream; see sorted_copies.go.
 	if expired || was.Copied || is.Copied || p.lacksPruned(was, is, side) {
 		return nil
 	}
@@ -93,9 +94,10 @@ func (p *planner) storesAlike(was, is *blueprint.OperatorBlueprint, side int) bo
 }
 
 // lacksPruned reports whether the new join needs something that the stored one has left out: a
-// column of the given side, or input rows that a shortcut has skipped (OfInput). WithShortcutFields
-// makes Kept account for the columns that shortcuts drop. Setting the other side's Kept to nil,
-// which means all columns, takes that side out of the comparison.
+// column of the given side, or input rows that a shortcut has skipped (OfInput). The field Kept of
+// a blueprint lists the stored columns of each side, and WithShortcutFields removes from it those
+// that shortcuts drop. Setting the other side's Kept to nil, which means all columns, takes that
+// side out of the comparison.
 func (p *planner) lacksPruned(was, is *blueprint.OperatorBlueprint, side int) bool {
 	stored, successor := diff.WithShortcutFields(*was, *is, p.now)
 	stored.Kept = slices.Clone(stored.Kept)
@@ -124,7 +126,8 @@ func (p *planner) rejoin(o *dag.OperatorNode, stream *action.KeepStream, reason 
 		action.Continue{KeyForm: p.before.Operator(t.From).KeyForm},
 		action.Regroup{Tables: o.Tables},
 		action.ResumeClocks{Sources: inspect.SourcesOf(p.before, t.From)},
-		// A record in flight may be an order, which no scan would bring back.
+		// A backfill normally drops the in-flight records of a reader that it computes. Here such a
+		// record may belong to the stream, and no scan would bring it back.
 		action.RefuseInFlight{},
 		stream,
 	)

@@ -11,8 +11,9 @@ import (
 
 // Suppose that the table shops feeds a count and a changed reader that needs the history of the
 // table. No backfill can compute that reader, so the table must start empty, and the count with it.
-// The user then sees three losses with one cause. This file finds the steps that fall together,
-// names the cause, and marks the count's loss as collateral.
+// The user then sees three losses with one cause. This file finds the steps that must lose their
+// state together, and names the cause. It marks the count's loss as collateral, which means that
+// the count alone could have continued.
 //
 // ../../doc.go defines "backfill".
 
@@ -63,9 +64,10 @@ func (all Obstacles) tiedSteps(now *blueprint.Blueprint) []blueprint.OperatorBlu
 	return slices.DeleteFunc(slices.Clone(now.Operators), isFree)
 }
 
-// explain notes each cause at the first loss that it concerns, and sets Change.Collateral. planned
-// is the result of planBackfill that has met the obstacles. A loss is collateral if its step is on
-// no path through an obstacle, and would have lost nothing in planned.
+// explain notes each cause at the first loss that it concerns, and sets Change.Collateral. list has
+// the final transitions. planned has those of the first try to plan a backfill, which found the
+// obstacles. A loss is collateral if its step is on no path through an obstacle, and would have
+// lost nothing in planned.
 func (all Obstacles) explain(now *blueprint.Blueprint, list, planned decision.List) {
 	for _, o := range all {
 		i := slices.IndexFunc(list, func(t decision.Transition) bool { return t.Changes[0].Loses && o.concerns(now, t.To) })

@@ -49,7 +49,8 @@ func addOmittedTable(c *decision.Comparison, owner *decision.Transition, table *
 	// false because the table is read as if it had entries of its own.
 	state.Final, state.Borrowed = true, false
 
-	// The pretended stored table is the new one, under the stored name of its operator.
+	// Describe the table as if the checkpoint had it: as a copy of the new table, named after the
+	// stored name of its operator.
 	stored := *table
 	stored.Name, stored.From = owner.From+stepname.Rows, []string{owner.From}
 	stored.Previously, stored.Mirrors, stored.Copied = "", nil, false
@@ -72,7 +73,9 @@ func addOmittedTable(c *decision.Comparison, owner *decision.Transition, table *
 	t.Replace(action.Continue{KeyForm: stored.KeyForm}, action.Regroup{Tables: state.Tables()})
 	t.Report(verb.Migrated, "it gets the rows of all keys of %s that have not expired", c.Name(owner.To))
 
-	hasFormulas := inspect.WithFormulas(c.Now, is) != nil // a formula can fail, and can read any accumulator
+	// A formula is a column that is computed from accumulators, such as sum(a) / count(). It can
+	// fail, and can read any accumulator.
+	hasFormulas := inspect.WithFormulas(c.Now, is) != nil
 	if hasFormulas {
 		// Run the conversion once before the edit is accepted.
 		t.Do(action.TryFirst{})
@@ -118,10 +121,13 @@ func withOmittedTables(c *decision.Comparison, stored *blueprint.Blueprint) *blu
 	return plan
 }
 
-// noteOmittedTables tells the restore how to make the omitted tables. Each table gets the finished
-// transition of its operator (Owner), and each transition gets the tables. The exception is a new
-// table that reads its rows from its top (borrowed.IsTable). It needs no rows of its own, unless a
-// scan must mark them. KeepMarks means that none does.
+// noteOmittedTables tells the restore how to make the omitted tables. It sets the Owner of each
+// such table to the finished transition of its operator, and gives every transition the list of
+// those tables (Checkpoint.Omitted).
+//
+// The exception is a new table that reads its rows from its top (borrowed.IsTable). It needs no
+// rows of its own, unless a scan must mark them. If its marking is KeepMarks, no scan does, so it
+// does not get the list.
 func noteOmittedTables(c *decision.Comparison) {
 	for _, t := range c.List {
 		if table := c.Omitted[t.From+stepname.Rows]; table != nil && t.Continues() {

@@ -17,7 +17,9 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// This file plans the backfill of one reader. What it keeps depends on its kind:
+// This file plans the backfill of one reader. A table maker is an operator whose state follows from
+// the current rows of its tables, and whose results are a stored table too. What a reader keeps
+// depends on its kind:
 //
 //	a table maker, such as a count over a table  starts empty; its results are replaced
 //	a lookup                                     gets its table again; its waiting records stay
@@ -36,9 +38,10 @@ type recomputer interface {
 	Recomputable() bool
 }
 
-// kindOf classifies the operator of b that is called name. Of the operators whose state follows
-// from the current rows of their tables, a table maker has a stage Rows that is made from that
-// state. The others are lookups.
+// kindOf classifies the operator of b that is called name. An operator can be recomputed only if
+// its state follows from the current rows of its tables. It is then a table maker if it has a stage
+// Rows that mirrors its state, and otherwise a lookup. An operator also counts as a table maker if
+// the next operator stores its results for it; see positionStore.
 func (p *planner) kindOf(b *blueprint.Blueprint, name string) action.ReaderKind {
 	o := b.Operator(name)
 	if o == nil {
@@ -70,6 +73,8 @@ func (p *planner) compute(o *dag.OperatorNode, stored []string) error {
 		return nil
 	}
 
+	// A new join of a table with a stream that a rebuild reads from its beginning is computed like
+	// a table maker.
 	if p.replaysStream(o) {
 		p.work.Version = backfill.SecondVersion
 		return p.computeTable(o, p.scanAll(stored))
@@ -89,8 +94,9 @@ func (p *planner) compute(o *dag.OperatorNode, stored []string) error {
 }
 
 // computeTable empties the state of a table maker o. Its stage Rows keeps the keys, for the
-// tombstones of sinks. It fails if readers would take the new results for events, or if a scan
-// cannot replace the stored state. reason is for the user.
+// tombstones of sinks. It fails if the readers of o see its table as a stream, because they would
+// treat the recomputed rows as new events. It also fails if a scan cannot replace the stored state.
+// reason tells the user where the state comes from.
 func (p *planner) computeTable(o *dag.OperatorNode, reason string) error {
 	if o.Unpacks {
 		return fmt.Errorf("%s passes its results on as a stream", p.name(o.Name))
@@ -103,8 +109,9 @@ func (p *planner) computeTable(o *dag.OperatorNode, reason string) error {
 		if was != nil && was.HasState() && p.kindOf(p.before, makerOf(verbs, p.before, t.From)) != action.TableMaker {
 			return fmt.Errorf("the stored state of %s was not made from tables alone", p.name(t.From))
 		}
-		// If the state or the key did not fit, the message keeps that reason. GivenUp marks a loss
-		// with another cause.
+		// If the step was to start empty because its state or its key did not fit, the message
+		// keeps that reason. It omits the reason of a loss that Transition.GiveUp has added for
+		// another cause.
 		var cause string
 		if t.Empty && !t.History.GivenUp {
 			cause = "; " + t.Changes[0].Reason
@@ -137,8 +144,9 @@ func (p *planner) computeLookup(o *dag.OperatorNode, reason string) error {
 	was, is := p.before.Operator(t.From), p.now.Operator(t.To)
 	wasLookup := p.kindOf(p.before, t.From) == action.Lookup
 	for i := range blueprint.GraphOf(p.now).Sources {
-		// A lookup reads an Awaited source to its end first. If the old job was still loading that
-		// source and o is new to it, the remaining rows would overtake the changes read so far.
+		// A lookup reads the source of its table to the end before it takes records of its stream
+		// (Awaited). If the old job was still loading that source, and o did not look it up before,
+		// the remaining rows would overtake the changes read so far.
 		s := &blueprint.GraphOf(p.now).Sources[i]
 		if s.Awaited && blueprint.Loading(p.before, s.Name) && looksUp(p.now, is, s.Name) &&
 			(!wasLookup || !looksUp(p.before, was, s.Name)) {
@@ -152,8 +160,10 @@ func (p *planner) computeLookup(o *dag.OperatorNode, reason string) error {
 	// The lookup is new, so no record waits in it.
 	case was == nil || !was.HasState():
 		t.Changes = nil
-	// Only the table has changed, so the records stay in the queue. With ApartFromPairs or
-	// NeededSkips, their stored keys may no longer fit.
+	// Only the table has changed, so the records stay in the queue. That is not possible if their
+	// stored keys may no longer fit. History.ApartFromPairs marks a step whose records are valid
+	// but need new keys. diff.NeededSkips returns what the stored lookup has omitted from its state
+	// and the new one needs.
 	case wasLookup && t.History.ApartFromPairs == nil && diff.NeededSkips(p.now, was, is) == nil &&
 		p.sameStreamSide(was, is):
 		t.Replace(regroup, action.Migrate{Start: keepHeldRecords}, action.KeepHeldRecords{})
@@ -180,8 +190,9 @@ func looksUp(b *blueprint.Blueprint, o *blueprint.OperatorBlueprint, source stri
 }
 
 // sameStreamSide reports whether two lookups store the records of their streams alike: under the
-// same key, with the same columns (dag.InputArg), and downstream of the same steps. Kept[0] lists
-// the stream's columns that pruning has left.
+// same key, with the same columns (dag.InputArg), and downstream of the same steps. With
+// optimizer.prune_state, a stored record may have only the fields in was.Kept[0], so those must
+// include all that the new lookup reads.
 func (p *planner) sameStreamSide(was, is *blueprint.OperatorBlueprint) bool {
 	wasLeft, _ := inspect.JoinSides(was)
 	left, _ := inspect.JoinSides(is)

@@ -10,9 +10,10 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/migrate/inspect"
 )
 
-// Package rules has judged whether the state of each step fits. The passes here look at steps
-// together: a count whose key has changed loses nothing if its table can fill it again, and an
-// unchanged count cannot continue if its table starts empty. The order of the passes matters.
+// Before this package runs, the package called rules has judged for each step alone whether its
+// stored state fits the new pipeline. The passes here look at steps together: a count whose key has
+// changed loses nothing if its table can fill it again, and an unchanged count cannot continue if
+// its table starts empty. The order of the passes matters.
 //
 // ../../doc.go defines "backfill", "sorted copy" and "transition".
 
@@ -39,9 +40,11 @@ func Plan(c *decision.Comparison) Obstacles {
 // noteStoredSources notes which sources have fed each continuing step, so that package setup can
 // choose their watermarks. It also keeps the cutoffs, which mark the windows with incomplete input.
 //
-// A step with a TTL, or one that compares times, needs more. If its source gains event time, the
-// clock continues from the Kafka timestamps where it can. If its source loses event time, the
-// stored watermark is dropped (ResetClocks), unless that event time was the Kafka timestamp itself.
+// A step with a TTL, or one that compares times, uses Kafka timestamps if its source has no event
+// time. An edit can therefore switch its clock. If its source gains event time, the clock continues
+// from the Kafka timestamp that it had reached, provided that inspect.ContinuesFromKafkaTime allows
+// it. If its source loses event time, the stored watermark is dropped (ResetClocks), unless that
+// event time was the Kafka timestamp itself.
 func noteStoredSources(before, now *blueprint.Blueprint, list decision.List) {
 	for _, t := range list.Continuing() {
 		clocks := action.ResumeClocks{Sources: inspect.SourcesOf(before, t.From)}

@@ -16,12 +16,13 @@ import (
 )
 
 // A blueprint describes each operator as if it had no shortcut, and notes the shortcuts in separate
-// fields, such as SameAs and Skips. Package rules has checked that nothing which a shortcut has
-// omitted is now needed.
+// fields, such as SameAs and Skips. A shortcut may leave rows or columns out of the state. Package
+// rules has already checked that the edited pipeline does not need those.
 //
 // This file decides afterwards what becomes of the stored shortcuts. Suppose that two equal
-// subqueries a and b have run once, with all state under a. If they are still equal, that goes on.
-// If an edit adds a sum to b, then b starts with a copy of the entries of a.
+// subqueries a and b have run as one, with all state stored under the name of a. If they are still
+// equal after the edit, they go on sharing it. If an edit adds a sum to b, then b starts with a
+// copy of the entries of a.
 //
 // ../../doc.go defines "blueprint".
 
@@ -30,9 +31,10 @@ import (
 func continueShortcuts(before, now *blueprint.Blueprint, list decision.List) {
 	var kept dag.Shortcuts
 	for _, s := range inspect.OfferedShortcuts(now) {
-		// Only stored state binds an operator to a shortcut. A lookup that keeps nothing but its
-		// waiting records is bound too, because their keys depend on the shortcut. A join that
-		// matches all its rows again anyway is free to choose.
+		// An operator must keep a shortcut only if it continues with state that was stored under
+		// that shortcut. That includes a lookup that keeps nothing but its waiting records, because
+		// their keys depend on the shortcut. It does not include a join that matches all its rows
+		// again anyway (PairsAnew).
 		t := cmp.Or(list.Continued(s.Operator), setup.HoldingLookup(list, s))
 		if t == nil || setup.PairsAnew(list, s) {
 			continue
@@ -70,8 +72,9 @@ func continueShortcuts(before, now *blueprint.Blueprint, list decision.List) {
 }
 
 // hasOmitted reports whether a stored step has left out of its state what the offered shortcut s
-// would leave out. There are three kinds: both drop columns (s.Fields, was.Pruned), both store
-// nothing at all (s.RowsOf, was.Bypassed), or both skip the same rows (Skips).
+// would leave out. That is so in three cases: the step and the shortcut both drop columns
+// (s.Fields, was.Pruned), both store nothing at all (s.RowsOf, was.Bypassed), or both skip the same
+// rows (Skips).
 func hasOmitted(was *blueprint.OperatorBlueprint, s *dag.Shortcut) bool {
 	return s.Fields != nil && was.Pruned != nil || s.RowsOf != "" && was.Bypassed ||
 		slices.ContainsFunc(was.Skips, s.Skips.Equal)

@@ -14,10 +14,10 @@ import (
 	"github.com/weirstream/weir/topology/internal/runtime/stage"
 )
 
-// A job can stop in the middle of a backfill, when a count has seen half the rows of its table.
-// With the same pipeline, the scan goes on. After another edit, the two halves might follow
-// different rules, so the count is given up, and a new backfill starts from the beginning if it
-// can.
+// A job can stop in the middle of a backfill, for example when an aggregate has counted half the
+// rows of its table. With the same pipeline, the scan goes on. After another edit, the two halves
+// might follow different rules, so the aggregate's state is given up, and a new backfill starts
+// from the beginning if it can.
 //
 // ../../doc.go defines "backfill", "top" and "blueprint".
 
@@ -37,6 +37,7 @@ func resumeBackfill(before, now *blueprint.Blueprint, list decision.List) bool {
 	// The texts are equal even if the edit has added table: false before a sink. That sink now
 	// reads a stream, and cannot take the scanned rows.
 	isStream := func(s backfill.Sink) bool { return inspect.TableOf(now, s.From) == "" }
+	// A step that starts empty, or has another name than the stored one, also counts as an edit.
 	differs := func(t decision.Transition) bool { return t.Empty || t.From != t.To }
 	if slices.ContainsFunc(work.Sinks, isStream) || slices.ContainsFunc(list, differs) {
 		return false
@@ -72,12 +73,12 @@ func pipelineText(b *blueprint.Blueprint) string {
 }
 
 // abandonBackfill gives up the state that the stored plan's backfill has half computed. A new
-// backfill may then compute it again. A table that was only scanned keeps its rows, and loses the
-// marks of that scan.
+// backfill may then compute it again. A table that was only scanned keeps its rows, and only loses
+// the marks that tell which rows are yet to be scanned.
 //
-// A broadcast lookup may also hold waiting records, which no scan can bring back. So its transition
-// from before the loss is saved in History.ApartFromPairs, which lets computeLookup keep those
-// records.
+// A broadcast lookup may also hold waiting records, which no scan can bring back. So before its
+// state is given up, a copy of its transition is saved in History.ApartFromPairs. computeLookup
+// uses that copy to keep those records.
 func abandonBackfill(before, now *blueprint.Blueprint, list decision.List) {
 	work := before.Backfill
 	for i := range list {
@@ -109,7 +110,7 @@ func halfComputed(before *blueprint.Blueprint, step string) bool {
 // where they differ only because Weir was upgraded. That must not count as an edit. There are two
 // such differences. A top may start to key its rows by slots, which stay the same when ranks
 // change, in place of their positions. Its table may start to read the rows from the top, in place
-// of storing a copy. Both take the stored entries as they are.
+// of storing a copy. Neither difference needs a conversion of the stored entries.
 func asRankedIn(before, now *blueprint.Blueprint) *blueprint.Blueprint {
 	plan := *now
 	plan.Operators = slices.Clone(now.Operators)

@@ -18,8 +18,9 @@ import (
 
 // An operator can put the rows of a table into windows by their time. After an edit, its open
 // windows can be filled again from the table, while the closed ones must stay closed. So the
-// restore keeps only which windows have closed, and a backfill provides the rest. That fails if the
-// table is not at the same point in time, or if the windows get other bounds.
+// restore keeps only which windows have closed, and a backfill provides the rest. That does not
+// work if the table has applied changes that the windows have not reached yet, or if the windows
+// get other bounds; lackOfWindows has all cases.
 //
 // Take an hourly count over a table of orders, and an edit of the filter before it at 10:20. The
 // scan counts the orders from 10:00 again. It also brings those of 9:30, which the operator
@@ -60,8 +61,9 @@ func (p *planner) refillWindows(o *dag.OperatorNode) {
 		return
 	}
 
-	// If the table has the right rows, the restore still fails for a window that was half closed.
-	// If not, the user must accept incomplete windows anyway, so there is no such check.
+	// Even if the table has the right rows, the restore must fail if the checkpoint was taken in
+	// the middle of closing a window, because that window would stay incomplete. If the table lacks
+	// rows, the user must accept incomplete windows anyway, so there is no such check.
 	var closing error
 	lack := p.lackOfWindows(o, stored)
 	if lack == "" {
@@ -82,7 +84,8 @@ func (p *planner) refillWindows(o *dag.OperatorNode) {
 
 	t.Report(decision.Computed, "%s, for the open windows", p.scanAll(o.From))
 	if lack == "" {
-		// The scan may not replace the changes in flight, so they must not just be dropped.
+		// A backfill normally drops the in-flight changes of a reader, because the scanned rows
+		// include them. Here the scan may lack some, so RefuseInFlight forbids dropping them.
 		// CheckValues announces that the migration can fail.
 		t.Do(action.RefuseInFlight{}, action.CheckValues{})
 		t.Note(decision.NeedsStop)
@@ -103,8 +106,9 @@ func (p *planner) storedState(step string) verb.State {
 }
 
 // lackOfWindows tells why the table of o may not have the rows of the open windows, or returns "".
-// Unconverted lists steps that the user drops with --drop-state. The restore must not fail on their
-// entries, so it cannot check for a closing window.
+//
+// If the user has named o in --drop-state (Blueprint.Unconverted), the restore must not fail on its
+// entries. It then cannot check whether a window was closing, so that counts as a reason too.
 func (p *planner) lackOfWindows(o *dag.OperatorNode, stored refiller) string {
 	was := p.before.Operator(p.list.To(o.Name).From)
 	switch {
@@ -123,8 +127,9 @@ func (p *planner) lackOfWindows(o *dag.OperatorNode, stored refiller) string {
 	return ""
 }
 
-// wasSorted reports whether the stored table of a stream has waited for the watermark. An Immediate
-// table has not, unless it had a sorted copy.
+// wasSorted reports whether the stored table of a stream has waited for the watermark. A table that
+// applies changes on arrival (Step.Immediate) has not, but counts as sorted if it had a sorted
+// copy.
 func (p *planner) wasSorted(stream string) bool {
 	table := p.before.Operator(p.list.To(inspect.TableOf(p.now, stream)).From)
 	return table.Copied || !table.Step.Immediate

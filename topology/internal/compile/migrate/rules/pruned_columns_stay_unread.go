@@ -17,8 +17,8 @@ import (
 // ../../doc.go defines "blueprint".
 
 // PrunedColumnsStayUnread refuses stored records that may lack a column which the pipeline needs.
-// It skips a step that holds records only in a backlog. That queue is usually empty, and package
-// waiting judges it.
+// It skips a step that normally processes records on arrival and queues them only at times, as
+// during a backlog. That queue is usually empty, and package waiting checks it instead.
 func (OnStep) PrunedColumnsStayUnread(p diff.Pair, t *decision.Transition) string {
 	if p.QueuesOnlyBacklog() {
 		return ""
@@ -33,10 +33,10 @@ func (OnStep) PrunedColumnsStayUnread(p diff.Pair, t *decision.Transition) strin
 	return ""
 }
 
-// amongStoredColumns returns a copy of the new step whose Kept has only the columns that converted
-// rows take from the stored rows. Pruning has lost nothing of an added column, and a removed column
-// is not needed. The result has the stored names of renamed columns. A nil list in Kept stands for
-// all columns.
+// amongStoredColumns returns a copy of the new step, in which Kept lists only the columns that must
+// come from the stored rows. inputs tells, for each side, how the restore converts those rows to
+// the new columns. Pruning has lost nothing of an added column, and a removed column is not needed.
+// The result has the stored names of renamed columns. A nil list in Kept stands for all columns.
 //
 // If the new step needs id and note, and the edit adds note to its input, the result has only id.
 // recompute/nulls.go deals with note.

@@ -19,10 +19,11 @@ import (
 // the steps that read them have changed, they give those of the new one. If both have changed, they
 // give the results of neither: a record may lack a field, or have it in another unit.
 
-// StoredRecordsKeepTheirMeaning refuses stored records that the pipeline would misread, and notes
-// other changes of the steps before the state, unless the stored columns in use mean the same. If
-// the restore converts the stored timestamps to a new precision (CastsStreams), that difference is
-// harmless, so the plans are compared without precisions.
+// StoredRecordsKeepTheirMeaning refuses stored records that the pipeline would misread. If the
+// steps before the state have changed in a way that it accepts, it adds a note to the transition.
+// No note is needed if the stored columns that are in use still mean the same. If the restore
+// converts the stored timestamps to a new precision (CastsStreams), that difference is harmless, so
+// the plans are compared without precisions.
 func (r OnInputs) StoredRecordsKeepTheirMeaning(p diff.Pair, t *decision.Transition) string {
 	if !p.CastsStreams(t.Inputs()) {
 		return r.paths.judge(p, t)
@@ -39,9 +40,10 @@ type recordPaths struct {
 	columns                   *diff.ColumnPaths
 }
 
-// newRecordPaths returns the comparisons for two plans. readers goes from the new plan to the
-// stored one, because a removed reader does no harm, while an added one might. Each path of From
-// must also exist in To. A path ends at an aggregate, whose results are no longer the same records.
+// newRecordPaths returns the comparisons for two plans. A diff.Paths checks that each path of its
+// plan From also exists in its plan To. For readers, From is the new plan, because a removed reader
+// does no harm, while an added one might. A path ends at an aggregate, whose results are no longer
+// the same records.
 func newRecordPaths(before, now *blueprint.Blueprint) recordPaths {
 	inputs := &diff.Paths{From: before, To: now, StopAtAggregates: true}
 	return recordPaths{
@@ -58,8 +60,10 @@ func (r recordPaths) judge(p diff.Pair, t *decision.Transition) string {
 	switch {
 	// No step upstream has changed, so the stored records are like the new ones.
 	case r.inputs.SameInputs(was.From, is.From):
-	// The step has no input records, only encoded results, or only a backlog, which package waiting
-	// judges.
+	// This rule does not apply in three cases. The step stores no input records, or it stores
+	// finished results that are already encoded for a sink, or it normally processes records on
+	// arrival and queues them only at times, as during a backlog. Package waiting checks such a
+	// queue.
 	case !inspect.StoresRecords(blueprint.VerbsOf(p.Now), was), inspect.SortsResults(was), p.QueuesOnlyBacklog():
 		t.Note("its input is now computed in another way, which applies only to new records")
 	// The steps before it have changed, but the stored columns in use still mean the same.

@@ -24,8 +24,8 @@ import (
 // ../../doc.go defines "backlog".
 
 // getsOtherClock reports whether a source of the waiting records switches between times from a
-// field and Kafka timestamps, and still feeds o, the successor of the stored step. A source whose
-// new event time goes on from its Kafka timestamps does not count.
+// field and Kafka timestamps, and still feeds o, the successor of the stored step. A source for
+// which continuesKafkaTime is true does not count, because its clock does not jump.
 //
 // stored describes the waiting records, and input the records that o gets after the edit. In both,
 // the field Dated lists the sources whose times come from a field.
@@ -39,9 +39,9 @@ func (r *planner) getsOtherClock(
 }
 
 // canCarry reports whether the waiting records of a stored step (was) can be carried into the
-// operator o; see keyed.Carrier. No operator downstream may need their event times, or still await
-// earlier results of the stored step. If the checkpoint has in-flight records, each operator
-// downstream that has state is assumed to await some.
+// operator o; see keyed.Carrier. No operator downstream may need their event times. Nor may earlier
+// results of the stored step still be on their way to such an operator, or queued in it. If the
+// checkpoint has in-flight records, that is assumed for each operator downstream that has state.
 func (r *planner) canCarry(was *blueprint.OperatorBlueprint, o *dag.OperatorNode) bool {
 	owner := stepname.Owner(was.Name)
 	// Two cases rule carrying out at once. Behind a join that does not sort, the clock of a record
@@ -101,7 +101,8 @@ func (r *planner) mayHaveCarried(step string) bool {
 // verb with state that cannot take a record of any time (not Flexible).
 func (r *planner) needsTimes(o *dag.OperatorNode) bool {
 	is := r.now.Operator(o.Name)
-	// Such a step measures the time between records. That is harmless only if it is no
+	// A step that compares the times of its records, such as a deduplication whose keys expire, can
+	// go wrong if the clock jumps back. It tolerates carried records only if it is no such
 	// deduplication, takes its records on arrival, and has a TTL that can start again.
 	if inspect.ComparesTimes(r.now, is) {
 		return is.Step.ForgetsRepeats() || waitsForWatermark(o) || !inspect.CanRestartTTL(r.now, is)
@@ -118,9 +119,10 @@ func (r *planner) followsUnsortedJoin(o *dag.OperatorNode) bool {
 	})
 }
 
-// continuesKafkaTime reports whether a source gains event time, and counts its Kafka timestamps
-// until the two agree; see setup.AfterKafkaTime. Its waiting records then have the same clock as
-// its new ones.
+// continuesKafkaTime reports whether a source gains event time while operators have stored its
+// Kafka timestamps. The source's clock then continues from those timestamps, instead of jumping to
+// the event times; see setup.AfterKafkaTime. Its waiting records thus have the same clock as its
+// new ones.
 func (r *planner) continuesKafkaTime(source string) bool {
 	had, known := blueprint.HadEventTime(r.before, source)
 	needs := func(t decision.Transition) bool {

@@ -24,8 +24,9 @@ import (
 // reports whether there is one. The conversion also covers timestamps whose precision changes
 // (DigitEdits).
 //
-// stored describes the waiting records, and input the new ones. Values has their columns.
-// stored.Unread lists those that may be null because nothing has read them.
+// stored describes the waiting records, and input the new ones. The field Values of each lists its
+// columns. stored.Unread lists the columns that the old pipeline never read, and may therefore have
+// left null.
 func reshapeBacklog(p diff.Pair, stored, input blueprint.Backlog) (*keyed.Reshaping, bool) {
 	// The changes of a table are converted as stored rows are, without the search for renames below.
 	if stored.Changes {
@@ -36,7 +37,9 @@ func reshapeBacklog(p diff.Pair, stored, input blueprint.Backlog) (*keyed.Reshap
 	read := inspect.ReadFromStored(p.Now, p.Is, verb.Left)
 	were, are := inspect.ColumnNames(stored.Values), inspect.ColumnNames(input.Values)
 	edits.Unread = slices.DeleteFunc(slices.Clone(are), read.Has)
-	if inspect.ShowsNoStoredRow(p.Now, p.Is) { // its own migration decides on the names
+	// A top whose stored rows never reach a reader again is not harmed by a missing column. Its own
+	// migration decides how columns are matched, so no renames are searched here.
+	if inspect.ShowsNoStoredRow(p.Now, p.Is) {
 		return edits.Reshaping(stored.Values, input.Values)
 	}
 
@@ -82,8 +85,8 @@ func redefines(p diff.Pair, columns *keyed.Reshaping, name string) bool {
 	return !inputs.SameInputs(p.Was.From, p.Is.From, needed.Columns{}.With(name))
 }
 
-// inputColumn returns what a column of the input of o is computed from. It returns nil without a
-// SQL type.
+// inputColumn returns a description of how a column of the input of o is computed from the sources.
+// It returns nil if the column has no SQL type.
 func inputColumn(b *blueprint.Blueprint, o *blueprint.OperatorBlueprint, name string) *provenance.Term {
 	definition := provenance.Input{Pipeline: b, Streams: o.From}.Definition(name)
 	if definition.Type == "" {

@@ -7,8 +7,9 @@
 // order of the records decides whether a key expires. The code calls this "waiting for a TTL", and
 // blueprint.Backlog describes such records.
 //
-// These queues are usually empty, so an edit that their records would not fit costs no state. The
-// restore converts the records that it finds, and fails only if one of them cannot continue.
+// These queues are usually empty. So an edit is accepted, and the step keeps its state, even if
+// waiting records would not fit the new pipeline. The restore converts the records that it finds,
+// and fails only if one of them cannot continue.
 //
 // The package uses these terms; ../../doc.go has more:
 //   - A blueprint is the description of a pipeline that a checkpoint stores. In the code, before
@@ -27,7 +28,8 @@
 //   - A top is the verb that keeps the first N rows of each key.
 //   - A backfill scans stored tables to compute new or changed readers again.
 //
-// Here the source loses its event time, so the stage that has sorted its records goes away.
+// In the following example, an edit removes the event time of a source, so the stage that has
+// sorted its records goes away.
 //
 // Example:
 //

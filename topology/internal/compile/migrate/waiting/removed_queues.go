@@ -40,11 +40,12 @@ func (r *planner) queueReceiver(t *decision.Transition) *decision.Transition {
 	switch _, err := blueprint.StateOf(nil, was); {
 	case err != nil, owner == nil:
 		return nil
-	// The stage has sorted only backlogs, and its owner takes those over.
+	// The stage has queued only backlogs for a TTL. Its owner can queue those itself.
 	case r.queuesBacklog(was.Name):
 		return r.successor(owner.Name)
-	// The loss of a stage with a sorted copy stays, because it also covers that copy. A stage that
-	// passes records on as they arrive is usually empty, and is handled separately.
+	// Removing a stage with a sorted copy (Copied) also discards that copy, so it is a loss whether
+	// or not the records could move. A stage that passes records on as they arrive (Arrival) is
+	// usually empty, and is handled separately.
 	case was.Copied, was.Step.Arrival: // see RemovedArrivalSteps
 		return nil
 	// The owner is a running aggregate, as in the example above.
@@ -58,8 +59,9 @@ func (r *planner) queueReceiver(t *decision.Transition) *decision.Transition {
 // or nil. SQL can put such an operator upstream of the verbs over and match, for OVER and
 // MATCH_RECOGNIZE. Both have a queue that can take its records.
 //
-// The stage has its keys in the current key form, so the reader must too. In the new pipeline, the
-// reader must not sort by event time: it either has none, or takes its records on arrival.
+// The queued records are stored under keys in the current key form, so the reader must use that
+// form too, or it would not find them. In the new pipeline, the reader must not sort by event time:
+// it either has none, or takes its records on arrival.
 func (r *planner) receiverAfterSorter(sorter *blueprint.OperatorBlueprint) *decision.Transition {
 	reader := inspect.SortsFor(r.before, sorter)
 	if reader == nil || reader.KeyForm != blueprint.CanonicalKeyForm {
@@ -98,7 +100,7 @@ func (r *planner) handOver(t, receiver *decision.Transition) {
 	}
 
 	receiver.DoAlso(action.InheritWaiting{Records: records})
-	// The reported loss stays, because it also covers the sorted copy of the stage.
+	// The records can move, but the stage's sorted copy is still discarded. So t keeps its loss.
 	if r.before.Operator(t.From).Copied {
 		return
 	}
@@ -106,8 +108,9 @@ func (r *planner) handOver(t, receiver *decision.Transition) {
 	t.Report(verb.Dropped, "%s takes over any records that wait in it", r.name(receiver.To))
 }
 
-// LosesQueue reports whether t gives up a stage Order that is removed or has lost its topic. Such a
-// stage stores only waiting records, so the loss needs no consent if it is empty.
+// LosesQueue reports whether t discards the state of a stage Order, because the stage is removed,
+// or because its records are encoded for a topic to which they can no longer go. Such a stage
+// stores only waiting records, so the loss needs no consent if it is empty.
 func LosesQueue(t *decision.Transition) bool {
 	return action.Has[action.DropQueue](t.Actions) && len(t.Losses()) > 0
 }
@@ -124,8 +127,10 @@ func (r *planner) sortedRecords(
 	}
 
 	stored.Unread = blueprint.LackingOf(r.before)[order.Name]
-	// Dated lists the sources whose times come from a field. Equal lists in stored and input tell
-	// getsOtherClock that the clock stays.
+	// Dated lists the sources whose times come from a field, which at first is assumed for all
+	// sources of a sorting stage. If the receiver still gets event times, or gets Kafka timestamps
+	// in both pipelines, its clock does not change. Equal lists in stored and input tell that to
+	// getsOtherClock.
 	stored.Dated = inspect.SourcesOf(r.before, order.Name)
 	if inspect.CarriesEventTimes(r.now, receiver.From) ||
 		diff.NewPair(r.before, r.now, order, receiver).StaysOnKafkaTime() {

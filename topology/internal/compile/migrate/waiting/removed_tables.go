@@ -27,7 +27,8 @@ import (
 //	stored:  total -> total.rows -> having -> sink
 //	now:     total ------------------------> sink
 //
-// The sink lacks the groups that HAVING has dropped, and no table is left for a backfill.
+// The sink's topic lacks the groups that HAVING has dropped, and should now get them. A backfill
+// cannot send them, because it scans a stage Rows and the new pipeline has none.
 //
 // ../../doc.go defines "top", "stage" and "backfill".
 
@@ -47,8 +48,9 @@ func (r *planner) dropResultTables() {
 	}
 }
 
-// dropResultTable withdraws the loss of the table t, if the readers of its owner are unchanged or
-// resendRows accepts the edit. The loss stays if rows may wait in a sorted copy of t.
+// dropResultTable marks the removed stage Rows t as dropped without a loss, so that the edit needs
+// no consent of the user. It does so if the readers of its owner are unchanged, or if resendRows
+// accepts the edit. The removal remains a loss if rows may wait in a sorted copy of t.
 func (r *planner) dropResultTable(t, owner *decision.Transition) {
 	was := r.before.Operator(t.From)
 	mayWait := inspect.WaitingIn(r.graph.Verbs, r.before, t.From) != ordering.Never
@@ -72,12 +74,14 @@ func (r *planner) dropResultTable(t, owner *decision.Transition) {
 }
 
 // resendRows makes an operator emit all its rows at the start, by a timer for each key. It reports
-// false, and does nothing, if that would not replace each row in its topics. If a topic feeds a
-// service or has several inputs, it only warns, and reports true.
+// false, and does nothing, if the operator cannot do that, or if the new records would not
+// overwrite each old row in the output topics. If a topic feeds a service or has several inputs, it
+// sends nothing either, but warns and reports true.
 func (r *planner) resendRows(owner *decision.Transition) bool {
 	is := r.now.Operator(owner.To)
 	// holder is nil unless the operator can make the current row of each key from its state. An
-	// aggregate without a TTL in event time (DrainsAtOnce) could not run the timers.
+	// aggregate without a TTL in event time (DrainsAtOnce) is refused too, because it runs no
+	// timers.
 	holder := inspect.RowHolderOf(r.now, is)
 	// A new accumulator or a new column has no value yet in the stored rows.
 	lacksValues := owner.EmptyFields() != nil || readsHiddenNulls(owner, r.now)
@@ -148,16 +152,17 @@ func (r *planner) keepsKeys(k *dag.SinkNode, operator string) bool {
 	})
 }
 
-// readsHiddenNulls reports whether a result would depend on a column that is null in the stored
-// rows of a top, if the top emitted those rows.
+// readsHiddenNulls reports whether the results of a top would depend on hidden nulls if it emitted
+// its stored rows. An edit that adds a column leaves it null in the stored rows. Those nulls are
+// called hidden while no reader gets these rows; see action.RememberHiddenNulls.
 func readsHiddenNulls(t *decision.Transition, now *blueprint.Blueprint) bool {
 	hidden := action.Get[action.RememberHiddenNulls](t.Actions).Columns
 	return slices.ContainsFunc(hidden, inspect.ReadFromStored(now, now.Operator(t.To), verb.Left).Has)
 }
 
 // A job can stop before it has written all rows that resendRows has scheduled. The next edit must
-// not drop those timers. It must not add a table either, because the rows of a new table count as
-// written.
+// not drop those timers. It must not add a stage Rows to the operator either: that stage would
+// start with all rows marked as already emitted, so the remaining ones would never be written.
 
 // guardUnsentRows makes the restore fail if it finds such a timer, when the edit adds the table
 // (Comparison.Omitted) or leaves the operator unable to run the timer. DrainsAtOnce is true for an

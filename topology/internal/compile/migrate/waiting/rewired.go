@@ -38,15 +38,17 @@ import (
 func Rewired(
 	g *dag.Graph, before *blueprint.Blueprint, transitions decision.List, hasEntries func(operator string) bool,
 ) (changes []decision.Change) {
-	// The transitions name the steps of an adapted stored plan, so use that one. WithSteps adds the
-	// expression trees that the plan of an early release lacks.
+	// The comparison may have replaced or added steps in the stored blueprint. The transitions
+	// refer to that changed version, which AsCompared returns. WithSteps adds the expression trees
+	// that the blueprint of an early release lacks.
 	before = transitions.AsCompared(before)
 	before, now := released.WithSteps(before, blueprint.Of(g))
 	r := newRewiring(before, now, transitions)
 	for _, t := range transitions.Continuing() {
-		// Early releases made one call for SELECT token(), token(). The second call is now an
-		// operator, which has no stored queue.
-		if before.Operator(t.From) == nil { // the conversion has added this repeated call
+		// Skip a step that the checkpoint does not really have. If a query calls the same service
+		// function twice, as in SELECT token(), token(), early releases made one call. The second
+		// call is now an operator, which the conversion has added and which has no stored queue.
+		if before.Operator(t.From) == nil {
 			continue
 		}
 		// QueueHolders names the steps of the checkpoint whose waiting records go to this step.
@@ -63,7 +65,8 @@ func Rewired(
 }
 
 // rewiring compares the wiring of two pipelines. Both use the names of the checkpoint. waiting
-// tells, by operator, when records wait in it.
+// tells for each operator whether records wait in it, and whether order: arrival would release
+// them.
 type rewiring struct {
 	before, now wiring
 	// current maps the stored name of each continuing operator to its new name. stored is the inverse.
@@ -146,7 +149,8 @@ func sinkReaders(before, now *blueprint.Blueprint) (readers []streamReader) {
 }
 
 // moved reports whether the nearest continuing operators before a reader have changed. If they have
-// not, any warning belongs to one of those operators.
+// not, any rewiring lies further upstream. Those operators are readers too and get the warning, so
+// it is not repeated for this reader.
 //
 // pathCounts gives the number of paths from each source and operator to the reader. A path may start
 // at one of stops, but not pass it.

@@ -18,7 +18,8 @@ import (
 const (
 	// maxBatchBytes is the memory after which a batch takes no further record.
 	maxBatchBytes = 2 << 20
-	// cellBytes is the size of a cell, and rejectionBytes that of an insert without its record.
+	// cellBytes is the memory of a cell. rejectionBytes estimates that of the INSERT of one record
+	// into the table of rejects, not counting the record's key and value.
 	cellBytes, rejectionBytes = 12, 512
 )
 
@@ -62,8 +63,8 @@ type batch struct {
 	rejected []rejection
 	// otherBytes is the memory for rejected and for the columns of runs.
 	otherBytes int
-	// spared has the offsets of the tombstones that were skipped to protect a row with several
-	// spellings of its key; see respelled.go.
+	// spared has the offsets of the tombstones that were skipped because another Kafka key, such as
+	// 070 for 70, may write the same row; see respelled.go.
 	spared map[int64]bool
 	// cleared has the columns that are set to NULL; see clear.
 	cleared []int
@@ -71,17 +72,20 @@ type batch struct {
 	// inserted again. Foreign keys to those rows need to hold only afterwards. See tangle.replace.
 	replaces bool
 	// returns is true if the batch has only tombstones, and their rows will be inserted again
-	// before the commit. MySQL can then keep the children of those rows; see deleteReplaced.
+	// before the commit. MySQL can then suspend its checks of foreign keys, so that the delete
+	// neither fails nor cascades to rows that refer to them; see deleteReplaced.
 	returns bool
 	// leftOut is the name of an undeclared field that has no column, or "".
 	leftOut string
 	// generated is the name of a generated column whose field was left out, or "".
 	generated string
-	// wholeKeys has the keys whose rows an earlier release may have stored under the key's whole
-	// JSON text; see wholekeys.go. usedWholeKeys is true if the table has such a row.
+	// For a Kafka key such as {"id":"x"} and a key column of a text type, the sink stores x, but an
+	// earlier release stored the whole JSON text. wholeKeys lists such keys of the batch, and
+	// usedWholeKeys is true if the table has a row in the old form; see wholekeys.go.
 	wholeKeys     []wholeKey
 	usedWholeKeys bool
-	// askedWhole has the keys whose value repeats them whole in the field of the key column.
+	// askedWhole has the keys for which a record's value had that whole JSON text in its field id.
+	// The column then gets the whole text, also for later changes of the key in this batch.
 	askedWhole map[string]bool
 	// otherCase is scratch memory for the fields of a record that differ in case from their
 	// columns.
@@ -176,9 +180,12 @@ func (b *batch) reject(r *record.Record, cause error) {
 }
 
 // add converts a record to a row and appends it to the batch, or returns why the record does not
-// fit the table. It skips a tombstone if the table has no key, and so is only appended to. It also
-// skips the tombstones that table.skips or batch.admit rule out. The caller counts the record in
-// b.taken.
+// fit the table. The caller counts the record in b.taken.
+//
+// Some tombstones are skipped. A table without a key is only appended to, and needs none. A
+// provisional tombstone is not needed either (table.skips). If different Kafka keys can write one
+// row (mergesKeys), batch.admit decides instead, so that the tombstone of one key does not delete
+// what another has written.
 func (b *batch) add(t *table, r *record.Record) error {
 	c := change{row: len(b.cells), tombstone: r.Value == nil}
 	if c.tombstone && (len(t.key) == 0 || t.skips(r)) {
@@ -259,8 +266,8 @@ func (b *batch) setCell(c *column, to *cell, value []byte) error {
 }
 
 // leaveOut handles a field without a column. A null is dropped, because nothing is lost. If the
-// sources declare their fields, this field is an undeclared one, and is dropped with a warning.
-// Otherwise leaveOut returns an error.
+// job's sources declare their fields (Declared), the table needs columns only for those, and any
+// other field is dropped with a warning. Otherwise leaveOut returns an error.
 func (b *batch) leaveOut(t *table, name, value []byte) error {
 	switch {
 	case isNull(value):
@@ -290,8 +297,10 @@ func (c *column) describe(err error) error {
 	return fmt.Errorf("column %q (%s): %w", c.name, c.declared, err)
 }
 
-// addToRun appends a change to the last run of the batch. The rows of a run all write the same
-// columns, so a row with other columns starts a new run. A tombstone fits into any run.
+// addToRun appends a change to the last run of the batch. A change writes the columns for which it
+// has a field, and those that get NULL if the field is absent (column.always). The rows of a run
+// all write the same columns, so a row with other columns starts a new run. A tombstone fits into
+// any run.
 func (b *batch) addToRun(t *table, c change) error {
 	b.written = b.written[:0]
 	for i := range t.columns {

@@ -5,11 +5,14 @@ import (
 	"fmt"
 )
 
-// withSteps adds advice to the error for a refused record, which blocks its partition or stays
-// parked. An administrator can skip the record with an UPDATE of weir_offsets, which the message
-// spells out, or can remove the cause. offset is that of the record, and stored is the cursor of
-// its partition. While the partition has parked changes, the UPDATE must change one of the extra
-// rows that parked_store.go describes.
+// withSteps adds advice to the error for a record that the database has refused. Until an
+// administrator acts, such a record either blocks its partition or stays parked. The advice is to
+// remove the cause, or to skip the record with an UPDATE of weir_offsets, which the message spells
+// out. offset is that of the record, and stored is the cursor of its partition.
+//
+// A partition with parked changes has extra rows in weir_offsets, under topic names with a suffix:
+// one for each parked change, and one for how far the writer has read (see parked_store.go). The
+// UPDATE must then change one of those.
 func (o offsets) withSteps(refusal error, stored cursor, offset int64) error {
 	d := o.conn.dialect()
 	topic, before := o.topic, stored.taken

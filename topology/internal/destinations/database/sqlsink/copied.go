@@ -12,16 +12,20 @@ import (
 
 // A sink without a key appends rows. If it finds a table with rows but no stored offsets, it would
 // append the whole topic. That duplicates the rows if the table is a copy of one that the sink has
-// filled. This file looks for signs of such a copy, and then stops with the statements that resolve
-// it.
+// filled. This file looks for signs of such a copy, and then stops the sink with an error. The
+// error has the SQL statements with which an administrator can store the right offsets.
 
 // noteTimeout limits a request to the checkpoint store.
 const noteTimeout = time.Minute
 
-// noteDelivery calls resume, and tells it whether the job has appended this topic to a table
-// before. Afterwards it notes in the checkpoint store that the job does so. The note is read before
-// the offsets and written after them, so that the first start of another instance is not taken for
-// an earlier delivery.
+// noteDelivery calls the function resume, which reads the writer's offsets from the database or
+// stores the first ones. Its argument tells whether a note in the checkpoint store says that the
+// job has appended this topic to a table before. Afterwards noteDelivery writes that note. A sink
+// with a key needs no note, because it cannot duplicate rows.
+//
+// The note is read before resume and written after it. So if another instance starts at the same
+// time and has written the note, resume also finds that instance's offsets. A note without offsets
+// would be mistaken for a sign of a copy.
 func (s *Sink) noteDelivery(ctx context.Context, first record.Position, resume func(delivered bool) error) error {
 	if s.deliveries == nil || len(s.target.Key) > 0 {
 		return resume(false)
@@ -68,8 +72,9 @@ func (w *writer) checkUnknownRows(ctx context.Context, c *conn, t *table, first 
 	return nil
 }
 
-// hasUnknownRows reports whether the table has rows but no offsets. It looks for the rows first,
-// because another writer stores its offset before its rows.
+// hasUnknownRows reports whether the table has rows but no offsets. Another writer may make its
+// first write meanwhile, and stores its offset before its rows. So the rows must be looked for
+// first. Otherwise this function could miss the offset and then see the rows.
 func (o offsets) hasUnknownRows(ctx context.Context) (bool, error) {
 	filled, err := o.hasRows(ctx)
 	if err != nil { // the user may not read the table
@@ -115,12 +120,14 @@ func (o offsets) findOriginal(ctx context.Context, p record.Position) (best orig
 	return best, nil
 }
 
-// refuseCopy returns an error with a statement for each decision of the administrator. from is zero
-// if the database has no original.
+// refuseCopy returns the error for a table that may be a copy. The error lists the choices of the
+// administrator, with the SQL statements to run. from is zero if the database has no original.
 func (o offsets) refuseCopy(from original, first record.Position, partitions int) error {
 	d := o.conn.dialect()
 	name, relation := d.literal(o.of.Table), o.withRelation(d.literal(o.of.String())+", ")
-	// proceed copies the offsets of the original. begin stores the start of the partition.
+	// The statement proceed copies the offsets of the original table, so that the sink continues
+	// from there. The statement begin stores the first offset of the partition, so that the sink
+	// appends the whole topic.
 	proceed := fmt.Sprintf("INSERT INTO %s SELECT %s, topic, %s, next_offset, leader_epoch, topic_id, %s"+
 		"partitions FROM %s WHERE table_name = %s",
 		o.shownName(), name, d.quote("partition"), relation,

@@ -10,8 +10,10 @@ import (
 	"github.com/weirstream/weir/internal/remote/mysql"
 )
 
-// These define the sink's own tables: weir_offsets, the table of rejects and weir_clusters. They are
-// stored formats. A topic's name has up to 249 characters, to which @TOPIC_ID may be added.
+// These define the sink's own tables: weir_offsets, the table of rejects, and weir_clusters, which
+// has the Kafka cluster of each topic ID. They are stored formats. The column topic holds a name of
+// up to 249 characters. If topics of that name in several clusters feed one table, all but the
+// first get the suffix @TOPIC_ID; see clusters.go.
 const (
 	myTopicColumns   = "table_name varchar(80) NOT NULL, topic varchar(300) NOT NULL, `partition` int NOT NULL, "
 	myOffsetsColumns = myTopicColumns + "next_offset bigint unsigned NOT NULL, leader_epoch int NOT NULL, " +
@@ -24,7 +26,8 @@ const (
 )
 
 // myPageQuery is the dialect.pageQuery of MySQL; rejectStore.page lists its columns. It groups by
-// the digest of a key, because the server compares only the start of a blob.
+// the digest of a key, because GROUP BY compares only the start of a blob, and would merge long
+// keys that begin alike.
 const myPageQuery = `SELECT p, o, digest, "key" IS NOT NULL, hex("key"), ids FROM (
 	SELECT "partition" AS p, record_offset AS o, sha2(value, 256) AS digest, min(id) AS id, group_concat(id) AS ids
 	FROM %s` + rejectsOfPage + ` GROUP BY 1, 2, 3, sha2("key", 256)

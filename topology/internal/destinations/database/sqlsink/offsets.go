@@ -16,7 +16,8 @@ type offsets struct {
 	conn session
 	// of is the sink's table.
 	of sqltable.Name
-	// topic is the stored name of the topic. Only the methods for partitions need it.
+	// topic is the value of the column topic. Only the methods that access a single partition need
+	// it.
 	topic string
 }
 
@@ -32,8 +33,9 @@ func (o offsets) shownName() string { return o.conn.dialect().quoteTable(offsets
 
 func (o offsets) literal(text string) string { return o.conn.dialect().literal(text) }
 
-// withRelation returns part if weir_offsets has the column relation in this database, and otherwise
-// "".
+// withRelation returns the SQL fragment part if weir_offsets has the column relation, and otherwise
+// "". Only PostgreSQL has that column. It identifies the sink's table, so that a table which was
+// dropped and created again does not inherit the old offsets.
 func (o offsets) withRelation(part string) string {
 	if o.conn.dialect().hasRelation {
 		return part
@@ -121,8 +123,9 @@ func (o offsets) insert() string {
 		`topic, "partition", next_offset, leader_epoch, topic_id, partitions) VALUES `
 }
 
-// start stores first unless the partition has a cursor, and returns the stored one. It waits for
-// a writer that holds the row, so try load first.
+// start gives a partition that has no cursor yet the position first, and returns the cursor that is
+// stored afterwards. Its INSERT waits if another writer has locked the row, so callers should try
+// load before it.
 func (o offsets) start(ctx context.Context, first record.Position, partitions int) (cursor, error) {
 	_, err := o.query(ctx,
 		o.insert()+"($1, "+o.withRelation("$2, ")+"$3, $4, $5, $6, $7, $8) "+o.conn.dialect().keepExisting,

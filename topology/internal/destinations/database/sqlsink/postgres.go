@@ -13,18 +13,24 @@ import (
 	"github.com/weirstream/weir/internal/remote/postgres/pgdial"
 )
 
-// pgOffsetsColumns is a stored format. relation tells a table from an earlier one of the same name.
-// Unlike an oid, a regclass survives pg_dump. partitions is the topic's count at the last write.
+// The next three constants define tables that persist in users' databases, so they are stored
+// formats.
+
+// pgOffsetsColumns has the columns of weir_offsets. relation identifies the sink's table, and tells
+// it from an earlier table of the same name. It is a regclass because that, unlike an oid, survives
+// pg_dump. partitions is the topic's partition count at the last write.
 const pgOffsetsColumns = `table_name text NOT NULL, topic text NOT NULL, partition integer NOT NULL,
 	next_offset bigint NOT NULL CHECK (next_offset >= 0), leader_epoch integer NOT NULL, topic_id text NOT NULL,
 	relation regclass NOT NULL, partitions integer NOT NULL, PRIMARY KEY (table_name, topic, partition)`
 
-// pgRejectsColumns is a stored format. Keys and values are bytea, which takes any record.
+// pgRejectsColumns has the columns of the table of rejects. Keys and values are bytea, which takes
+// any record.
 const pgRejectsColumns = `table_name text NOT NULL, topic text NOT NULL, partition integer NOT NULL,
 	record_offset bigint NOT NULL, error text NOT NULL, key bytea, value bytea,
 	rejected_at timestamptz NOT NULL DEFAULT now()`
 
-// pgClustersColumns is a stored format.
+// pgClustersColumns has the columns of weir_clusters, which records the Kafka cluster of each topic
+// ID.
 const pgClustersColumns = `topic_id text NOT NULL, cluster_id text NOT NULL, ledger_id text NOT NULL,
 	PRIMARY KEY (topic_id, cluster_id, ledger_id)`
 

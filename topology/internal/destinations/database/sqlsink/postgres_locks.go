@@ -17,10 +17,11 @@ const lockNumber = "2003134834"
 // despite IF NOT EXISTS.
 const definitionLock = "SELECT pg_advisory_xact_lock(" + lockNumber + ")"
 
-// lockStatement returns the statements that keep the table from being replaced after its offset is
-// checked. They lock the table, and then weir_offsets and the table of rejects. Only the first lock
-// is waited for: the restore of a database backup locks the tables in its own order, and a deadlock
-// could abort that restore.
+// lockStatement returns the statements with which a writer's transaction locks the sink's table,
+// and then weir_offsets and the table of rejects. Without them, the table could be replaced, as by
+// the restore of a database backup, between the check of the stored offset and the write of the
+// rows. Only the first lock is waited for: such a restore locks the tables in its own order, and a
+// deadlock could abort it.
 func (t *table) lockStatement() string {
 	others := offsetsName(t.name).String()
 	if t.hasRejects() {
@@ -30,8 +31,9 @@ func (t *table) lockStatement() string {
 		t.name, others)
 }
 
-// writerMark is a lock that excludes nobody. It identifies the transaction of a writer, which the
-// name of the application cannot: other clients may share the URL or a pooled session.
+// writerMark takes a shared advisory lock, which blocks no other writer. It only marks the
+// transaction as a writer's, so that evictStalled can find it in pg_locks. The session's
+// application_name would not do, because other clients may share the URL or a pooled session.
 const writerMark = "SELECT pg_advisory_xact_lock_shared(" + lockNumber + ", 1)"
 
 // evictStalled ends the sessions of other writers that hold an offset of the table and wait for
@@ -49,8 +51,9 @@ func (o pgOffsets) evictStalled(ctx context.Context) error {
 	return err
 }
 
-// evictAfter calls evictStalled if err is a timeout of a lock. The server's own timeouts do not
-// interrupt a COPY that waits for its client.
+// evictAfter calls evictStalled if err is a lock timeout, so that the next try can get the lock.
+// The server usually ends a stalled session itself, but its timeouts do not interrupt a COPY that
+// waits for data from its client.
 func (o pgOffsets) evictAfter(ctx context.Context, err error) error {
 	if sqlState(err) == lockNotAvailable {
 		return errors.Join(err, o.evictStalled(ctx))

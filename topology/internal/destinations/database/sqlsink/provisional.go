@@ -23,6 +23,7 @@ func (t *table) skips(r *record.Record) bool {
 // is sent as a provisional one first (AllHeld).
 func (s *Sink) transientDeletes(t *table) string {
 	switch of := s.tombstones; {
+	// The sink deletes no rows from a table without a key.
 	case len(t.key) == 0:
 	case of.Transient && of.Shared:
 		return "several inputs write the topic; combine them with UNION ALL or merge"
@@ -40,8 +41,10 @@ func (s *Sink) warnOfDeletes(t *table) {
 				"table", t.name.String(), "because", because, "remedy", "set emit ('weir.emit' in SQL) to on_checkpoint")
 		})
 	}
-	// With AllHeld or OfErrors, the job sends provisional tombstones. A table with a looseColumn
-	// applies them instead of skipping them; see respelled.go.
+	// The job sends provisional tombstones for all deletions (AllHeld), or for rows on which an
+	// expression fails (OfErrors). looseColumn names a key column in which the sink cannot tell
+	// whether two Kafka keys are the same row. For such a table, the sink applies provisional
+	// tombstones instead of skipping them; see respelled.go.
 	if t.looseColumn != "" && (s.tombstones.AllHeld || s.tombstones.OfErrors) {
 		s.mergingKeys.Do(func() {
 			s.logger.Warn("two spellings of a key can be one row, so an update can delete a row and insert it again; "+

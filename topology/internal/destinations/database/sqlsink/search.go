@@ -18,7 +18,8 @@ import (
 const (
 	// searchAfter is how long a change is parked, by default, before its writer looks for a cycle.
 	searchAfter = 2 * time.Second
-	// After a search, the next one waits searchShare times as long as that took.
+	// searchShare limits the time spent on searches: the pause after one is at least searchShare
+	// times its duration.
 	searchShare = 10
 )
 
@@ -40,7 +41,9 @@ type party struct {
 	read       []*parkedKeys
 }
 
-// isSearchDue reports whether a change has waited so long that it may be in a cycle.
+// isSearchDue reports whether a change has been parked so long that it may be in a cycle. It is
+// false during the pause after a search, and while a restarted writer still rereads the partition
+// to find its parked changes (replayTo).
 func (w *writer) isSearchDue() bool {
 	if !w.stored.parks || w.parking.replayTo > 0 || time.Now().Before(w.parking.nextSearch) {
 		return false
@@ -48,8 +51,9 @@ func (w *writer) isSearchDue() bool {
 	return w.parking.keys.hasWaited(w.sink.searchAfter)
 }
 
-// breakCycles runs a search. The other writers wait for it, so it gets an eighth of the timeout. It
-// gets half once a change has been parked for Sink.lastingAfter.
+// breakCycles runs a search. The search blocks the other writers, so it may spend only an eighth of
+// the sink's timeout on writing. Once a change has been parked for Sink.lastingAfter, when it is
+// about to be reported or rejected, the search gets half of the timeout.
 func (w *writer) breakCycles(ctx context.Context, c *conn) error {
 	began, p := time.Now(), &w.parking
 	defer func() { p.nextSearch = time.Now().Add(max(2*w.sink.searchAfter, searchShare*time.Since(began))) }()
@@ -66,8 +70,11 @@ func (w *writer) breakCycles(ctx context.Context, c *conn) error {
 	if err := s.addOthers(ctx, w.sink); err != nil {
 		return err
 	}
+	// If only this table has parked changes, a cycle needs a foreign key within the table or a
+	// conflict over a unique value. Without those, the changes just wait for a change of another
+	// table that has yet to arrive.
 	if len(s.parties) == 1 && !t.refersToItself && !slices.ContainsFunc(p.keys.list(t), wantsTakenValue) {
-		return nil // the changes wait for another table, which waits for nothing
+		return nil
 	}
 	if err := s.read(ctx); err != nil {
 		return err
@@ -136,7 +143,7 @@ func (s *search) read(ctx context.Context) error {
 		}
 	}
 
-	// All searches lock the tables in one order.
+	// Sort the tables so that concurrent searches lock them in the same order, and cannot deadlock.
 	s.parties = slices.DeleteFunc(s.parties, func(p *party) bool { return len(p.read) == 0 })
 	slices.SortFunc(s.parties, func(a, b *party) int { return cmp.Compare(a.sink.topic, b.sink.topic) })
 	return nil
@@ -180,8 +187,9 @@ func (s *search) write(ctx context.Context, budget time.Duration) (untangled, er
 	return result, nil
 }
 
-// lock locks the offsets of the party, and returns its changes that are still parked. It leaves out a
-// key whose later change may end the conflict.
+// lock locks the party's rows in weir_offsets, and returns its changes that are still parked. It
+// leaves out a key for which the topic has a newer change that the writer has not taken yet,
+// because that change may resolve the conflict without a search.
 func (p *party) lock(ctx context.Context) (keys []parkedKey, _ error) {
 	if err := p.stored.lockPartitions(ctx); err != nil {
 		return nil, err

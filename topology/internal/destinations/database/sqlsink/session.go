@@ -32,7 +32,8 @@ type session interface {
 	batchWriter
 	dialect() *dialect
 
-	// exec runs a statement without parameters and names.
+	// exec runs a statement without parameters, exactly as it is written. Unlike query, it does not
+	// convert quoted identifiers to MySQL's backticks.
 	exec(ctx context.Context, sql string) error
 	// query runs one statement and returns its rows as text. NULL is "".
 	query(ctx context.Context, sql string, args ...any) ([][]string, error)
@@ -55,7 +56,9 @@ const (
 	writing purpose = iota
 	// starting adds the offset of a partition. Such transactions run one at a time.
 	starting
-	// redriving writes rows, and keeps writers from starting a partition whose offset is not locked.
+	// redriving writes rejected records again. It also holds the lock of starting, because a
+	// partition without a stored offset has no row that the redrive could lock to keep its writer
+	// out.
 	redriving
 )
 
@@ -63,29 +66,37 @@ const (
 type catalog interface {
 	// readCatalog fills in the name, the columns and the constraints of t, or returns errNoTable.
 	readCatalog(ctx context.Context, t *table) error
-	// checkTable adds the database's own checks to table.check. The offsets and the rejects exist.
+	// checkTable adds the database's own checks to table.check. When it is called, weir_offsets
+	// exists, and so does the table of rejects if the sink has one.
 	checkTable(ctx context.Context, t *table) error
 	hasTable(ctx context.Context, name sqltable.Name) (bool, error)
-	// hasPrivilege reports whether the user may UPDATE or DELETE selected offsets or rejects.
+	// hasPrivilege reports whether the database user may run an UPDATE or a DELETE with a WHERE
+	// clause on the given table, which is weir_offsets or the table of rejects.
 	hasPrivilege(ctx context.Context, on sqltable.Name, privilege string) (bool, error)
 	// mayHaveRows reports whether a table may have rows, even if the user cannot read it.
 	mayHaveRows(ctx context.Context, name sqltable.Name) (bool, error)
-	// offsetSchemas returns a row for each schema that has offsets in the database of a table.
+	// offsetSchemas returns a row for each schema that has a table weir_offsets, in the database of
+	// the given table.
 	offsetSchemas(ctx context.Context, of sqltable.Name) ([][]string, error)
 
-	// define runs DDL outside a transaction. altered is nil for CREATE TABLE, which ends with tableOptions.
+	// define runs DDL outside a transaction. altered is the table that it changes, or nil for
+	// CREATE TABLE.
 	define(ctx context.Context, sql string, altered *table) error
+	// tableOptions returns the text with which a CREATE TABLE must end.
 	tableOptions() string
 }
 
 // batchWriter sends the batch of a session. No value is ever part of a statement's text.
 type batchWriter interface {
-	// writeRows applies the runs in order.
+	// writeRows applies the runs of the batch in order. A run is a sequence of changes that fit one
+	// statement.
 	writeRows(ctx context.Context, t *table) error
 	writeRejects(ctx context.Context, t *table, topic string, partition int32) error
 	// checkDeferred runs the checks that would wait for the commit.
 	checkDeferred(ctx context.Context) error
-	// blame takes the result of an ended transaction, and returns an error that dialect.classify gets right.
+	// blame takes the result of an ended transaction. The server's error code alone may not tell
+	// whether a row or the table is at fault. blame finds that out, and wraps the error so that
+	// dialect.classify treats it accordingly.
 	blame(ctx context.Context, t *table, err error) error
 }
 
