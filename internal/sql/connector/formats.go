@@ -59,7 +59,7 @@ func (t *Table) keyFormat(o *options) {
 	// The result of choose is unused here and elsewhere if the option only has to have a listed
 	// value.
 	o.choose("key.csv.field-delimiter", ",")
-	o.choose("key.json.fail-on-missing-field", "true", "false") // a missing field is always an error
+	o.choose("key.json.fail-on-missing-field", "true", "false") // no effect: reading a key needs all fields
 	if t.KeyFormat == "" {
 		return
 	}
