@@ -2,8 +2,9 @@ package multiget
 
 import "github.com/cockroachdb/pebble/v2/sstable/block"
 
-// idleBuffers keeps the block buffers of finished searches for later ones. It is no sync.Pool,
-// because with cgo Pebble allocates buffers outside of the Go heap, and they must be released.
+// idleBuffers keeps the block buffers of finished searches for later ones. A search is the look-up
+// of one batch of keys. A sync.Pool would not do, because it drops buffers without releasing them.
+// With cgo, Pebble allocates them outside of the Go heap, so they would leak.
 type idleBuffers chan *block.BufferPool
 
 // The buffers of at most maxIdle searches are kept, unless they have held a block of more than

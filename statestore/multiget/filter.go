@@ -10,8 +10,9 @@ import (
 // filterName is the name under which an SSTable stores a Bloom filter in the format of RocksDB.
 const filterName = "fullfilter.rocksdb.BuiltinBloomFilter"
 
-// A stored filter consists of lines, followed by the number of probes (one byte) and the number of
-// lines (four bytes). All bits of one key are in one line.
+// A stored filter consists of lines, which are blocks of 64 bytes like a processor's cache lines.
+// They are followed by the number of probes (one byte) and the number of lines (four bytes). All
+// bits of one key are in one line.
 const lineBytes, trailerBytes = 64, 5
 
 // Pebble computes the position of a bit in 32 bits, which wrap around beyond mostLines.
@@ -19,8 +20,9 @@ const mostLines = 1 << 32 / (8 * lineBytes)
 
 // filter reads a stored Bloom filter. The zero filter may contain every key.
 //
-// A new key is tested against the filter of every SSTable. Pebble's own test would hash the key each
-// time, and wait for one line after the other.
+// A key that the database lacks is tested against the filter of every SSTable. Pebble's own test
+// would hash the key again for each filter, and wait for one memory load after the other. This type
+// takes a hash that was computed once, and prefetches the lines of many keys together.
 type filter struct {
 	bytes  []byte
 	lines  uint32
@@ -61,9 +63,9 @@ func (f *filter) prefetch(keys []Key) {
 	}
 }
 
-// mayContain reports whether all bits of a key are set. It reads them all, because the processor
-// cannot predict which one is missing. The format prescribes the step between two bits: the hash,
-// rotated left by 15.
+// mayContain reports whether all bits of a key are set. It does not stop at the first unset bit,
+// because the processor could not predict that branch. The format prescribes the step between two
+// bits: the hash, rotated left by 15.
 func (f *filter) mayContain(hash uint32) bool {
 	if f.lines == 0 {
 		return true

@@ -53,8 +53,8 @@ func (c *Cluster) TopicSettings(ctx context.Context, topics []string, names ...s
 	})
 }
 
-// WhyNoSettings returns a clause that tells why TopicSettings has returned no setting for a topic. It
-// blames an ACL only if the brokers have. err may be nil.
+// WhyNoSettings returns a clause that tells why TopicSettings has returned no setting for a topic.
+// It names a missing ACL only if the brokers have denied the request. err may be nil.
 func WhyNoSettings(err error) string {
 	switch {
 	case errors.Is(err, ErrTopicDenied):
@@ -239,6 +239,8 @@ func (r Rights) Has(right Right) bool { return r.unknown || r.bits&(1<<right) !=
 // report them.
 const unknownRights = -1 << 31
 
+// rightsOf decodes TopicAuthorizedOperations. 0 counts as unknown too, because a user who gets the
+// metadata of a topic is authorized at least to describe it.
 func rightsOf(bits int32) Rights {
 	return Rights{bits: bits, unknown: bits == unknownRights || bits == 0}
 }

@@ -13,7 +13,8 @@ import (
 
 // inspector is the connection that sarama writes requests to and reads responses from. sarama
 // lowers each request to a version that the broker supports, but exposes nothing of what it learns.
-// The inspector fills the session from the frames that pass, and corrects four things:
+// The inspector reads that from the passing frames, and stores it in a session: the broker's API
+// versions, its throttle time, and when to log in again. It also corrects four things:
 //
 //   - It refuses a request that sarama has lowered below the oldest safe version.
 //   - It takes over the wait for a throttle, which in sarama nothing can interrupt.
@@ -165,7 +166,9 @@ func throttleField(h requestHeader, response []byte) []byte {
 		return nil
 	}
 	if h.version >= info.flexible {
-		if response[0] != 0 { // no response header has tagged fields so far
+		// In a flexible version, the header ends with the number of its tagged fields. Kafka
+		// defines none so far, so a response that has any is left to sarama.
+		if response[0] != 0 {
 			return nil
 		}
 		response = response[1:]

@@ -52,9 +52,10 @@ const (
 	headerFields = 10
 )
 
-// FirstRequest returns the leading records that fit into one produce request, and at least one. A
-// franz-go client gets records in such parts, because its own limit would reject a record that needs
-// a request of its own.
+// FirstRequest returns the leading records that fit into one produce request, and at least one.
+// Code that writes with franz-go uses it to pass one request's worth of records at a time.
+// franz-go's own size limit would not do: it rejects a record that exceeds it, whereas Weir sends
+// such a record in a request of its own.
 func (o Options) FirstRequest(records []*kgo.Record) []*kgo.Record {
 	room, _ := o.RequestRoom()
 	for i, r := range records {

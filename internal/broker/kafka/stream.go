@@ -18,14 +18,14 @@ import (
 )
 
 // stream makes requests in Weir's own encoding on a connection that sarama has opened and logged
-// in. sarama reads from a connection only while it waits for an answer, so from then on what comes
-// belongs to the stream.
+// in. sarama reads from a connection only while it waits for a response to a request of its own, so
+// it does not take the responses to the stream's requests.
 type stream struct {
 	start sync.Once
 	// failed is why the stream could not start.
 	failed error
 	// conn is used for deadlines, and data for reading and writing the same connection. Responses
-	// are read through src, which buffers in.
+	// are read through src, a buffered reader over the field in.
 	conn    net.Conn
 	data    socketio.Conn
 	in      steady
@@ -62,8 +62,9 @@ type steady struct {
 	conn    net.Conn
 	data    socketio.Conn
 	timeout time.Duration
-	// begun says that some of the answer is there. last is when the broker could turn to the next
-	// request: after the previous answer and its throttle time.
+	// begun is true once the start of the current response has arrived. last is the earliest time
+	// at which the broker could begin the next request: after the previous response and its
+	// throttle time.
 	begun bool
 	last  time.Time
 }
@@ -193,11 +194,15 @@ func (c *Conn) ProduceAndWait(q *wire.ProduceRequest) (resp *wire.ProduceRespons
 // first call starts the stream. send does not wait for the response, but blocks while MaxRequests
 // are in flight. If it returns an error, x.done is not called.
 func (c *Conn) send(x exchange) error {
+	// The connection was silent while another one to the same broker timed out, so it should be
+	// replaced; see history.go.
 	if c.suspect() {
 		return errSuspect
 	}
 
-	<-c.sock.dialed // see takeTurn
+	// Wait for the dial on a channel, and not on sarama's mutex, so that the virtual clock of a
+	// test can advance; see takeTurn.
+	<-c.sock.dialed
 	s := &c.stream
 	s.start.Do(func() { s.failed = c.judge(c.open()) })
 	if s.failed != nil {
@@ -231,7 +236,8 @@ func (c *Conn) send(x exchange) error {
 
 // admit waits out a throttle and renews a SASL session that is due. The caller holds one slot.
 //
-// Both first wait for all responses. sarama reads the responses of a renewal itself. A request that
+// In both cases, admit first waits until no request is in flight. A renewal needs that because
+// sarama reads its responses from the same connection. A throttle needs it because a request that
 // is pipelined behind a throttled one could reach the broker after the session has expired.
 func (c *Conn) admit() error {
 	if !c.session.throttled() && !c.session.renewalDue() {
@@ -253,7 +259,8 @@ func (c *Conn) admit() error {
 	if !c.session.renewalDue() {
 		return nil
 	}
-	_, err := c.ApiVersions(&sarama.ApiVersionsRequest{Version: 2}) // sarama authenticates first
+	// Any request through sarama makes it renew the session first. The response is not needed.
+	_, err := c.ApiVersions(&sarama.ApiVersionsRequest{Version: 2})
 	return c.judge(err)
 }
 
@@ -261,7 +268,7 @@ func (c *Conn) admit() error {
 // have several megabytes, which take longer on a slow connection.
 const writePiece = 256 << 10
 
-// write sends a request and keeps the memory of its first part for the next. The lock is held.
+// write sends a request and keeps the memory of its first part for the next. The caller holds s.mu.
 func (s *stream) write(request net.Buffers) (err error) {
 	s.mu.scratch = request[0]
 	for len(request) > 0 && err == nil {
@@ -298,7 +305,7 @@ func (s *stream) pause(until time.Time) error {
 	return s.conn.SetWriteDeadline(until.Add(s.timeout))
 }
 
-// cutAt splits all after size bytes.
+// cutAt returns the first size bytes of the buffers, and the rest.
 func cutAt(all net.Buffers, size int) (piece, rest net.Buffers) {
 	for i, b := range all {
 		if len(b) > size {
@@ -388,7 +395,7 @@ func (s *stream) read(a awaited, state *session) error {
 	if correlation != a.correlation {
 		return fmt.Errorf("an answer to request %d came where that to request %d was due", correlation, a.correlation)
 	}
-	if size < 4 { // what is too large, package wire refuses
+	if size < 4 { // package wire refuses a size that is too large
 		return fmt.Errorf("an answer of %d bytes came, which is less than its header", size)
 	}
 	if _, err := s.src.Discard(len(head)); err != nil {

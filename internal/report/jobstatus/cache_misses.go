@@ -8,8 +8,9 @@ import (
 	"github.com/weirstream/weir/internal/formats/stepname"
 )
 
-// dominantReloads is the OperatorState.ReloadShare from which cache misses dominate: a miss costs
-// about ten times as much as a hit.
+// dominantReloads is a threshold for OperatorState.ReloadShare, the share of state accesses that
+// read an evicted key back from disk. A miss costs about ten times as much as a hit, so from this
+// share on, misses take most of the time of all accesses.
 const dominantReloads = 0.15
 
 // cacheMisses returns a finding of the given level for the operator whose cache misses dominate

@@ -14,7 +14,8 @@ type Graph struct {
 	Views []GraphView `json:"views,omitempty"`
 }
 
-// SinkID returns the ID of a sink's node. A sink may have the name of an operator.
+// SinkID returns the ID of a sink's node. The prefix keeps it unique, because a sink may have the
+// same name as an operator.
 func SinkID(name string) string { return "sink/" + name }
 
 // NodeKind classifies a GraphNode.
@@ -69,7 +70,8 @@ type GraphEdge struct {
 type Load struct {
 	// Node is the ID of the node.
 	Node string `json:"node"`
-	// Subtasks is the number of subtasks that were measured. Earlier releases measure none.
+	// Subtasks is the number of subtasks that were measured. An instance with an earlier release of
+	// Weir reports no measurements, so its subtasks are not counted.
 	Subtasks int `json:"subtasks"`
 	// RecordsIn and RecordsOut count since the start of the attempt. For a source both count the
 	// records read, and for a topic that is written the records that the brokers have acknowledged.
@@ -111,16 +113,17 @@ func (s *Status) AddLoad(part Load) {
 // wait is the share in which the node waited for something outside the job.
 func (l Load) wait() float64 { return max(l.ServiceWait, l.KafkaWait, l.StateWait) }
 
-// spreadBackpressure marks the nodes between stopped sources and a node that waits. A subtask can
-// stop its sources before the channels on the way are full, and those nodes would then look idle.
-// It changes no array that s may share.
+// spreadBackpressure raises Backpressured for the nodes between backpressured sources and a node
+// that waits for something outside the job. A subtask can stop its sources before the channels on
+// the way are full, and the nodes in between would then look idle. The function clones s.Loads
+// first, because other copies of the Status may share it.
 func spreadBackpressure(s *Status) {
 	stopped := sourceBackpressure(s)
 	if stopped == 0 {
 		return
 	}
 	s.Loads = slices.Clone(s.Loads)
-	for i := range slices.Backward(s.Loads) { // they are in the order of the nodes
+	for i := range slices.Backward(s.Loads) { // from the sinks towards the sources
 		l := &s.Loads[i]
 		for _, e := range s.Graph.Edges {
 			if e.From == l.Node && e.Kind == RecordEdge {

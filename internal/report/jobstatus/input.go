@@ -16,17 +16,18 @@ const (
 	InputNear InputLevel = "near"
 	// InputUrgent: the same with less than a tenth.
 	InputUrgent InputLevel = "urgent"
-	// InputGone: some is gone, and a restore would stop at the gap.
+	// InputGone: some of the needed input is deleted, and a restore would stop at the gap.
 	InputGone InputLevel = "gone"
 )
 
-// InputRisk is the input of one source that is read again after a restore, in the partition where
-// the least time is left.
+// InputRisk tells how soon Kafka's retention will delete the input that one source must read after
+// a restore from a checkpoint or savepoint. It describes the partition with the least time left.
 type InputRisk struct {
 	// Savepoint is the name of a savepoint; absent for the last committed checkpoint.
 	Savepoint string `json:"savepoint,omitempty"`
-	// Routine is true for a savepoint that Weir took by itself, and that is expected to outlive its
-	// input. Its risk does not affect the verdict.
+	// Routine is true for a savepoint that Weir took by itself. It is normal that Kafka deletes the
+	// input for such a savepoint while the savepoint still exists, so its risk does not affect the
+	// verdict.
 	Routine   bool   `json:"routine,omitempty"`
 	Source    string `json:"source"`
 	Topic     string `json:"topic"`

@@ -9,8 +9,8 @@ import (
 	"github.com/weirstream/weir/topology/internal/runtime/window"
 )
 
-// counts fills the panes of an aggregate that has only count(), which needs no expression. Its
-// state is that of any other aggregate.
+// counts is a fast path for an aggregate whose only function is count(), which needs no expression.
+// It stores the same cells as the general code in contents does.
 type counts struct{ *contents }
 
 // countSize is the size of the accumulator, which is the count.

@@ -13,9 +13,10 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// The different values in a window can be too many for its accumulator, so they are stored in trees
-// of their own. The unit of storage is the pane: the records of a key that count in the same
-// windows. A pane is sealed once it can get no further record.
+// An aggregate such as count_distinct must remember the distinct values of a window. They can be
+// too many for its accumulator, so they are stored in trees of their own. The unit of storage is
+// the pane: the records of a key that count in the same windows. A pane is sealed once it can get
+// no further record.
 
 // The names of a field's tables are these prefixes and the name of the field.
 const distinctPrefix, unionPrefix = "distinct.", "union."
@@ -39,14 +40,15 @@ var errCorrupt = step.Fatal(errors.New("a window of an aggregate in the state is
 // Each pane has a tree whose keys are its values. Only for a sum or a variance does an entry also
 // have a payload, the number itself; see total.go. Counts of panes cannot be added, so hopping
 // windows also keep the union of each key's sealed panes. That tree maps a value to the last window
-// in which it counts (varint), and sizeKey to the number of values (varint). A value thus costs the
-// same whatever the number of its windows is.
+// in which it counts (varint), and sizeKey to the number of values (varint). So the work for a
+// value does not grow with the number of windows in which it counts.
 type distinct struct {
 	// column is the index of the field among the aggregates.
 	column int
 	// union is nil unless results are merged from several panes.
 	panes, union *btree.Tree
-	// inResult is the size of the union when the current result was begun.
+	// inResult is the number of values in the window whose result is being computed; see
+	// beginResult.
 	inResult int64
 	// name and key are scratch memory.
 	name, key []byte
@@ -105,8 +107,8 @@ func (d *distinct) inUnion(key []byte) (n int64, found bool, err error) {
 	return n, true, nil
 }
 
-// resize changes the stored size of the union by delta, and stores its total. An empty union keeps
-// neither entry.
+// resize changes the stored size of the union by delta, and stores its running sum or variance, if
+// it has one (d.total). An empty union keeps neither entry.
 func (d *distinct) resize(delta int64) error {
 	key := []byte{sizeKey}
 	size, _, err := d.inUnion(key)
@@ -150,7 +152,9 @@ func (d *distinct) seal(p *window.Pane) error {
 	return d.resize(added)
 }
 
-// beginResult notes the size and the total of the union, before the window's finished panes are dropped.
+// beginResult is called with the first pane of a window whose result is being computed. It saves
+// the size and the total of the union for that result, because both change when the window's
+// finished panes are dropped.
 func (d *distinct) beginResult(p *window.Pane) (err error) {
 	if d.union != nil {
 		d.choose(p)

@@ -15,8 +15,8 @@ import (
 // nothing.
 type total struct {
 	accumulators *accumulate.Accumulators
-	// current is the accumulator between load and store. inResult is its copy from when the current
-	// result was begun.
+	// current is the accumulator between load and store. inResult is the accumulator for the window
+	// whose result is being computed; see distinct.beginResult.
 	current, inResult []byte
 }
 
@@ -72,7 +72,8 @@ func (t *total) add(payload []byte, weight int64) error {
 	return err
 }
 
-// store writes the accumulator into a union that has size values.
+// store writes t.current into the union's tree. size is the number of values in the union. If it is
+// 0, the accumulator is deleted instead.
 func (t *total) store(union *btree.Tree, size int64) error {
 	switch {
 	case t == nil:

@@ -5,10 +5,10 @@
 // accumulator with the state of each aggregate function. The result of a hopping window merges the
 // accumulators of its panes. A pane is sealed once it gets no more records.
 //
-// A distinct field is an aggregate of different values, such as count_distinct. Its values are
-// stored in trees beside the cell. For hopping windows, a further tree of each key, the union, has
-// the values of all its sealed panes (distinct.go). A partial result is an accumulator that
-// pre-aggregation has made of several records (combiner.go).
+// A distinct field is an aggregate that counts each distinct value once, such as count_distinct.
+// Its values are stored in trees beside the cell. For hopping windows, a further tree of each key,
+// the union, has the values of all its sealed panes (distinct.go). A partial result is an
+// accumulator that pre-aggregation has made of several records (combiner.go).
 package windowed
 
 import (
@@ -74,7 +74,9 @@ func compile(c *verb.Compiler) verb.Compiled {
 		state.Input = keyed.ValuesOf(&c.In)
 	}
 	traits := verb.Traits{Results: verb.FinalRows, RejectsCleanly: true, OpaqueValues: true}
-	if state.Window.Provisional { // a provisional row can fail after the record was added
+	// RejectsCleanly promises that a record which goes to on_error has had no effect. A provisional
+	// row is computed after its record was added to the window, and can still fail.
+	if state.Window.Provisional {
 		traits.Results, traits.RejectsCleanly = verb.ProvisionalRows, false
 	}
 	return verb.Compiled{
