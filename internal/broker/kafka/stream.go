@@ -194,8 +194,8 @@ func (c *Conn) ProduceAndWait(q *wire.ProduceRequest) (resp *wire.ProduceRespons
 // first call starts the stream. send does not wait for the response, but blocks while MaxRequests
 // are in flight. If it returns an error, x.done is not called.
 func (c *Conn) send(x exchange) error {
-	// The connection was silent while another one to the same broker timed out, so it should be
-	// replaced; see history.go.
+	// The connection was silent while another one timed out, so it should be replaced; see
+	// history.go.
 	if c.suspect() {
 		return errSuspect
 	}
