@@ -18,12 +18,15 @@ import (
 // ones.
 const documentVersion = 1
 
-// RepairRecordVersion adds horizons, kept outputs and rewrites to rebuild requests and outcomes.
+// RepairRecordVersion adds to rebuild requests and their outcomes: horizons, kept outputs, and the
+// option to write all rows of an output again (Correction.Rewrite).
 const RepairRecordVersion = 2
 
-// SelectiveRecordVersion adds the choice of queries and of stored tables to rebuild requests, their
-// outcomes and rollback requests. The next version must be 5: a job reports its abilities by these
-// numbers, and uses 4 for one that needs no new format.
+// SelectiveRecordVersion lets a rebuild or a rollback name the queries that it keeps. It also lets a
+// rebuild take tables from the job's state instead of reading their topics again.
+//
+// The next version must be 5. An instance reports one of these numbers in its status, to tell which
+// requests it can carry out, and 4 is already taken there by repair.SharedLookupVersion.
 const SelectiveRecordVersion = 3
 
 // repairRecord is a document with several versions.
@@ -40,8 +43,8 @@ func versionsOf(d document) (needed, latest int) {
 	return documentVersion, documentVersion
 }
 
-// maxDocument bounds the file of a document, in bytes. A replay record has about 150 bytes per
-// partition.
+// maxDocument bounds the file of a document, in bytes. Documents can grow with the job: a Replay,
+// for example, has about 150 bytes per partition.
 const maxDocument = 64 << 20
 
 // document is the content of a small file in the store.

@@ -19,10 +19,11 @@ import (
 // oldest version that can hold its content, so that older binaries can read it.
 const ManifestVersion = 4
 
-// ClockedManifestVersion adds the clocks of positions, and in-flight files with stamped records.
+// ClockedManifestVersion adds the clocks of positions, and in-flight records that have a
+// record.Stamp, which is their due time and origin.
 const ClockedManifestVersion = 5
 
-// CursorManifestVersion adds the cursors of sinks that deliver.
+// CursorManifestVersion adds the cursors of sinks that copy their topic to a destination.
 const CursorManifestVersion = 6
 
 // SourcesManifestVersion adds the bound of a bounded run, and positions in other Kafka clusters.
@@ -31,10 +32,12 @@ const SourcesManifestVersion = 7
 // RepairManifestVersion adds the repair of a job.
 const RepairManifestVersion = 8
 
-// ScopedManifestVersion adds horizons, kept outputs and rewrites to that repair.
+// ScopedManifestVersion adds to the repair its horizons, its kept outputs, and the option to write
+// all rows of an output again (Correction.Rewrite).
 const ScopedManifestVersion = 9
 
-// SelectiveManifestVersion adds the kept outputs of a rollback, and the numbers of table rows.
+// SelectiveManifestVersion adds the kept outputs of a rollback. It also adds the row counts by which
+// a repair compares its replayed tables with the job's (Repair.JobRows).
 const SelectiveManifestVersion = 10
 
 // plainInFlight is the first format of in-flight files. Later formats store the stamps of records,
@@ -83,11 +86,14 @@ type Manifest struct {
 	Cursors []record.Position `json:"cursors,omitempty"`
 	// Bound is nil unless a bounded run took the checkpoint, since version 7.
 	Bound *Bound `json:"bound,omitempty"`
-	// TableFiles are the tables that the records of the checkpoint were joined with, since version 7.
+	// TableFiles are stored copies of the files from which sources have loaded their tables, since
+	// version 7.
 	TableFiles []TableFile `json:"table_files,omitempty"`
-	// Repair is nil unless one is under way, since version 8.
+	// Repair describes the rebuild or rollback in progress, or is nil. It exists since version 8.
 	Repair *Repair `json:"repair,omitempty"`
-	// Written is nil without a transaction, and in the manifests of earlier releases.
+	// Written tells a repair which records in the output topics belong to this checkpoint. It is nil
+	// without a transaction, and in the manifests of earlier releases. It has no JSON field, because
+	// packed stores it as an extra entry of States.
 	Written *Written `json:"-"`
 }
 
@@ -137,12 +143,13 @@ type Origin struct {
 	// its savepoint.json.
 	Name   string `json:"name"`
 	Digest string `json:"blake3"`
-	// Replayed is the job's last checkpoint before the restore, if the results since the savepoint
-	// were to be written again. Otherwise it is 0.
+	// Replayed is the job's last checkpoint before the restore, if the restore went back to an
+	// older state, so that the job writes the results since the savepoint again. Otherwise it is 0.
 	Replayed record.CheckpointID `json:"replayed,omitempty"`
 }
 
-// Topic is a topic as it was when a checkpoint was taken. Partitions counts those that the job wrote.
+// Topic is a topic as it was when a checkpoint was taken. Partitions is the number of partitions
+// that the job wrote to. It can be less than the topic has, if partitions were added later.
 type Topic struct {
 	Topic      string         `json:"topic"`
 	ID         record.TopicID `json:"topic_id"`

@@ -8,11 +8,15 @@ import (
 
 // A rebuild must know how recent the records were that Kafka has deleted, to tell which results it
 // can still compute. It cannot read those records any more. So the job keeps notes about its input,
-// such as "no order before offset 9,000 is later than noon on March 2". It also notes where the
-// event times were far out of order, because a record from there tells little about earlier ones.
+// such as "no record before offset 9,000 has an event time after noon on March 2".
+//
+// Without a note, the rebuild estimates that time from the first record that remains. The estimate
+// is too high if a long gap in event time precedes that record, so the job stores a TimeMark at
+// each such gap. It is too low if the record was far behind earlier ones, so the job stores an
+// UnsortedRange where it sees that.
 
-// TimeMark says that no record of a partition before Offset has an event time after Greatest. The
-// job takes a mark before each long gap in event time. Event times are in Unix milliseconds.
+// TimeMark says that no record of a partition before Offset has an event time after Greatest. A
+// long gap in event time follows. Event times are in Unix milliseconds.
 type TimeMark struct {
 	Topic     string         `json:"topic"`
 	TopicID   record.TopicID `json:"topic_id"`

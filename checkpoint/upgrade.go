@@ -14,7 +14,8 @@ import (
 
 // Release is a pipeline together with the binary that runs it.
 type Release struct {
-	// Revision is that of the pipeline. It is empty if the binary has not reported it.
+	// Revision is that of the pipeline. It is empty if the binary is the first release of Weir,
+	// which reports no version.
 	Revision string `json:"revision,omitempty"`
 	// Version is that of the binary. It is empty if any version will do.
 	Version string `json:"version,omitempty"`
@@ -48,7 +49,7 @@ type Upgrade struct {
 	// Instances is the number of instances before the upgrade.
 	Instances int `json:"instances"`
 	// Written has, for each output topic, the sum of its last stable offsets just before the
-	// savepoint.
+	// savepoint. A rollback subtracts it from the current sum, to show how much was written since.
 	Written map[string]int64 `json:"written,omitempty"`
 }
 
@@ -92,8 +93,9 @@ func (c *Catalog) upgradeNumbers(ctx context.Context) (numbers []int, err error)
 	return numbers, nil
 }
 
-// FindUpgrade returns the newest upgrade that match accepts, or nil. It fails with ErrUnreadable if
-// a newer record cannot be read.
+// FindUpgrade returns the newest upgrade that match accepts, or nil. It searches from newest to
+// oldest, and fails with ErrUnreadable at a file that it cannot decode. Skipping that file could
+// select an older upgrade, and so the wrong savepoint.
 func (c *Catalog) FindUpgrade(ctx context.Context, match func(*Upgrade) bool) (*Upgrade, error) {
 	numbers, err := c.upgradeNumbers(ctx)
 	if err != nil {

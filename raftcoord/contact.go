@@ -20,9 +20,9 @@ const (
 // report, and an empty one says that all servers answer.
 type silence map[raft.ServerID]time.Duration
 
-// contact is what the leader hears of its followers: since when one does not answer. A new leader
-// continues the counts that its predecessor has reported. Otherwise a roll that keeps moving the
-// leadership would keep a dead voter in the cluster.
+// contact tracks, on the leader, how long each follower has not answered heartbeats. A new leader
+// starts from the durations that its predecessor has reported. If it started from zero, a rolling
+// restart that keeps moving the leadership would keep a dead voter from ever being removed.
 type contact struct {
 	mu struct {
 		sync.Mutex
@@ -56,7 +56,8 @@ func (c *contact) note(data any) {
 	}
 }
 
-// silentSinceLocked returns when the silence began that a first failed heartbeat shows.
+// silentSinceLocked is called at a server's first failed heartbeat, and returns the start of its
+// silence: the time from the previous leader's report if that lists the server, and otherwise now.
 func (c *contact) silentSinceLocked(id raft.ServerID) time.Time {
 	if since, ok := c.inheritedLocked(id); ok {
 		return since
@@ -137,8 +138,9 @@ type promises struct {
 	}
 }
 
-// give promises server to take part in its bootstrap. It returns false if another server holds the
-// promise, or if this instance already has a cluster.
+// give records this instance's promise to take part only in the bootstrap of the given server. It
+// returns false if another server holds an unexpired promise, or if this instance already has a
+// cluster. cluster is the ID of this instance's cluster, or "".
 func (p *promises) give(server, cluster string, now time.Time) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -17,8 +17,9 @@ import (
 const (
 	// leaveEvery is the time between two requests of a server that leaves.
 	leaveEvery = 10 * time.Millisecond
-	// maxLeaveGrace bounds how long a leaving server keeps a leadership that it gets. Its predecessor
-	// may be leaving too, and the two would otherwise pass the leadership back and forth.
+	// maxLeaveGrace bounds how long a server that becomes the leader while it is leaving waits before
+	// it transfers the leadership. The previous leader may be leaving too, and needs that time to get
+	// removed. Without the wait, the two would pass the leadership back and forth.
 	maxLeaveGrace = time.Second
 	// leaveTimeout bounds a departure. Servers that leave together are removed one at a time, and each
 	// removal and each transfer of leadership waits for the disks.
@@ -28,11 +29,13 @@ const (
 // errLast means that no other server could continue the cluster.
 var errLast = errors.New("this is the last server of the cluster")
 
-// errNoSuccessor means that the only voter has nobody to give a vote and the leadership to.
+// errNoSuccessor means that this server is the only voter, and that no non-voter is reachable that
+// could be promoted and become the leader.
 var errNoSuccessor = errors.New("no other server votes, and none answers")
 
 // depart removes this server from its cluster, so that its vote no longer counts. A leader transfers
-// leadership first. Discovery must have ended.
+// leadership first. Discovery, the loop that keeps this server in a cluster (formation.go), must
+// have ended, or it would try to join again.
 //
 // A server that gives up remains a voter, and may cost the others their majority. So depart keeps
 // trying for leaveWithin, unless the cluster has had no leader for askTimeout or nobody can take over.
@@ -57,7 +60,8 @@ func (n *Node) depart(ctx context.Context) error {
 	return nil
 }
 
-// leaveWithin returns how long a departure that begins now may take.
+// leaveWithin returns how long a departure that begins now may take: until Options.LeaveBy, but at
+// least long enough for one request and at most leaveTimeout.
 func (o Options) leaveWithin() time.Duration {
 	if o.LeaveBy != nil {
 		if by := o.LeaveBy(); !by.IsZero() {
@@ -83,12 +87,14 @@ func (n *Node) requestRemoval(ctx context.Context, patience time.Duration) error
 		return errNoSuccessor
 	case n.raft.State() == raft.Leader:
 		_ = sleep.For(ctx, patience)
-		// Remove only transfers the leadership. It queues behind the removals that others have asked
-		// for, so that it picks no server that is about to go.
+		// Called for the leader itself, Remove only transfers the leadership. It first waits for the
+		// removals that others have asked for, so that it picks no successor that is about to leave.
 		return n.Remove(ctx, n.self().Instance)
 	case !member:
-		// The leader may have added this server without having replicated that yet.
-		_ = n.askRemoval(ctx, cmp.Or(leader, n.appliedAt)) // it removes a silent server anyway
+		// This server is not in its own copy of the configuration, but the leader may have added it
+		// without having replicated that yet. So ask once. A failure does no harm, because the leader
+		// removes a server that stays silent.
+		_ = n.askRemoval(ctx, cmp.Or(leader, n.appliedAt))
 		return nil
 	case leader == "":
 		leader = n.findLeader(ctx)
@@ -102,8 +108,8 @@ func (n *Node) otherServers() []raft.Server {
 	return slices.DeleteFunc(n.servers(), func(s raft.Server) bool { return s.ID == own })
 }
 
-// maySucceed reports whether a server could become the leader. A non-voter that answers asks for a
-// vote by itself.
+// maySucceed reports whether a server could become the leader. A non-voter counts if it answers
+// heartbeats, because a running non-voter keeps asking the leader to promote it to a voter.
 func (n *Node) maySucceed(s raft.Server) bool {
 	return s.Suffrage == raft.Voter || n.contact.lostFor(s.ID) < n.opts.Heartbeat
 }
@@ -151,7 +157,8 @@ func (n *Node) removeSilent(ctx context.Context) {
 }
 
 // reportSilent keeps the other voters informed of the silent servers, whenever this server leads.
-// It sends nothing while all servers answer, except once to say so. It returns when ctx ends.
+// When all servers answer again, it sends one empty report, and then nothing until a server falls
+// silent. It returns when ctx ends.
 func (n *Node) reportSilent(ctx context.Context) {
 	told := false // whether the voters hold a report of silent servers, from whichever leader
 	for sleep.ForTick(ctx, min(n.opts.LostAfter/20, n.opts.Heartbeat)) == nil {
@@ -161,7 +168,7 @@ func (n *Node) reportSilent(ctx context.Context) {
 		if !due || n.raft.State() != raft.Leader {
 			continue
 		}
-		n.contact.hear(silent) // this server may be elected again
+		n.contact.hear(silent) // keep the report here too, in case this server is elected again
 		var addresses []string
 		for _, s := range n.successors() {
 			if _, lost := silent[s.ID]; !lost {

@@ -10,7 +10,8 @@ import (
 	"io"
 )
 
-// format is the version of commands and snapshots. Names and meanings of a version are never changed.
+// format is the version of commands and snapshots. Logs on disk outlive an upgrade, so within one
+// version the JSON names and their meanings must never change.
 const format = 2
 
 const (
@@ -87,7 +88,7 @@ type snapshotEnvelope struct {
 	State   json.RawMessage `json:"state"`
 }
 
-// encodeState returns a snapshot: the state with its own digest around it.
+// encodeState returns a snapshot: an envelope with the state as JSON and the SHA-256 of that JSON.
 func encodeState(s State) ([]byte, error) {
 	body, err := json.Marshal(s)
 	if err != nil {

@@ -13,11 +13,14 @@ import (
 // errMoving makes Raft repeat a request that it sent while the server's address changed.
 var errMoving = errors.New("the address of the server is being changed")
 
-// moveGate keeps the change of a follower's address apart from the handling of its responses.
+// moveGate keeps Raft from changing a follower's address while it handles a response from that
+// follower.
 //
-// hashicorp/raft 1.8.0 has a data race between the two. The leader's loop replaces the follower's
-// record under a lock. The replication goroutine reads that record without the lock, in
-// updateLastAppended and handleStaleTerm. It does not read the record after a failed request.
+// hashicorp/raft 1.8.0 has a data race between the two. The leader keeps a record of each follower,
+// a raft.Server with its ID and address, and its main loop replaces that record under a lock. The
+// replication goroutine reads the record without the lock when it handles a response, in
+// updateLastAppended and handleStaleTerm. It does not read the record after a failed request, so the
+// gate avoids the race by turning a response into an error.
 type moveGate struct {
 	mu struct {
 		sync.Mutex
@@ -35,9 +38,10 @@ func newMoveGate() *moveGate {
 	return g
 }
 
-// replicate runs send, a request of the replication goroutine. It returns errMoving in place of a
-// response that Raft must not handle now. A request to the new address passes, because it shows that
-// Raft has replaced the record.
+// replicate runs send, a request of the replication goroutine. If the server's address is being
+// changed and the request went to the old address, replicate returns errMoving even though send has
+// succeeded. A response from the new address is safe, because Raft can only have used that address
+// after it replaced the record.
 func (g *moveGate) replicate(id raft.ServerID, to raft.ServerAddress, send func() error) error {
 	g.handled(id)
 	if err := send(); err != nil {
@@ -54,6 +58,8 @@ func (g *moveGate) replicate(id raft.ServerID, to raft.ServerAddress, send func(
 	return nil
 }
 
+// handled notes that Raft has finished handling the server's last response. That is certain once the
+// replication goroutine sends its next request.
 func (g *moveGate) handled(id raft.ServerID) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -63,9 +69,9 @@ func (g *moveGate) handled(id raft.ServerID) {
 	}
 }
 
-// move runs change once Raft handles no response from the server's old address. The wait is short,
-// because a leader sends a request within two commit timeouts of a successful one. Only one move may
-// run at a time.
+// move waits until Raft has finished handling the server's last response, and then calls change,
+// which sets the new address. The wait ends with the next request to the server, which a leader
+// sends at most twice Raft's CommitTimeout after a successful one. Only one move may run at a time.
 func (g *moveGate) move(ctx context.Context, to raft.Server, change func() error) error {
 	handling := g.setMoving(to)
 	defer g.setMoving(raft.Server{})

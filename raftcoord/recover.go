@@ -8,7 +8,7 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// RecoverOptions name the disk of an instance that does not run.
+// RecoverOptions identify the stopped instance to recover from, and its Raft directory.
 type RecoverOptions struct {
 	Job, Instance string
 	// Address is where the instance will be reached, host:port.
@@ -25,8 +25,9 @@ var errNothing = errors.New("it has no log of an instance: run this on the machi
 // partway, it can be called again.
 //
 // The instance then leads a cluster with a new ID, as its only member. Other instances are rejected
-// until their directories are cleared. Log entries that only they had are lost, and the ledger
-// compensates for that.
+// until their directories are cleared. Log entries that only they had are lost. That does not
+// change the job's results, because the ledger topic in Kafka, not Raft's log, decides which
+// checkpoint was committed.
 func Recover(opts RecoverOptions) (State, error) {
 	if opts.Logger == nil {
 		opts.Logger = slog.New(slog.DiscardHandler)
@@ -48,7 +49,8 @@ func Recover(opts RecoverOptions) (State, error) {
 	return s, errors.Join(err, log.Close(), lock.Close())
 }
 
-// identity reads whose disk it is.
+// identity reads the identity file in o.Dir. It fails if that is missing, or if it belongs to
+// another job or instance.
 func (o RecoverOptions) identity() (identity, error) {
 	id, found, err := readIdentity(o.Dir, o.Job, o.Instance)
 	if err == nil && !found {

@@ -32,8 +32,8 @@ func (n *Node) succeed(leader raft.ServerID, hostPort string) {
 		return
 	}
 	rank := n.rankAfter(leader)
-	// A non-voter does not stand. A voter waits half a heartbeat timeout for each voter before it,
-	// and stands only if it still follows the dead leader then.
+	// A non-voter (rank -1) cannot be elected. A voter waits half a heartbeat timeout for each voter
+	// ranked before it, and starts an election only if none of those has done so in the meantime.
 	if rank < 0 || !n.stream.pause(time.Duration(rank)*n.opts.Heartbeat/2) || !n.follows(leader) {
 		return
 	}
@@ -91,7 +91,7 @@ func (n *Node) stand() error {
 	return n.transport.TimeoutNow(own, address, &raft.TimeoutNowRequest{RPCHeader: header}, &raft.TimeoutNowResponse{})
 }
 
-// pause waits; false means that the stream was closed.
+// pause waits for d and returns true. It returns false at once if the stream is closed.
 func (s *stream) pause(d time.Duration) bool {
 	select {
 	case <-time.After(d):
@@ -101,7 +101,8 @@ func (s *stream) pause(d time.Duration) bool {
 	}
 }
 
-// loop connects this server with itself.
+// loop returns an in-memory connection from this server to itself, over which stand sends its
+// TimeoutNow request.
 func (s *stream) loop() (net.Conn, error) {
 	near, far := net.Pipe()
 	select {

@@ -6,15 +6,20 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// leaderTransport observes the requests that a leader sends to its followers.
+// leaderTransport wraps Raft's transport to observe and delay the requests that a leader sends to
+// its followers.
 type leaderTransport struct {
 	*raft.NetworkTransport
-	// contact learns of each response. Raft itself observes only a response that follows a failure
-	// under the same leader.
+	// contact is told of each response to AppendEntries. Raft reports that a follower answers again
+	// only if a heartbeat has failed under the same leader. Without this, a follower that the previous
+	// leader had reported as silent would stay in this leader's reports although it answers.
 	contact *contact
-	moves   *moveGate
-	pulse   *pulse
-	stream  *stream
+	// moves keeps Raft from handling a follower's response while that follower's address changes.
+	moves *moveGate
+	// pulse delays heartbeats so that all followers get them at the same ticks. Closing stream ends
+	// that delay.
+	pulse  *pulse
+	stream *stream
 }
 
 // AppendEntries implements raft.Transport.
@@ -28,7 +33,9 @@ func (t leaderTransport) AppendEntries(id raft.ServerID, to raft.ServerAddress,
 		}
 		return err
 	}
-	if req.PrevLogEntry == 0 && len(req.Entries) == 0 { // a heartbeat, which has a goroutine of its own
+	// This recognizes a heartbeat. Raft sends those from a separate goroutine, so waiting here does not
+	// delay replication. They bypass moves, which guards only the replication goroutine.
+	if req.PrevLogEntry == 0 && len(req.Entries) == 0 {
 		t.pulse.await(id, t.stream)
 		return send()
 	}

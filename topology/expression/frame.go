@@ -39,13 +39,14 @@ type Frame struct {
 	// scanned is true once the loaded record has been scanned, and fault is the error of that scan.
 	scanned bool
 	fault   error
-	// reuse is true between Scan and the next Load, which keeps the scan of the same record.
+	// reuse is true from a call of Scan until the next Load. If that Load is for the same record, it
+	// keeps the result of the scan, so that the record is not parsed twice.
 	reuse bool
 	// A field that no record has is probably misspelled. unseen are the fields that this frame has
 	// yet to find, and observed counts the records that were searched for them.
 	unseen   []*watchedField
 	observed int64
-	// unseenPaths and searched are the same for nested fields.
+	// unseenPaths and searched are the same as unseen and observed, for nested fields.
 	unseenPaths []*watchedPath
 	searched    int64
 	// nestedValues counts the objects and arrays that SQL has read. A valueWatch searches a sample of
@@ -92,7 +93,7 @@ func (f *Frame) Scan(r *record.Record) error {
 // Eval runs p. The on_error policy applies to its errors. Text in the result is either a view into
 // the record or a separate allocation.
 func (p *Program) Eval(f *Frame) (row.Value, error) {
-	if p.number > 0 && !f.fast.off {
+	if p.number > 0 && !f.fast.off { // only a program with a fast path has a number
 		if v, ok := f.fast.eval(p); ok {
 			return v, nil
 		}
@@ -100,8 +101,9 @@ func (p *Program) Eval(f *Frame) (row.Value, error) {
 	return p.general(f)
 }
 
-// EvalAny runs p for a result that is only stored in a column of type Any. A JSON member that p
-// copies stays unparsed if its text is what the column would hold.
+// EvalAny runs p for a result that is only stored in a column of type Any. If p does nothing but
+// copy one JSON member (p.member), and parsing that member and writing it again would give the same
+// text, EvalAny skips the parsing and returns the text.
 func (p *Program) EvalAny(f *Frame) (row.Value, error) {
 	if p.member >= 0 && f.scan() == nil {
 		if v, ok := row.Verbatim(f.member(p.member)); ok {
@@ -161,7 +163,7 @@ func (f *Frame) scanRecord() error {
 // member returns the text of the scope's member i in a scanned record, or nil.
 func (f *Frame) member(i int) []byte { return f.spans[i].In(f.document) }
 
-// decodedMember is the value of a member as a type.
+// decodedMember is a cached result of decode: the value of a member, converted to the type in as.
 type decodedMember struct {
 	// member is an index of Frame.spans, or -1.
 	member int
@@ -194,7 +196,8 @@ type binding struct {
 	load        func(*Frame) (any, error)
 }
 
-// bindings finds the names of the environment that p uses.
+// bindings returns a binding for each name that p reads from a record. With JSON values, that
+// includes names that the scope does not declare, because a record may have any member.
 func (s *Scope) bindings(p *Program) []binding {
 	var list []binding
 	env := s.environment()
@@ -261,8 +264,9 @@ func (s *Scope) name(name string) evaluator {
 	if side := slices.Index(sideNames[:], name); side >= 0 && s.sides != nil {
 		return ofSide(side, s.sides[side].wholeValue())
 	}
-	// A named key hides an attribute of the same name, as after key: topic. A row that is emitted at
-	// a checkpoint has no topic, partition or offset, so only its key still has that value.
+	// After "key: topic", the name topic reads the record's key, and not the attribute. That matters
+	// for a row that an aggregate emits at a checkpoint. Such a row has no topic, partition or offset
+	// of its own, so only its key still has the value that the rows were grouped by.
 	if name == s.shape.Key.Name && name != "value" && name != "" {
 		return s.field(name)
 	}
@@ -334,7 +338,7 @@ func (s *Scope) field(name string) evaluator {
 		}
 	case name == s.shape.Key.Name && name != "" && s.shape.Format != format.JSON:
 		return func(f *Frame) (row.Value, error) {
-			if f.record.Key == nil { // an outer join emits a record with a null key without one
+			if f.record.Key == nil { // for a null key, an outer join emits a record without key bytes
 				return row.Value{}, nil
 			}
 			return row.ParseText(f.record.Key, f.scope.shape.Key.Type)

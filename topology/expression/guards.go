@@ -16,11 +16,13 @@ import (
 )
 
 // In guarded(7 % n, n != 0) and in sql("7 % n", "n <> 0"), the arguments after the first are guards.
-// If the expression fails for a record that a guard excludes, the result is null, or false for a
-// condition.
+// They keep an expression from failing for records that do not matter. A guard excludes a record if
+// it is false or null for it. If the expression fails for an excluded record, there is no error, and
+// the result is null, or false for a condition.
 //
-// Guards run only after an error, so they change no value that a job has stored. Source therefore
-// leaves them out, and a guard can be added to a key without changing its stored description.
+// Guards run only after an error, so they change no value that a job has stored. Program.Source, the
+// text that checkpoints store, therefore leaves them out. A guard can thus be added to a key
+// expression without losing the state.
 
 const guardedName, notACondition = "guarded", "a guard must be a condition"
 
@@ -176,8 +178,8 @@ func (p *Program) Excused() *Program {
 	return &excused
 }
 
-// CanFail reports whether an operation in p lacks a result for some arguments of the right types. It
-// is for Weir's compiler.
+// CanFail reports whether p has an operation that can give an error even for arguments of the right
+// types, as 7 % n does for n = 0. It is for Weir's compiler.
 func (p *Program) CanFail() bool {
 	if p.checked != nil {
 		return p.checked.CanFail()
@@ -185,7 +187,7 @@ func (p *Program) CanFail() bool {
 	return !p.literal && canFail(p.Unguarded().tree)
 }
 
-// totalCalls have a result for all arguments of the right types.
+// totalCalls lists the operations that never fail for arguments of the right types.
 var totalCalls = []string{
 	"and", "or", "not", "in", "if", "??", "==", "!=", "<", "<=", ">", ">=",
 	"chain", "list", "object", "pair", "expr.string", "expr.lower", "expr.upper",

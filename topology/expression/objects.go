@@ -11,8 +11,10 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
-// The members of an object in format.Shape.Objects have known types. An expression such as left.total
-// is compiled as one name with that type, so a decimal stays exact and a mistyped member is an error.
+// The members of an object in format.Shape.Objects have known types. An expression such as
+// left.total is therefore not compiled as an access to a member of left. It becomes a single
+// identifier, "left.total", with the member's type. So a decimal stays exact, and a misspelled
+// member is a compile error.
 
 // objectMember is a member of an object that is compiled as one name.
 type objectMember struct {
@@ -20,7 +22,8 @@ type objectMember struct {
 	kind         row.Type
 }
 
-// declareMember makes object.name a name of the scope, unless it is one.
+// declareMember adds the identifier object.name to the scope. It does nothing if the scope has that
+// identifier already.
 func (s *Scope) declareMember(object, name string, kind row.Type) {
 	if _, known := s.qualified[object+"."+name]; known {
 		return

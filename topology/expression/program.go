@@ -18,9 +18,10 @@ import (
 // builds all those versions.
 
 // Legacy returns the program under the rules of key form 0: floats are rounded as they are read,
-// string() is Go's %v, strings are sliced by bytes, and keys are not made canonical. State that was
-// keyed under these rules can be found only under them. A program with decimals, or with a function
-// that the first release lacked, is its own Legacy.
+// string() is Go's %v, strings are sliced by bytes, and keys are not made canonical, so that
+// {"a":1,"b":2} and {"b":2,"a":1} are two keys. State that was keyed under these rules can be found
+// only under them. A program with decimals, or with a function that the first release lacked, is its
+// own Legacy.
 func (p *Program) Legacy() *Program {
 	if p.legacy == nil {
 		return p
@@ -33,14 +34,15 @@ func (p *Program) Legacy() *Program {
 func (p *Program) Canonical() bool { return !p.isLegacy }
 
 // SameAsLegacy reports whether p and p.Legacy() give the same result for every record that both
-// accept, provided that the operators upstream do.
+// accept. It judges only p itself, and assumes that both get the same input from upstream.
 func (p *Program) SameAsLegacy() bool { return p.sameAsLegacy }
 
 // memberPrefix begins the inputs that name one field of the value.
 const memberPrefix = "value."
 
-// Inputs returns the fields and attributes of the record that the expression reads. If it reads
-// only named fields of the value, the list has value.NAME for each, where that of Names has value.
+// Inputs returns the fields and attributes of the record that the expression reads. It is more
+// precise than Names. For value.a + value.b, Inputs returns value.a and value.b, and Names returns
+// only value.
 func (p *Program) Inputs() []string { return p.inputs }
 
 // FieldOf returns the field of the value that one of Inputs names. It reports false for an attribute.
@@ -48,7 +50,8 @@ func FieldOf(input string) (field string, ok bool) {
 	return strings.TrimPrefix(input, memberPrefix), !Attribute(input)
 }
 
-// followsRules reports whether n is a call or a slice whose result depends on the rules.
+// followsRules reports whether n is a call or a slice whose result may differ between the legacy
+// rules and the current ones.
 func followsRules(n ast.Node) bool {
 	_, isSlice := n.(*ast.SliceNode)
 	name, _ := callee(n)
@@ -95,8 +98,9 @@ func (s *Scope) generate(p *Program, d *decimalTypes, typed ast.Node, env expr.O
 		return err
 	}
 	p.sites = sitesOf(p.source, typed, options)
-	// run picks the careful program by the numbers in the record. These expressions can make such
-	// numbers themselves, so they always need it.
+	// Program.run switches to the careful program if the record has a number that expr cannot
+	// calculate with, such as a decimal or a very large int. These expressions can produce such a
+	// number from any record, so they always run the careful program.
 	if p.decimals || readsJSON(typed) || d.library.makesObjects() {
 		p.machine = p.careful
 	}
@@ -123,7 +127,8 @@ func (s *Scope) generate(p *Program, d *decimalTypes, typed ast.Node, env expr.O
 		p.member = s.copiedMember(plain.Node())
 		s.setCode(p, code)
 	default:
-		// The optimizer folds constants without a check for overflow.
+		// Compile the tree for the fast path again without expr's optimizer, which folds constants
+		// without a check for overflow, and would so hide that error.
 		if plain, err = expr.Compile(p.source, append(common, expr.Optimize(false))...); err != nil {
 			return err
 		}
@@ -132,8 +137,9 @@ func (s *Scope) generate(p *Program, d *decimalTypes, typed ast.Node, env expr.O
 	return nil
 }
 
-// copiedMember returns the index of the JSON member of type Any that n names, or -1. It is -1 for
-// each name in a scope with sides or known objects.
+// copiedMember recognizes an expression that is only the name of a JSON member of type Any, so that
+// EvalAny can copy the member's text without parsing it. It returns the index of that member, or
+// -1. It is always -1 in a scope with sides or known objects.
 func (s *Scope) copiedMember(n ast.Node) int {
 	id, ok := n.(*ast.IdentifierNode)
 	if !ok || s.shape.Format != format.JSON || s.sides != nil || s.hasObjects() || Attribute(id.Value) {

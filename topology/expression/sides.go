@@ -33,8 +33,9 @@ func NewJoinScope(left, right format.Shape) *Scope {
 	return s
 }
 
-// declareSide declares the names of one side, such as left, left.total and left.key. It declares
-// the fields first, because a field called key or value hides the record's own key or value.
+// declareSide declares the names of one side, such as left, left.total and left.key. A field called
+// key or value must hide the record's own key or value. The first declaration of a name wins, so
+// the fields are declared first.
 func (s *Scope) declareSide(name string, side *Scope) {
 	shape, whole := &side.shape, row.Any
 	if codec := shape.Format.Codec(); codec != nil {
@@ -43,7 +44,9 @@ func (s *Scope) declareSide(name string, side *Scope) {
 	s.shape.Fields.Columns = append(s.shape.Fields.Columns, row.Column{Name: name, Type: whole})
 	s.shape.Types.Value = scalar.With(s.shape.Types.Value, shape.Types.Value, name)
 	members := shape.Fields
-	if len(members.Columns) == 0 && !side.isOpen() { // without a column, any name would be a member
+	// A known object that lists no members accepts any name. That is right only for JSON without
+	// declared fields. Any other side without fields, such as a string, gets the one member value.
+	if len(members.Columns) == 0 && !side.isOpen() {
 		members.Columns = []row.Column{{Name: "value", Type: whole}}
 	}
 	s.shape.Objects[name] = members

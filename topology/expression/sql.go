@@ -78,7 +78,8 @@ func (s *Scope) compileSQL(source string, text *ast.StringNode) (*Program, error
 	return p, nil
 }
 
-// bindSQLNames derives the inputs and the names of p from its tree.
+// bindSQLNames records which parts of a record p reads. It sets p.inputs and p.names from the columns
+// in p's tree.
 func (s *Scope) bindSQLNames(p *Program) {
 	p.inputs = s.inputs(p.Scalar().Columns())
 	p.names = nil
@@ -105,7 +106,8 @@ func readsWholeValue(e *expr.Expr) bool {
 	return e.Op == expr.Part && e.Name == "VALUE" || slices.ContainsFunc(e.Args, readsWholeValue)
 }
 
-// sqlKinds has the declared types that determine a SQL type.
+// sqlKinds maps the declared type of a field to its SQL type. It omits any and decimal, which do not
+// tell the exact SQL type.
 var sqlKinds = map[row.Type]types.Kind{
 	row.Bool: types.Boolean, row.Int: types.BigInt, row.Float: types.Double, row.String: types.String,
 }
@@ -118,7 +120,9 @@ func (s *Scope) sqlField(name string) (types.Type, error) {
 		return s.sqlSideField(name)
 	}
 	if c := s.sqlColumn(name); c.Kind == scalar.NamedKey || s.isOpen() || s.shape.Fields.Index(name) >= 0 {
-		if s.shape.Types.TimeAmong(c) != nil { // as a string, it would be compared as text
+		// A field that is declared as a time is stored as a string. With the SQL type STRING it would be
+		// compared as text, so it gets no type here.
+		if s.shape.Types.TimeAmong(c) != nil {
 			c.Type = row.Any
 		}
 		return types.Of(sqlKinds[c.Type]), nil
@@ -127,7 +131,8 @@ func (s *Scope) sqlField(name string) (types.Type, error) {
 		name, nearest.Hint(name, slices.DeleteFunc(s.names(), Attribute)))
 }
 
-// sqlColumn returns the column that Scope.field reads. In SQL, no attribute hides a field.
+// sqlColumn returns the tree node for a field name in SQL, which is resolved as in Scope.field. A name
+// such as offset means the field of that name here, while outside SQL it means the attribute.
 func (s *Scope) sqlColumn(name string) scalar.Column {
 	if s.sides != nil {
 		return s.sqlSideColumn(name)
@@ -185,7 +190,9 @@ func (s *Scope) sqlReader(e *expr.Expr) (read evaluator) {
 	case attributeOf(e) == expr.Tombstone:
 		read = func(f *Frame) (row.Value, error) { return row.OfBool(f.record.Value == nil), nil }
 	default:
-		read = (&Scope{}).name(attributeOf(e)) // in s, a named key could hide the attribute
+		// Resolve the name in an empty scope. If the stream were keyed by a field with the same name as
+		// the attribute, s.name would return that key instead.
+		read = (&Scope{}).name(attributeOf(e))
 	}
 	return read
 }

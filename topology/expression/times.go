@@ -16,13 +16,15 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
-// A timestamp or a date is a string for expr. A comparison with one becomes a call of the function
-// that is named by timePrefix and the operator.
+// expr sees a timestamp or a date as a string, and would compare it as text. That is wrong for times
+// with different offsets, for example. So such a comparison is replaced by a call of a function
+// whose name is timePrefix followed by the operator, such as $time<.
 const timePrefix = "$time"
 
 var comparisonOperators = []string{"==", "!=", "<", "<=", ">", ">="}
 
-// timeComparisons holds the places of the operators that compare times.
+// timeComparisons is the patch that makes this replacement. It holds the source positions of the
+// operators that compare times.
 type timeComparisons map[file.Location]bool
 
 // Visit implements ast.Visitor.
@@ -53,8 +55,8 @@ func comparingTimes(operator string) func(l, r row.Value) (row.Value, error) {
 	}
 }
 
-// amongTimes returns the operator in for a time on its left. It compares that time with each element
-// of a list, or each member name of an object. The result is false if the right operand is null.
+// amongTimes returns the implementation of "x in y" for an x that is a time. It compares x with each
+// element of a list, or each member name of an object. The result is false if y is null.
 func amongTimes() func(at, among row.Value) (row.Value, error) {
 	equals := comparingTimes("==")
 	return func(at, among row.Value) (found row.Value, err error) {
@@ -83,6 +85,8 @@ func amongTimes() func(at, among row.Value) (row.Value, error) {
 // they need no parsing.
 func sortAsText(a, b []byte) bool {
 	const separator, point = len(time.DateOnly), len(time.DateTime)
+	// A space before the Z is refused, because it would take the place of a digit. Texts of equal
+	// length could then have fractions of different lengths.
 	inUTC := func(text []byte) bool {
 		return len(text) > point+1 && text[separator] == 'T' && text[point] == '.' &&
 			text[len(text)-2] != ' ' && text[len(text)-1] == 'Z'

@@ -14,8 +14,8 @@ import (
 
 // An operator may drop or mask a nested field, such as user.email. If the path is misspelled, the
 // real field passes unchanged, without an error. This file watches whether any record has had such
-// a path, as unseen.go does for top-level fields. It keeps the names found in its place, to suggest
-// the one that was meant.
+// a path, as unseen.go does for top-level fields. If user has no member email, it keeps the names of
+// the members that user does have, to suggest the one that was meant.
 
 // watchedPath is a nested field that an operator expects in some record. All frames share it.
 type watchedPath struct {
@@ -27,7 +27,8 @@ type watchedPath struct {
 	seen  atomic.Bool
 	// gap describes the deepest object on the path that has lacked the next name.
 	gap atomic.Pointer[gap]
-	// records is a lower bound of the number of records without the field.
+	// records counts the records without the field. It may be too low, because countRecord adds them
+	// in blocks.
 	records atomic.Int64
 }
 

@@ -11,7 +11,9 @@ import (
 // This file shows in weir plan the PostgreSQL and MySQL tables that sinks write.
 
 // plannedTable is the database table of a sink. It is not part of topology.Description, because the
-// instances of a cluster compare their descriptions, and the table may change in a rolling restart.
+// instances of a cluster must have equal descriptions. If it were, a rolling restart could not
+// change the table.
+//
 // Key has the columns of an upsert, and is empty if the sink appends. Rejects names the table for
 // refused records, if there is one.
 type plannedTable struct {
@@ -20,7 +22,7 @@ type plannedTable struct {
 	Table   string   `json:"table"`
 	Key     []string `json:"key,omitempty"`
 	Rejects string   `json:"rejects,omitempty"`
-	// section is the key of the sink that has the table, such as postgres.
+	// section is the YAML key under which the sink configures the table: postgres or mysql.
 	section string
 }
 

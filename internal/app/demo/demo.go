@@ -1,8 +1,10 @@
-// Package demo is weir demo: a job that is killed again and again while an independent check watches its output.
+// Package demo implements the command "weir demo", which kills a job again and again while an
+// independent check watches its output.
 //
 // The demo generates page views and orders, runs the pipeline in a child process, and kills that
 // process every few seconds. Packages verify and sales compare what a read_committed reader sees
-// with a plain fold over the input. The broker is embedded in this process, unless a cluster is given.
+// with results that they compute directly from the input. The broker is embedded in this process,
+// unless a cluster is given.
 package demo
 
 import (
@@ -32,7 +34,8 @@ type Options struct {
 	// between kills of the instance.
 	Duration, KillEvery time.Duration
 	Rate                int
-	// Command runs an instance with the pipeline file that is appended to it: weir run -f.
+	// Command is the command line that starts an instance, such as "weir run -f". The demo appends
+	// the path of the pipeline file.
 	Command []string
 	// Out receives the live view. Live is true for a terminal whose lines can be overwritten. Color
 	// is true if Out shows colors.
@@ -44,7 +47,8 @@ type Options struct {
 
 // Result of a demo.
 type Result struct {
-	// Verdict is about the page views, and Sales about the join and the window.
+	// Verdict is the outcome of the check of the page views. Sales is that of the orders, which
+	// pipeline.yaml joins with their products and sums up in windows.
 	Verdict verify.Verdict
 	Sales   sales.Verdict
 	Kills   int64

@@ -18,7 +18,8 @@ type page struct {
 	served chan error
 }
 
-// servePage forwards requests to the host and port that address returns at that moment.
+// servePage starts a reverse proxy to the instance. For each request, it calls the function address
+// to get the instance's current host and port.
 func servePage(ctx context.Context, address func() string) (*page, error) {
 	l, err := new(net.ListenConfig).Listen(ctx, "tcp", "127.0.0.1:0")
 	if err != nil {
@@ -26,7 +27,8 @@ func servePage(ctx context.Context, address func() string) (*page, error) {
 	}
 	p := &page{url: "http://" + l.Addr().String() + "/", served: make(chan error, 1)}
 	p.server = &http.Server{ReadHeaderTimeout: 5 * time.Second, Handler: &httputil.ReverseProxy{
-		// The Host header stays as it is: the instance refuses restricted routes under a foreign name.
+		// Keep the client's Host header. To prevent DNS rebinding, the instance serves its sensitive
+		// routes only if that header names a loopback host. Replacing it would defeat the check.
 		Rewrite:      func(r *httputil.ProxyRequest) { r.Out.URL.Scheme, r.Out.URL.Host = "http", address() },
 		Transport:    &http.Transport{DisableKeepAlives: true},
 		ErrorHandler: restarting,

@@ -21,7 +21,7 @@ func (o Options) liveRetention() map[string]string {
 			files += in.records[i].Size()
 		}
 	}
-	// The broker frees only whole segments.
+	// The broker frees only whole segments, so they must be much smaller than the limit.
 	return map[string]string{"retention.bytes": strconv.Itoa(share + files), "segment.bytes": strconv.Itoa(share / 16)}
 }
 
@@ -52,7 +52,8 @@ func (o Options) Publish(ctx context.Context, b *embedded.Broker, topic string, 
 	return b.Produce(ctx, topic, results)
 }
 
-// createTopic creates a topic that only the settings in retention limit.
+// createTopic creates a topic with the settings in retention. By default, its records never expire by
+// age.
 func createTopic(b *embedded.Broker, topic string, partitions int32, retention map[string]string) error {
 	settings := map[string]string{"retention.ms": "-1", "max.message.bytes": strconv.Itoa(embedded.MaxBatch)}
 	maps.Copy(settings, retention)

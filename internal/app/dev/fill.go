@@ -8,8 +8,8 @@ import (
 	"github.com/weirstream/weir/internal/tool/embedded"
 )
 
-// ReadFill returns the input of a source with the key fill. A job fills the topic of such a source
-// itself, from constants, files or a database table; see package fill. The rows are all in
+// ReadFill returns the input of a source with a section "fill:". A job fills the topic of such a
+// source itself, from constants, files or a database table; see package fill. The rows are all in
 // partition 0, as in a job.
 func ReadFill(ctx context.Context, rows *fill.Input, partitions int32) (*Input, error) {
 	in, size := &Input{lines: make([][]int, partitions)}, 0

@@ -38,8 +38,8 @@ type File struct {
 	Envelopes bool
 	// Encoder gives the records the formats of the source. It may be nil.
 	Encoder *trialschema.Encoder
-	// ByKey puts each record with a key where the Java client would: it hashes the encoded key. A
-	// partition that an envelope names takes precedence, unless Repartition is set.
+	// ByKey chooses the partition of a record by the hash of its encoded key, as Kafka's Java client
+	// does. A partition that an envelope names takes precedence, unless Repartition is set.
 	ByKey, Repartition bool
 }
 
@@ -83,7 +83,8 @@ func Read(f File, partitions int32) (*Input, error) {
 	return in, err
 }
 
-// read returns at most one byte more than maxFile.
+// read returns the content of the file or stream. It stops after maxFile+1 bytes, which is enough for
+// the caller to notice a file that is too large.
 func (f File) read() ([]byte, error) {
 	if f.Stream != nil {
 		return io.ReadAll(io.LimitReader(f.Stream, maxFile+1))
@@ -170,9 +171,9 @@ func (in *Input) addValues(pieces []piece, partitions int32) error {
 // nextPartition assigns records to partitions round-robin.
 func (in *Input) nextPartition(partitions int32) int32 { return int32(len(in.records)) % partitions }
 
-// given marks the parts of a record that the file has in their final form. A key or a value that
-// Raw marks is not encoded. partition is true if the record keeps the partition that the file
-// names.
+// given tells which parts of a record the file already has in their final form. Raw has a flag for the
+// key and one for the value, which are then not encoded. partition is true if the record keeps the
+// partition that the file names.
 type given struct {
 	trialschema.Raw
 	partition bool

@@ -9,7 +9,8 @@ import (
 )
 
 // Encode converts the key and the value of an input record to the formats of its source, such as
-// Avro. It leaves the parts that raw marks as they are. With a nil e, it changes nothing.
+// Avro. The parameter raw tells whether the key or the value is already in its final bytes, and must
+// stay as it is. With a nil e, Encode changes nothing.
 func Encode(e *trialschema.Encoder, r *embedded.Record, raw trialschema.Raw) error {
 	if e == nil {
 		return nil

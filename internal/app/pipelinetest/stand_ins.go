@@ -22,13 +22,13 @@ type standIn struct {
 // cannedAnswer is what a stand-in returns for the calls that have all the arguments in args. A call
 // may have further arguments.
 type cannedAnswer struct {
-	// args has the canonical form of each argument by name.
+	// args has each argument by name, as a text that is the same for equal JSON values; see canonical.
 	args    map[string]string
 	results []invoke.Result
 	err     error
 }
 
-// parseStandIns reads the key functions.
+// parseStandIns reads the section "functions:" of a test file, which has a stand-in for each name.
 func (p *parser) parseStandIns(functions entry) {
 	if !functions.given() {
 		return
@@ -47,8 +47,8 @@ func (s standIn) function() invoke.Function {
 	return invoke.Function{Name: invoke.StandIn(s.name), New: func() invoke.Func { return s.call }}
 }
 
-// parseAnswer reads one answer. Besides the optional args, it has exactly one of these keys:
-// returns for a single result, rows for any number of results, or rejects for an error message.
+// parseAnswer reads one answer. Besides the optional "args", it has exactly one of these keys:
+// "returns" for a single result, "rows" for any number of results, or "rejects" for an error message.
 func (p *parser) parseAnswer(n *yaml.Node) (a cannedAnswer) {
 	fields := p.fields(n, "an answer", "args", "returns", "rows", "rejects")
 	if args := fields["args"]; args.given() {

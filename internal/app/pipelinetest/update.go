@@ -20,11 +20,12 @@ import (
 // place tells where an expect step is in the file, or where an implied one would be. A step is
 // implied if the test does not end with expect, and so expects no further records.
 type place struct {
-	// entry is the key expect. For an implied step it is the key inputs or steps.
+	// entry is the YAML key "expect" with its value. For an implied step, it is the test's "inputs" or
+	// "steps", after which the new step will be written.
 	entry   entry
 	implied bool
-	// isStep is true if an implied step belongs into the list of steps, and needsEnd if the step end
-	// must precede it.
+	// isStep is true if an implied step must be written as an item of the list "steps". needsEnd is
+	// true if an item "end" must be written before it.
 	isStep, needsEnd bool
 	// editable is true if the entry has lines of its own that only this test uses.
 	editable bool
@@ -41,13 +42,14 @@ func owns(parent *yaml.Node, e entry) bool {
 	return isBlock(parent) && slices.Contains(parent.Content, e.key)
 }
 
-// edit replaces the lines from index from up to index to.
+// edit replaces File.lines[from:to] with lines.
 type edit struct {
 	from, to int
 	lines    []string
 }
 
-// updateRounds bounds the passes of Update. A pass can change what an alias in another test means.
+// updateRounds bounds the passes of Update. One pass may not be enough: if it rewrites an expectation
+// with a YAML anchor, it also changes each test that refers to the anchor.
 const updateRounds = 4
 
 // Update rewrites the expect steps of the selected tests that differ from the output, and reports
@@ -67,6 +69,8 @@ func (f *File) Update(ctx context.Context, o Options) (changed bool, err error) 
 			if err := replaceFile(f.path, f.data, next.data); err != nil {
 				return false, fmt.Errorf("updating %s: %w", f.path, err)
 			}
+			// parse has not set these: the variants of the file for views, and the environment
+			// variables to restore when the file is closed.
 			next.byView, next.changed = f.byView, f.changed
 			*f = *next
 			return true, nil
@@ -160,11 +164,13 @@ func lineComments(n *yaml.Node) (comments []string) {
 	return comments
 }
 
-// withoutFootComments copies n. The parser may attach a comment that follows an entry to its nodes.
+// withoutFootComments returns a copy of n without foot comments. The YAML parser may attach a comment
+// that follows an entry to the entry's nodes. That comment stays in the file, so encoding it with the
+// nodes would duplicate it.
 func withoutFootComments(n *yaml.Node) *yaml.Node {
 	own := *n
 	own.FootComment, own.Content = "", nil
-	if own.Tag == "!!merge" { // the encoder would write the tag
+	if own.Tag == "!!merge" { // otherwise the encoder would write "!!merge <<" for "<<"
 		own.Tag = ""
 	}
 	for _, child := range n.Content {
@@ -195,7 +201,7 @@ func (f *File) rewrite(p place, n *yaml.Node) (edit, error) {
 			e.lines = append(e.lines, dash+"end")
 		}
 		e.from, head, column = e.to, dash+head, len(dash)
-	// Add the key expect after the key inputs.
+	// Add the key "expect" after the key "inputs".
 	case p.implied:
 		e.from, head = e.to, strings.Repeat(" ", column)+head
 	default:
@@ -217,7 +223,7 @@ func (f *File) rewrite(p place, n *yaml.Node) (edit, error) {
 	return e, err
 }
 
-// headSuffix returns the anchor and the comment that follow the key expect.
+// headSuffix returns the anchor and the comment that follow the key "expect".
 func headSuffix(e entry) (suffix string) {
 	if e.value.Anchor != "" {
 		suffix = " &" + e.value.Anchor
@@ -230,10 +236,10 @@ func headSuffix(e entry) (suffix string) {
 
 func indentOf(line string) int { return len(line) - len(strings.TrimLeft(line, " ")) }
 
-// entryEnd returns the index after the last line of the entry whose key is at line from and column.
-// Both count from 0. The entry includes lines that are indented further, closing brackets, and list
-// items at the key's own indentation. Blank lines, and comments that are not indented further,
-// belong to it only if more of the entry follows.
+// entryEnd returns the index after the last line of the entry whose key is at the position
+// (from, column), both from 0. The entry includes lines that are indented further, closing brackets,
+// and list items at the key's own indentation. Blank lines, and comments that are not indented
+// further, belong to it only if more of the entry follows.
 func (f *File) entryEnd(from, column int) int {
 	end := from + 1
 	for i := end; i < len(f.lines); i++ {
@@ -255,7 +261,8 @@ func (f *File) apply(edits []edit) []byte {
 	var lines []string
 	done := 0
 	for _, e := range edits {
-		if e.from >= done { // a step with an alias elsewhere is edited once
+		// Tests that share a step through a YAML alias give edits of the same lines. Apply only the first.
+		if e.from >= done {
 			lines, done = append(append(lines, f.lines[done:e.from]...), e.lines...), e.to
 		}
 	}
@@ -269,7 +276,8 @@ func (f *File) apply(edits []edit) []byte {
 	return []byte(mark + strings.Join(append(lines, f.lines[done:]...), end))
 }
 
-// replaceFile replaces the content old of a file atomically. It keeps the mode and symbolic links.
+// replaceFile atomically replaces the content of a file with data. It fails if the present content is
+// not equal to old. It keeps the mode and symbolic links.
 func replaceFile(path string, old, data []byte) error {
 	path, err := filepath.EvalSymlinks(path)
 	if err != nil {

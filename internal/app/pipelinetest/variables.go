@@ -8,8 +8,8 @@ import (
 
 var variableName = regexp.MustCompile(`^[A-Za-z_]\w*$`)
 
-// parseVariables reads the key variables, which sets environment variables for the pipeline. Its
-// errors quote no value, because a value may be a secret.
+// parseVariables reads the section "variables:" of a test file, which sets environment variables for
+// the pipeline. Its errors quote no value, because a value may be a secret.
 func (p *parser) parseVariables(given entry) map[string]string {
 	if !given.given() {
 		return nil

@@ -37,7 +37,7 @@ const nullTag = "!!null"
 type document struct {
 	path   string
 	faults []config.Fault
-	// nodes and text are the sizes that measure has seen.
+	// nodes and text count the YAML nodes and the bytes of their values, toward maxNodes and maxText.
 	nodes, text int
 }
 
@@ -146,7 +146,8 @@ var standardTags = []string{
 	"", nullTag, "!!str", "!!int", "!!float", "!!bool", "!!timestamp", "!!map", "!!seq", "!!merge",
 }
 
-// measure reports whether n stays within the limits. It also ends cycles of aliases.
+// measure reports whether n, with its aliases expanded, stays within the limits and has only standard
+// tags. An alias that contains itself exceeds maxDepth, so later code never meets such a cycle.
 func (d *document) measure(n *yaml.Node, depth int) bool {
 	d.nodes, d.text = d.nodes+1, d.text+len(n.Value)
 	switch {
@@ -183,8 +184,8 @@ type entry struct {
 func (e entry) given() bool { return e.key != nil }
 
 // entries returns the keys of a mapping in order, followed by those that YAML's merge key << brings
-// in and that the mapping does not have itself. Null is an empty mapping. what names the mapping in
-// messages.
+// in and that the mapping does not have itself. Null is an empty mapping. The parameter what is
+// the name of the mapping in error messages.
 func (d *document) entries(n *yaml.Node, what string) (list []entry) {
 	mapping := resolve(n)
 	if mapping.Kind != yaml.MappingNode {
@@ -269,8 +270,8 @@ func (d *document) scalar(e entry) (string, bool) {
 	return n.Value, true
 }
 
-// integer reads a number from least to most. It returns least for an absent key and after a fault.
-// advice is appended to the message of that fault.
+// integer reads a number in the range [least, most]. It returns least for an absent key and after a
+// fault. advice is appended to the message of that fault.
 func (d *document) integer(e entry, least, most int32, advice string) int32 {
 	text, ok := d.scalar(e)
 	n, err := strconv.ParseInt(text, 10, 32)

@@ -21,8 +21,8 @@ const (
 	maxScratch = 1 << 20
 )
 
-// Await precedes an allocation of n bytes. If n is large and would exceed the limit, Await waits for a
-// collection. Any goroutine may call it.
+// Await is to be called before an allocation of n bytes. If n is large and would exceed the limit,
+// Await runs a garbage collection, and returns when that has finished. Any goroutine may call it.
 func Await(n int) {
 	if n >= large && isExhausted(uint64(n)) {
 		debug.FreeOSMemory()
@@ -49,8 +49,9 @@ func isExhausted(n uint64) bool {
 	return used+n > limit && objects > live+leastGarbage
 }
 
-// Scratch returns b for later reuse, or nil if b is large. No budget counts scratch memory, and each
-// operator of each subtask has its own.
+// Scratch returns b for later reuse, or nil if b is large. Each operator of each subtask keeps its
+// own scratch buffers, and no memory budget counts them. If all kept the size of their largest
+// value, they could together exceed the memory limit.
 func Scratch(b []byte) []byte {
 	if cap(b) > maxScratch {
 		return nil

@@ -1,13 +1,15 @@
-// Package fetchwait tells how long a broker may take for the fetch of a partition.
+// Package fetchwait chooses the "wait" of a partition's fetch: the time that the broker may take to
+// respond, which Kafka's consumer calls fetch.max.wait.ms.
 //
-// Kafka 3.6 and 3.7 cancel a read from tiered storage when the wait of its fetch is over, and return no
-// records. With the same wait, each further fetch would end like that. After an empty response below the
-// end of a partition, its fetches therefore get a long wait, until they reach that end. This delays
-// nothing else, because a broker responds as soon as it has a record.
+// Kafka 3.6 and 3.7 cancel a read from tiered storage when the wait of its fetch is over, and return
+// no records. With the same wait, each further fetch would end like that. So if a response is empty
+// although the partition has later offsets, its fetches get a long wait until they reach its end.
+// While records come, that costs no time, because a broker responds as soon as it has a record.
 //
-// A long wait can also be in vain. The storage may be down, or compaction may have removed the last
-// offsets of the partition. The usual wait then applies for a time, so that the other partitions of the
-// broker are not held up. The storage may also be slower still, so the next long wait is twice as long.
+// A long wait can also be "in vain", which means that it ends without records. The storage may be
+// down, or compaction may have removed the last offsets of the partition. Such a fetch holds up the
+// other partitions of the broker, so the usual wait then applies for a time. The storage may also
+// just be slower than the long wait, so the next long wait is twice as long.
 package fetchwait
 
 import "time"
@@ -35,8 +37,8 @@ type Response struct {
 
 // Partition is the state of one partition. The zero value gives the usual wait.
 type Partition struct {
-	// slowEnd is the end in the last response, from an empty response below the end until the end is
-	// reached. It is 0 otherwise.
+	// slowEnd is 0 unless the partition is slow. It becomes slow with an empty response below its end,
+	// and stays so until the fetches reach the end. Meanwhile slowEnd is End of the last response.
 	slowEnd int64
 	// extra is what the long waits in vain have added to Long.
 	extra time.Duration
@@ -45,7 +47,7 @@ type Partition struct {
 	pauseEnd time.Time
 }
 
-// Wait returns the wait of a fetch at an offset, which is at least usual.
+// Wait returns the wait for a fetch at the given offset. The result is at least usual.
 func (p *Partition) Wait(offset int64, usual time.Duration) time.Duration {
 	if offset >= p.slowEnd || time.Now().Before(p.pauseEnd) {
 		return usual

@@ -1,6 +1,7 @@
 // Package digest computes the digests that identify checkpoint files: BLAKE3 with 256 bits, in
-// hexadecimal, as b3sum prints it. It is as hard to forge as SHA-256. On a CPU without SHA
-// instructions, SHA-256 takes a fifth of the CPU time of a job with large state.
+// hexadecimal, as b3sum prints it. BLAKE3 is as hard to forge as SHA-256, and is used for its
+// speed: on a CPU without SHA instructions, SHA-256 would take a fifth of the CPU time of a job
+// with large state.
 package digest
 
 import (
@@ -24,7 +25,8 @@ func Of(content []byte) string {
 	return hex.EncodeToString(sum[:])
 }
 
-// Valid reports whether text has the form of a digest. Each checkpoint calls it for all its files.
+// Valid reports whether text has the form of a digest. It must be fast, because it runs for every
+// file of every checkpoint.
 func Valid(text string) bool {
 	for _, c := range []byte(text) {
 		if !hexDigits[c] {

@@ -10,14 +10,16 @@ import (
 // EventStream is the media type of server-sent events.
 const EventStream = "text/event-stream"
 
-// Reconnect begins each stream. It makes an EventSource connect again a second after the end.
+// Reconnect begins each stream. It tells a browser's EventSource to connect again one second after
+// the stream has ended.
 const Reconnect = "retry: 1000\n\n"
 
 // FailoverHeader has the value 1 in the requests of a client that repeats a failed request on
 // another instance.
 const FailoverHeader = "Weir-Failover"
 
-// FailsOver reports whether the client prefers a refusal to a wait for a view that is not loaded.
+// FailsOver reports whether the client can try another instance. If the view is not loaded yet, the
+// server should then answer with an error at once, instead of making the request wait.
 func FailsOver(r *http.Request) bool { return r.Header.Get(FailoverHeader) == "1" }
 
 // WantsStream reports whether a request accepts server-sent events.
@@ -25,8 +27,8 @@ func WantsStream(r *http.Request) bool { return strings.Contains(r.Header.Get("A
 
 // mayBeEventSource reports whether r may come from a browser's EventSource: it asks for a stream,
 // and is from none of Weir's own clients. Those send FailoverHeader, except for the clients of
-// release 28af074. That release's SDKs are recognized by their Content-Type, and its Go client by
-// Go's User-Agent. An EventSource sends neither.
+// one earlier release (commit 28af074). That release's SDKs are recognized by their Content-Type,
+// and its Go client by Go's User-Agent. An EventSource sends neither.
 func mayBeEventSource(r *http.Request) bool {
 	ofRelease := r.Header.Get("Content-Type") != "" || strings.HasPrefix(r.UserAgent(), "Go-http-client/")
 	return WantsStream(r) && !FailsOver(r) && !ofRelease

@@ -12,7 +12,7 @@ import (
 // maxNameLength is the most characters in the name of a database, a table or a column.
 const maxNameLength = 64
 
-// ParseName reads TABLE or DATABASE.TABLE. Both parts are taken literally.
+// ParseName reads TABLE or DATABASE.TABLE. It does not remove quotes or change the case.
 func ParseName(text string) (sqltable.Name, error) {
 	database, table, qualified := strings.Cut(text, ".")
 	switch {
@@ -39,10 +39,11 @@ func CheckIdentifier(name string) error {
 	return nil
 }
 
-// Quote returns an identifier in SQL.
+// Quote returns name in backticks, for use as an identifier in SQL.
 func Quote(name string) string { return "`" + strings.ReplaceAll(name, "`", "``") + "`" }
 
-// QuoteTable returns the name of a table in SQL. An empty database stands for that of the URL.
+// QuoteTable returns the quoted name of a table. If database is empty, the name is unqualified, so
+// the server looks in the database that the connection's URL names.
 func QuoteTable(database, table string) string {
 	if database == "" {
 		return Quote(table)

@@ -15,11 +15,11 @@ var (
 	// flag lists the valid values of a boolean parameter.
 	flag = []string{"true", "false", "yes", "no"}
 
-	// synonyms has the usual spelling of a flag's value.
+	// synonyms maps yes and no to true and false, so that other code need test only for those.
 	synonyms = map[string]string{"yes": "true", "no": "false"}
 
-	// aliases maps the parameter names of MySQL's own programs to those in effective. Hosted
-	// services put these names into their URLs.
+	// aliases maps the parameter names of MySQL's own programs to keys of the map effective.
+	// Hosted services put these names into their URLs.
 	aliases = map[string]string{"ssl-mode": "sslMode", "ssl-ca": "sslrootcert", "ssl-cert": "sslcert", "ssl-key": "sslkey"}
 
 	zeroDates = map[string]ZeroDates{
@@ -75,19 +75,19 @@ const (
 )
 
 // parameters has the decoded parameters after the ? of a URL, which uses the names of the JDBC
-// drivers. Names and choices are spelled as in effective.
+// drivers. Names, and values that come from a fixed list, are spelled as in the map effective.
 type parameters map[string]string
 
-// parseParameters reads the part of a URL after the ?. It skips the parameters in ignored, which
-// match by name or as a whole NAME=VALUE. Any other parameter must be in effective, so that a
-// setting such as one for TLS is never dropped silently.
+// parseParameters reads the part of a URL after the ?. It skips a parameter if the list ignored has
+// its name or its whole NAME=VALUE. Any other parameter must be a key of the map effective, so that
+// a setting such as one for TLS is never dropped silently.
 func parseParameters(query string) (parameters, error) {
 	given := parameters{}
 	for n, text := range strings.Split(query, "&") {
 		name, value, hasValue := strings.Cut(text, "=")
 		switch {
 		case text == "":
-		case !hasValue:
+		case !hasValue: // probably the rest of a value that contains an unescaped &
 			return nil, errEscape
 		case spelling(ignored, name) == "" && spelling(ignored, text) == "":
 			if err := given.add(name, unescape(value), n+1); err != nil {
@@ -98,7 +98,7 @@ func parseParameters(query string) (parameters, error) {
 	return given, nil
 }
 
-// spelling returns the entry of list that equals text in any case, or "".
+// spelling returns the entry of list that equals text when case is ignored, or "".
 func spelling(list []string, text string) string {
 	if i := slices.IndexFunc(list, func(entry string) bool { return strings.EqualFold(entry, text) }); i >= 0 {
 		return list[i]
@@ -106,9 +106,9 @@ func spelling(list []string, text string) string {
 	return ""
 }
 
-// add stores a parameter under its spelling in effective. Names and choices match in any case. It
-// returns an error for a value that is not among the choices, and for a parameter that Weir does not
-// read. position counts from 1, and identifies an unknown parameter in the error.
+// add stores a parameter under the name that the map effective has for it. It returns an error if
+// the map lacks the parameter, or lists valid values and value is not among them. Both comparisons
+// ignore case. position counts from 1, and identifies an unknown parameter in the error.
 func (p parameters) add(name, value string, position int) error {
 	name = cmp.Or(aliases[strings.ToLower(name)], name)
 	for known, choices := range effective {
@@ -130,7 +130,7 @@ func (p parameters) add(name, value string, position int) error {
 			return fmt.Errorf("has a value of %s that is not supported; %s", known, fix)
 		}
 	}
-	// The name may be a part of the password.
+	// Do not quote the name: if a password contains an unescaped &, the name is a piece of it.
 	return fmt.Errorf("has an unsupported parameter; if parameter number %d after the ? asks for TLS, "+
 		"replace it with sslMode=VERIFY_IDENTITY, and otherwise remove it", position)
 }

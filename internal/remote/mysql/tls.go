@@ -9,7 +9,7 @@ import (
 // TLSMode tells whether a connection is encrypted, and how the server is checked.
 type TLSMode int
 
-// The modes have the names of sslMode.
+// The modes are named after the values of the URL parameter sslMode.
 const (
 	// Preferred encrypts if the server can, and checks nothing.
 	Preferred TLSMode = iota
@@ -44,7 +44,9 @@ func (p parameters) tlsMode(scheme string) TLSMode {
 	checks := (p.caFile() != "" || encrypts && scheme == "mariadb") && p["trustServerCertificate"] != "true"
 
 	switch mode, hasMode := tlsModes[p["sslMode"]]; {
-	case hasMode && mode != Disabled && p.caFile() != "": // a CA is never ignored
+	// A user who names a CA expects the server to be checked against it. PREFERRED and REQUIRED
+	// would check nothing, so they are raised to VerifyCA.
+	case hasMode && mode != Disabled && p.caFile() != "":
 		return max(mode, VerifyCA)
 	case hasMode:
 		return mode

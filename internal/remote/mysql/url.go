@@ -1,5 +1,5 @@
-// Package mysql has the URLs and the names of MySQL and MariaDB. It does no I/O; its subpackages use
-// the driver.
+// Package mysql parses connection URLs for MySQL and MariaDB, and checks and quotes the names of
+// tables and columns. It does no I/O; its subpackages use the driver.
 package mysql
 
 import (
@@ -23,7 +23,8 @@ type Settings struct {
 	// CAFile, CertFile and KeyFile name files in PEM, or are empty.
 	CAFile, CertFile, KeyFile string
 
-	// Zone is the zone of the times that have none of their own. It is nil for the server's zone.
+	// Zone is the time zone of values that are stored without one, such as a DATETIME. It is nil for
+	// the server's zone.
 	Zone *time.Location
 	// ConnectTimeout is 0 if the URL sets none.
 	ConnectTimeout time.Duration
@@ -35,7 +36,8 @@ type ZeroDates int
 
 // These are the values of zeroDateTimeBehavior.
 const (
-	// RefuseZeroDates leaves the date as it is, so that it can be read only as a text.
+	// RefuseZeroDates keeps the text 0000-00-00. Reading it as a date or a timestamp then fails, while
+	// reading it as a string works.
 	RefuseZeroDates ZeroDates = iota
 	// NullZeroDates reads it as NULL.
 	NullZeroDates
@@ -79,7 +81,8 @@ func (u URL) SameDatabase(other URL) bool {
 
 var (
 	// urlParts matches the scheme, the login, the hosts, the database and the query. It allows only one
-	// @, so no part of a password can be taken for the host or the database, which errors name.
+	// @, so no part of a password can be mistaken for the host or the database. Error messages show
+	// those two, and would then leak it.
 	urlParts  = regexp.MustCompile(`^(\w+)://(?:([^@/?\s]*)@)?([^@/?\s]*)(?:/([^@/?&;=\s]*))?(?:\?([^@\s]*))?$`)
 	hostParts = regexp.MustCompile(`^(?:([\w.-]+)|\[([[:xdigit:]:.]+)\])(?::(\d+))?$`)
 

@@ -9,8 +9,9 @@ import (
 // oldest first, and those after it.
 type callers struct {
 	maxHandshakes, maxConnections int
-	// greeting is a semaphore with one element for each goroutine in a handshake. That includes a
-	// few whose connection was just closed. They exit soon, so a wait for a slot is short.
+	// greeting is a semaphore with one element for each goroutine in a handshake. It has more
+	// slots than maxHandshakes, because a goroutine keeps its slot for a moment after begin has closed
+	// its connection. Such a goroutine exits soon, so the accept loop never waits long for a slot.
 	greeting chan struct{}
 	mu       struct {
 		sync.Mutex
@@ -40,8 +41,8 @@ func newCallers(maxHandshakes, maxConnections int) *callers {
 	return c
 }
 
-// begin registers a new connection, or returns nil after stop. At the limit it closes the oldest
-// handshake, whose goroutine reports that.
+// begin registers a new connection, or returns nil after stop. If maxHandshakes are running, it
+// closes the connection of the oldest. That handshake then fails, and its goroutine logs the refusal.
 func (c *callers) begin(conn io.Closer) *handshake {
 	h, tooMuch := c.enter(conn)
 	if tooMuch != nil {
@@ -69,7 +70,8 @@ func (c *callers) enter(conn io.Closer) (h *handshake, tooMuch io.Closer) {
 	return h, tooMuch
 }
 
-// end forgets a handshake that has failed, and returns its field reason.
+// end forgets a handshake that has failed. It returns ReasonHandshakes if the handshake failed
+// because begin closed it to make room, and otherwise "".
 func (c *callers) end(h *handshake) Reason {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -119,7 +121,7 @@ func (c *callers) stop() {
 	}
 	c.mu.Unlock()
 	// The lock is not held, because Conn.Close calls c.closed. The connections close in parallel,
-	// because each may block for the timeout farewell.
+	// because each Close may block until its timeout (the constant farewell).
 	var closing sync.WaitGroup
 	for _, conn := range all {
 		closing.Go(func() { _ = conn.Close() })

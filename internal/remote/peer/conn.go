@@ -34,8 +34,8 @@ func (c *Conn) Peer() Hello { return c.peer }
 // only on a bare TCP connection. The caller must still close the Conn.
 func (c *Conn) Unwrap() net.Conn { return c.Conn }
 
-// Close closes the connection, once; later calls return what the first did. It takes at most
-// farewell: a peer that does not read cannot hold it.
+// Close closes the connection. Later calls return the result of the first. If the peer does not
+// read, Close gives up after the timeout farewell, and closes the TCP connection below TLS.
 func (c *Conn) Close() error {
 	c.once.Do(func() {
 		// TLS first sends close_notify, which can block for five seconds.

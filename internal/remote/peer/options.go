@@ -15,10 +15,11 @@ type Options struct {
 	// Listen is the address of the port, host:port. Advertise is how the others reach it; the
 	// listening address where empty.
 	Listen, Advertise string
-	// Job, Instance and Build are sent to every peer. A peer must have the same Job.
+	// Job is the job's name, Instance the ID of this instance, and Build the version of Weir. They
+	// are sent to every peer. A peer must have the same Job.
 	Job, Instance, Build string
-	// Pipeline is sent to every peer. This package leaves its comparison to the users of the
-	// connection.
+	// Pipeline is a digest of this instance's pipeline, and is sent to every peer. This package does
+	// not compare it with the peer's. The users of the connection do that.
 	Pipeline string
 	// TLS secures every connection. If it is nil, only loopback addresses may be used, unless
 	// Plaintext is true.

@@ -17,7 +17,8 @@ const maxResponseBytes = 64 << 10
 // exporter makes the requests to a collector. One goroutine uses it.
 type exporter struct {
 	opts Options
-	// transport follows no redirects, which could lead the headers to another server.
+	// transport is used without an http.Client, so that no redirect is followed. A redirect could send
+	// secret headers to another server.
 	transport http.RoundTripper
 	close     func()
 	// zip is nil until the first compressed request.
@@ -46,7 +47,8 @@ func (e *exporter) export(ctx context.Context, spans []*Span) (accepted int, err
 		return 0, fmt.Errorf("%s: %w", e.opts.URL, err)
 	}
 	defer resp.Body.Close()
-	body, _ := io.ReadAll(io.LimitReader(resp.Body, maxResponseBytes)) // the status has decided already
+	// A read error is ignored: the status code tells success, and the body only counts rejected spans.
+	body, _ := io.ReadAll(io.LimitReader(resp.Body, maxResponseBytes))
 	if resp.StatusCode/100 != 2 {
 		return 0, fmt.Errorf("%s answered with status %d", e.opts.URL, resp.StatusCode)
 	}
@@ -61,7 +63,8 @@ func (e *exporter) export(ctx context.Context, spans []*Span) (accepted int, err
 func (e *exporter) request(ctx context.Context, body []byte) (*http.Request, error) {
 	header := http.Header{"User-Agent": {"weir"}}
 	maps.Copy(header, e.opts.Header)
-	rotated, _ := ParseHeaders(e.opts.HeaderFile.Or("")) // the file keeps its last valid content
+	// Parsing cannot fail here, because HeaderFile returns the last content of the file that was valid.
+	rotated, _ := ParseHeaders(e.opts.HeaderFile.Or(""))
 	maps.Copy(header, rotated)
 	header.Set("Content-Type", "application/x-protobuf")
 	if e.opts.Gzip {

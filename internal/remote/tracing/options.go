@@ -37,7 +37,8 @@ type Options struct {
 	TLSFiles   secret.ClientTLS
 	Timeout    time.Duration
 	Gzip       bool
-	// Sample is the fraction of the operations without a parent that Tracer.Sample traces.
+	// Sample is the probability with which Tracer.Sample traces an operation that is not already part
+	// of a trace.
 	Sample float64
 	// Resource describes the process.
 	Resource []Attribute
@@ -163,8 +164,10 @@ func (o *Options) readURL() error {
 	return nil
 }
 
-// readHeaders adds the headers of the environment to o.Header, whose own take precedence. If those
-// came from HeaderFile, they are dropped here, because each request reads the file anew.
+// readHeaders sets o.Header to the headers from the environment, overridden by those that o.Header
+// already has. The exception is if HeaderFile is set. o.Header then holds a copy of that file, which
+// is dropped here because each request reads the file again. If the copy stayed, a header that is
+// later removed from the file would still be sent.
 func (o *Options) readHeaders() {
 	name, text := variable("HEADERS")
 	header, err := ParseHeaders(text)
@@ -172,7 +175,7 @@ func (o *Options) readHeaders() {
 		o.ignore(name, "%v; none of its headers are sent", err)
 		header = http.Header{}
 	}
-	if o.HeaderFile == nil { // a header that leaves the file must not stay in o.Header
+	if o.HeaderFile == nil {
 		maps.Copy(header, o.Header)
 	}
 	o.Header = header
@@ -210,8 +213,9 @@ func (o *Options) readTLS() {
 	}
 }
 
-// checkFiles reports files that cannot be used. They stay configured, so that no other authority
-// is trusted in their place.
+// checkFiles adds an entry to o.Ignored if err says that TLS files cannot be used. Unlike other invalid
+// settings, they stay configured, so requests fail. Falling back to the default would trust the
+// system's certificate authorities instead of the one that the user named.
 func (o *Options) checkFiles(variables string, err error) {
 	if err != nil {
 		o.ignore(variables, "cannot be used: %v; traces are dropped until that is fixed", errors.Unwrap(err))

@@ -97,7 +97,8 @@ func rejectedSpans(response []byte) uint64 {
 	return rejected
 }
 
-// find returns m from the value of a field onward, or nil if m lacks the field.
+// find looks for a field in the encoded message m. It returns the rest of m, starting at that field's
+// value, or nil if m lacks the field.
 func find(m []byte, field protowire.Number, kind protowire.Type) []byte {
 	for {
 		number, is, size := protowire.ConsumeField(m)

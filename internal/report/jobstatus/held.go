@@ -36,6 +36,7 @@ func heldWithin(s *Status, o *Operator, ofSources Watermark) *Wait {
 		}
 	}
 
+	// An outage on an instance without subtasks does not count, because no records wait there.
 	blocks := func(outage Outage) bool { return !hasNoSubtasks(s, outage.Instance) }
 	for _, service := range s.Services {
 		if slices.ContainsFunc(service.Outages, blocks) && slices.Contains(upstream, service.Operator) {

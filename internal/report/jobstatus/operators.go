@@ -15,7 +15,7 @@ type Operator struct {
 	RecordsOut int64  `json:"records_out"`
 	// Place is where a SQL script defines the operator, as in job.sql:12.
 	Place string `json:"place,omitempty"`
-	// Location has the view and the line of such an operator.
+	// Location has the SQL view and the line that define the operator, if it comes from a script.
 	Location scriptnames.Location `json:"location,omitzero"`
 	// Late counts the records that went to on_late.
 	Late int64 `json:"late,omitempty"`
@@ -23,10 +23,11 @@ type Operator struct {
 	BufferedBytes int64 `json:"buffered_bytes,omitempty"`
 	// WaitingForTTL counts the records that wait in the state, because a TTL needs them in the order of time.
 	WaitingForTTL int64 `json:"waiting_for_ttl,omitempty"`
-	// Watermark is the lowest of the subtasks. It is absent unless the operator uses watermarks and
-	// Sources is not empty.
+	// Watermark is the lowest watermark among the subtasks. It is absent unless the operator uses
+	// watermarks and Sources is not empty.
 	Watermark Watermark `json:"watermark,omitzero"`
-	// Sources are the sources with event time and the tables that feed such an operator.
+	// Sources names the sources with event time and the tables that feed the operator. It is set only
+	// for an operator that uses watermarks.
 	Sources []string `json:"sources,omitempty"`
 	// Backfill is absent unless the step is a table with an unfinished backfill.
 	Backfill *Backfill `json:"backfill,omitempty"`
@@ -52,19 +53,21 @@ type SourceClock struct {
 	// Behind tells how far records were behind the greatest event time of their partition.
 	Behind Histogram `json:"behind,omitzero"`
 
-	// Watermark is the lowest of the partitions, and HeldBy is the partition that has it. Advice is a
-	// setting that would make fewer records late. The server fills in these three.
+	// Watermark is the lowest watermark among the partitions, and HeldBy is the partition that has it.
+	// Advice is a setting that would make fewer records late. The server fills in these three.
 	Watermark Watermark `json:"watermark,omitzero"`
 	HeldBy    *int32    `json:"held_by,omitempty"`
 	Advice    string    `json:"advice,omitempty"`
 }
 
-// SourceTime holds the settings below the key time of a source.
+// SourceTime holds the settings in the section "time:" of a source.
 type SourceTime struct {
 	DisorderSeconds float64 `json:"disorder_seconds"`
 	// IdleSeconds is 0 for idle: never.
 	IdleSeconds float64 `json:"idle_seconds"`
-	FollowClock bool    `json:"follow_clock,omitempty"`
+	// FollowClock is true for follow: clock. The watermark of an idle partition then follows the wall
+	// clock.
+	FollowClock bool `json:"follow_clock,omitempty"`
 }
 
 // PartitionClock describes the event time of one partition.
@@ -82,7 +85,8 @@ type PartitionClock struct {
 	// Loading is true until a table is read to the end that it had at the first start. For the table of
 	// a join with at: latest, the end at the start of each attempt counts.
 	Loading bool `json:"loading"`
-	// OpenTransaction is true if all records before an open transaction are fetched.
+	// OpenTransaction is true if reading has reached a Kafka transaction that a producer has not ended
+	// yet. Later records cannot be read until that transaction commits or aborts.
 	OpenTransaction bool `json:"open_transaction"`
 	// Lag is the number of offsets that are not fetched yet.
 	Lag int64 `json:"lag"`
@@ -159,7 +163,8 @@ func (s *Status) clock(source string) *SourceClock {
 	return nil
 }
 
-// deriveTime fills in what follows from the clocks. It changes no array that s may share.
+// deriveTime fills in the Watermark, HeldBy and Advice of each clock, and the Wait of each operator.
+// It clones the slices first, because copies of s share them.
 func (s *Status) deriveTime() {
 	s.Clocks, s.Operators = slices.Clone(s.Clocks), slices.Clone(s.Operators)
 	for i := range s.Clocks {
@@ -185,7 +190,8 @@ func ConditionNames() []string {
 	return []string{"idle", "paused", "loading", "lagging", "open_transaction", "no_watermark"}
 }
 
-// Conditions returns the values of the metrics label condition that apply to the partition.
+// Conditions returns those of ConditionNames that apply to the partition. Metrics use them as values
+// of the label "condition".
 func (p PartitionClock) Conditions() (list []string) {
 	names, lagging := ConditionNames(), !p.CaughtUp && !p.OpenTransaction && p.Lag > 0
 	for i, applies := range []bool{

@@ -32,10 +32,12 @@ type GraphView struct {
 	Nodes []string `json:"nodes"`
 }
 
-// WithViews returns a copy of g that has the views of a script. Either argument may be nil.
+// WithViews returns a copy of g whose Views group the operators by the statement of the script that
+// defines them. Either argument may be nil.
 //
-// The graph has no cycle if each view is drawn as one node. A statement therefore gets a further view
-// where its records pass through other operators and come back.
+// A GraphView can be drawn as a single node, and that must not create a cycle. If records leave the
+// operators of a statement, pass through other operators and come back, the statement is therefore
+// split into several GraphViews.
 func WithViews(g *Graph, script *Script) *Graph {
 	if g == nil || script == nil {
 		return g

@@ -21,7 +21,8 @@ const (
 // CallFailures lists the ways in which a call can fail.
 func CallFailures() []CallFailure { return []CallFailure{CallNotNow, CallMisconfigured, CallFailed} }
 
-// Service describes the calls of an operator with call, or of a sink with deliver.
+// Service describes the requests to an external service that an operator with "call:" or a sink with
+// "deliver:" makes. An event is one record that such a request carries.
 type Service struct {
 	// Operator is the name of the operator, or SINK.deliver.
 	Operator string `json:"operator"`
@@ -29,7 +30,8 @@ type Service struct {
 	// events.
 	Calls  int64 `json:"calls"`
 	Events int64 `json:"events"`
-	// Retries and Failures include the calls with no keys, which are the only ones during an outage.
+	// Retries and Failures also count the empty calls ("keys":[]) with which Weir checks whether a
+	// service works. During an outage, those are the only calls.
 	Retries  int64                 `json:"retries"`
 	Failures map[CallFailure]int64 `json:"failures"`
 	Batches  BatchSizes            `json:"batches"`
@@ -45,7 +47,8 @@ type BatchSizes struct {
 	Counts []int64   `json:"counts"`
 }
 
-// BatchHistogram returns the sizes as a histogram whose sum is events.
+// BatchHistogram converts b to a Histogram. The fields named ...Seconds then count events instead.
+// events is the total number of events in all calls, and becomes the histogram's sum.
 func BatchHistogram(b BatchSizes, events int64) Histogram {
 	return Histogram{BoundsSeconds: b.Bounds, Counts: b.Counts, SumSeconds: float64(events)}
 }
@@ -60,7 +63,8 @@ type Outage struct {
 	Error string      `json:"error"`
 }
 
-// AddService adds the calls of one subtask or instance. It changes no memory that part shares.
+// AddService adds the calls of one subtask or instance. It clones maps and slices before it changes
+// them, because they may still belong to a part that was added earlier.
 func (s *Status) AddService(part Service) {
 	i := slices.IndexFunc(s.Services, func(have Service) bool { return have.Operator == part.Operator })
 	if i < 0 {

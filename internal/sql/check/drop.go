@@ -17,8 +17,8 @@ type viewInputs struct {
 	// dropped has an entry for each dropped table or view, and for each view that reads one, also
 	// through other views. The value is the name that was dropped.
 	dropped map[*relation.Relation]string
-	// unread has the materialized views without a topic that no INSERT has read so far; see
-	// materialized.go.
+	// unread has the materialized views that write to no topic and that no INSERT has read so far.
+	// Those left at the end of the script get a warning; see materialized.go.
 	unread []unreadView
 }
 
@@ -63,7 +63,9 @@ func dropName(c *checker, s *syntax.Drop) {
 	}
 	c.visible = slices.Delete(c.visible, i, i+1)
 
-	for _, b := range c.visible { // a view comes after its inputs
+	// Mark the views that read a dropped relation. One pass also finds those that read it through other
+	// views, because c.visible lists each view after its inputs.
+	for _, b := range c.visible {
 		for _, input := range c.viewInputs.of[b.relation] {
 			if name := c.viewInputs.dropped[input]; name != "" {
 				c.viewInputs.dropped[b.relation] = name

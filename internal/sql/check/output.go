@@ -25,10 +25,13 @@ func (c *checker) output(s syntax.Statement) *relation.Output {
 
 // result checks a SELECT statement, and returns nil after an error.
 //
-// A stream job cannot sort all its results, but the program that shows them can. So if runs is
-// true, as for a plain SELECT outside EXPLAIN, the statement's ORDER BY and LIMIT may be left to
-// the caller of Check. Output.Order asks it to sort the final rows, and Output.First to apply LIMIT
-// and OFFSET to a stream.
+// A stream job cannot sort all its results, but the program that shows them can. The parameter runs
+// is true if the caller of Check will show the rows, as for a plain SELECT outside EXPLAIN. The
+// statement's ORDER BY and LIMIT may then be left to that caller. Output.Order asks it to sort the
+// final rows, and Output.First to apply LIMIT and OFFSET to a stream.
+//
+// A relation with ORDER BY or LIMIT has a Numbering, whose Candidates are the rows before those
+// clauses apply.
 func (c *checker) result(s *syntax.Select, runs bool) *relation.Output {
 	r, out := c.block(relation.Result, s), &relation.Output{}
 	switch {
@@ -44,6 +47,7 @@ func (c *checker) result(s *syntax.Select, runs bool) *relation.Output {
 	if r = ranks.Complete(c.Builder, r); r == nil {
 		return nil
 	}
+	// Give each column a field name of its own, and convert its value to the form for JSON output.
 	taken := relation.FieldSet{}
 	for i, column := range r.Columns {
 		r.Columns[i].Field, r.Columns[i].Value = taken.Claim(column.Name), inserts.Written(c.Builder, column.Value, false)
@@ -73,7 +77,7 @@ func insertInto(c *checker, target *relation.Relation, s *syntax.Insert) *relati
 		c.Errorf(s.Table.Pos, "%s is a view; INSERT needs a table", target.Name)
 	case t.Generator != nil:
 		c.Errorf(s.Table.Pos, "%s makes up its rows; insert into a table with another connector", t.Name)
-	case t.Trial != "":
+	case t.Trial != "": // the connector is blackhole or print, which write to no topic
 		return inserts.CheckTrial(c.Builder, s, t, r)
 	case t.Format == connector.Debezium:
 		c.Unsupported(s.Table.Pos, "writing "+t.Format, "use json, or a sink in a pipeline file")
@@ -92,7 +96,7 @@ func insertInto(c *checker, target *relation.Relation, s *syntax.Insert) *relati
 	return out
 }
 
-// updatesNeed returns what t lacks to take changing rows.
+// updatesNeed returns, for an error message, the options that t needs in order to accept updates.
 func updatesNeed(t *tabledef.Table) string {
 	if t.Stream != "" {
 		return "a PRIMARY KEY"
@@ -103,8 +107,9 @@ func updatesNeed(t *tabledef.Table) string {
 	return "'connector' = 'upsert-kafka' and a PRIMARY KEY, with a 'key.format'"
 }
 
-// firstRowAdvice tells how to append the rows of r if they are the first rows of a stream by some time.
-// It returns "" for other queries.
+// firstRowAdvice returns a hint for the error that the rows of r change. The hint is for a query that
+// keeps the first row of each key of a stream, ordered by a timestamp. Its rows would never change if
+// it were ordered by a column with a WATERMARK. For any other query, the result is "".
 func firstRowAdvice(r *relation.Relation) string {
 	for r.Query != nil && r.Query.Group == nil {
 		r = r.Query.Input

@@ -19,8 +19,8 @@ import (
 //
 // A query that runs once normally takes the better order. A running job cannot, because its state
 // belongs to the order in which it started. So the first check of a job keeps the written order,
-// and notes in JoinOrder which joins have another. Package lower then checks the script again with
-// those joins in Catalog.Reordered, and the job chooses among the results when it starts.
+// and notes in JoinOrder which joins could run in another order. Package lower then checks the script
+// again with those joins in Catalog.Reordered. When the job starts, it chooses one of the plans.
 
 // product builds the joins of one such FROM.
 type product struct {
@@ -34,7 +34,8 @@ type product struct {
 // JoinOrder describes the joins of a script that can also run in another order than the written
 // one.
 type JoinOrder struct {
-	// Ranges has each series of such joins. The other fields describe only the joins without ON.
+	// Ranges has each series of such joins, including joins with ON (product_on.go). Shows and
+	// RulesOutEdits describe only the joins without ON, which this file handles.
 	Ranges []catalog.JoinRange
 	// Shows is true if the order can affect results or errors, as with a TTL; see showsOrder. A new
 	// job then keeps the written order.
@@ -44,8 +45,8 @@ type JoinOrder struct {
 	RulesOutEdits bool
 }
 
-// add notes the joins of chain as a range with the flags of added. It ignores a range that it has
-// already, because a view may be checked several times.
+// add appends the range added to o.Ranges, after filling in its Joins from chain. It ignores a range
+// that o has already, because a view may be checked several times.
 func (o *JoinOrder) add(chain []*syntax.Join, added catalog.JoinRange) {
 	for _, def := range chain {
 		added.Joins = append(added.Joins, def.Pos)
@@ -68,7 +69,8 @@ type factor struct {
 	misplaced bool
 }
 
-// crossJoins returns the joins without a condition with which def ends, from left to right.
+// crossJoins returns the run of condition-less joins at the end of a FROM, from left to right. def is
+// the last join of that FROM. For a JOIN b ON ..., c, d, those are the joins that add c and d.
 func crossJoins(def *syntax.Join) []*syntax.Join {
 	if def == nil || hasOn(def) || !isPlainInner(def) {
 		return nil
@@ -171,10 +173,11 @@ func (p product) joinsTablesBesideStream() bool {
 	return tables > 1 && tables < len(p.factors)
 }
 
-// isNoWrittenKey reports whether e is an equality of three or more inputs that no join in the
-// written order has in its key. One operand of a key reads only the input that is joined last. In
-// FROM a, b, c, neither operand of a.n + c.n = b.n reads only c. Such an equality stays a filter in
-// the other order too, so that the user can edit it without changing the key of stored state.
+// isNoWrittenKey reports whether e is an equality of three or more inputs that cannot be a join key
+// in the written order. To be a key, an equality needs an operand that reads only the last of its
+// inputs to be joined. In FROM a, b, c, neither operand of a.n + c.n = b.n reads only c, so it is a
+// filter. joinForJob keeps it a filter in the other order too, where it could be a key, so that the
+// user can edit it without changing the key of stored state.
 func (p product) isNoWrittenKey(e *syntax.Expr) bool {
 	if !syntax.IsCallOf(e, "=") {
 		return false
@@ -287,7 +290,8 @@ func (f *factor) partnerBefore(order []*factor) *factor {
 	return nil
 }
 
-// filter applies the filters of f before the joins. WHERE still checks them.
+// filter applies the filters of f before the joins, so that those get fewer rows. The conditions also
+// stay in WHERE, and are checked again after the joins.
 func (p product) filter(f *factor) {
 	if f.filters == nil {
 		return
@@ -333,7 +337,8 @@ func showsOrder(j *relation.Join) bool {
 	return j.Kind == relation.Interval || j.Bounded() || forgetsOrFails(j.Left) || forgetsOrFails(j.Right)
 }
 
-// withWrittenColumns sorts the columns of in, which is nil or the join of order, as FROM lists them.
+// withWrittenColumns takes the result of joining the factors in the given order, and puts its columns
+// back into the order of FROM, so that SELECT * does not change. It returns nil if in is nil.
 func (p product) withWrittenColumns(in *clause.Input, order []*factor) *clause.Input {
 	if in == nil {
 		return nil

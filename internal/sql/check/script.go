@@ -19,8 +19,8 @@ type Script struct {
 	Tables  []*tabledef.Table
 	// Functions has the functions of CREATE FUNCTION by name.
 	Functions map[string]*syntax.Function
-	// SuppliesValues is true if the script has a call such as RAND(). An operator of its own
-	// computes that value, as for a call of a user's function.
+	// SuppliesValues is true if the script calls a function such as RAND(). The plan then gets a
+	// separate operator that computes the value, as it does for a call of a user's function.
 	SuppliesValues bool
 	// DigitsMatter is true if the script has a type such as TIMESTAMP(6), which Catalog.InMillis
 	// would cut to milliseconds.
@@ -38,7 +38,7 @@ type Script struct {
 
 	// named has the tables and views.
 	named []binding
-	// subjects has the syntax.Subject of each statement that has one.
+	// subjects has the name of the table or view that each statement declares or writes, if any.
 	subjects []syntax.Name
 }
 
@@ -155,6 +155,7 @@ func checkWith(
 	if len(report.Errors) > 0 {
 		return nil
 	}
+	// An EXPLAIN without statements of its own explains all INSERT statements of the script.
 	if c.script.Explain && c.script.Last == nil {
 		c.script.Last = c.script.Inserts
 	}
@@ -216,7 +217,8 @@ func (c *checker) isNew(name syntax.Name, mayExist bool) bool {
 	return !exists
 }
 
-// lookup returns the innermost relation with a name, or nil after an error.
+// lookup returns the innermost relation with a name, or nil after an error. If the script does not
+// declare the name and the caller has set Catalog.Topic, it is tried as the name of a Kafka topic.
 func (c *checker) lookup(name syntax.Name) *relation.Relation {
 	byName := map[string]*relation.Relation{}
 	for _, b := range c.visible {
@@ -233,7 +235,7 @@ func (c *checker) lookup(name syntax.Name) *relation.Relation {
 }
 
 // view checks the query of a view or of an entry of WITH, and applies its list of column names.
-// name begins the names of its steps. It returns nil after an error.
+// The names of its steps get name as their prefix. It returns nil after an error.
 func (c *checker) view(name string, v *syntax.View) *relation.Relation {
 	r := ranks.Limited(c.Builder, ranks.WithoutOrder(c.Builder, c.block(name, v.Query)))
 	if r != nil {

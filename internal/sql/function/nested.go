@@ -94,7 +94,8 @@ func mapping(args []Arg) (types.Type, error) {
 }
 
 // valueOfKey returns the type of map[key], whose arguments are the map and the key. It converts the
-// map's keys and that key to their common type, unless it is an integer type. It fails if the
+// map's keys and that key to their common type. Integers need no conversion, because a map holds its
+// keys as JSON names, and an integer has the same text in every integer type. valueOfKey fails if the
 // conversion would round the key.
 func valueOfKey(args []Arg) (types.Type, error) {
 	of, by := args[0].Type, args[1].Type

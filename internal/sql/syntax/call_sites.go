@@ -10,9 +10,10 @@ import (
 var unrepeatable = wordSet("RAND RAND_INTEGER UUID CURRENT_WATERMARK")
 
 // callSites labels the calls of the unrepeatable functions, so that two calls of RAND() do not
-// count as one expression. A label is the owner and the number of the call within its statement,
-// such as "query 2". Checkpoints store the labels, so a label must not depend on other statements.
-// Outside a script, owner is empty and calls get no label.
+// count as one expression. A label, such as "query 2", is owner followed by the number of the call
+// within its statement. owner is "query", or "in v" within the CREATE statement of a table or view v.
+// Checkpoints store the labels, so a label must not depend on other statements. Outside a script,
+// owner is empty and calls get no label.
 type callSites struct {
 	owner string
 	count int
@@ -44,8 +45,10 @@ func (s *callSites) next(function string) string {
 	return fmt.Sprint(s.owner, " ", s.count)
 }
 
-// AsSelected returns the item that is written like e, if e has a call such as RAND(). Otherwise it
-// returns e. An entry of GROUP BY and its column then have one value.
+// AsSelected returns the expression to use for e, an entry of GROUP BY. In SELECT RAND() ... GROUP
+// BY RAND(), the two calls have different labels (Expr.Site), and would give different values. So
+// if e has such a call, AsSelected returns the item of the SELECT list that is written like e. If
+// e has none, or no item matches, it returns e.
 func (s *Select) AsSelected(e *Expr) *Expr {
 	if !e.Contains(func(part *Expr) bool { return part.Site != "" }) {
 		return e

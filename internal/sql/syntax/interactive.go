@@ -36,8 +36,8 @@ func lexLeniently(text Source) (tokens []token, ends []int) {
 	return l.tokens, ends
 }
 
-// Split returns the statements that end with a semicolon, and the text after them. A statement set
-// is one statement.
+// Split returns the statements that end with a semicolon, and the text after them. A STATEMENT SET
+// counts as one statement up to its END, although it contains semicolons.
 func Split(text Source) (statements []Source, rest Source) {
 	tokens, ends := lexLeniently(text)
 	from, inSet := 0, false
@@ -128,12 +128,14 @@ const (
 // Command is a statement that only a shell runs.
 type Command struct {
 	Action Action
-	// Name is a table, a view or a function. For Reset it is a key, or empty for all keys.
+	// Name is a table, a view or a function. For Reset it is the key of a setting, or empty for all
+	// settings.
 	Name     Name
 	IfExists bool
 }
 
-// ParseCommand parses one statement. Both results are nil if the statement is one for Parse.
+// ParseCommand parses one command of the shell. Both results are nil if text is any other
+// statement, such as a SELECT, which the caller should pass to Parse.
 func ParseCommand(text Source) (*Command, *Error) {
 	p := newParser(text, maxDepth)
 	c := p.command()

@@ -1,6 +1,7 @@
 // Package certs creates a certificate authority (CA) and a certificate for each instance of a job.
 // It is meant for trials: use your organization's CA if there is one. Each certificate is valid for
-// both servers and clients and has the role among its DNS names, as peers require.
+// both servers and clients and has a shared DNS name, called the role, by which the instances of a
+// job recognize each other (Options.Role).
 package certs
 
 import (

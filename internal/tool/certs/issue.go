@@ -23,7 +23,7 @@ type issued struct {
 	key  *ecdsa.PrivateKey
 }
 
-// clockSkew is how far another machine's clock may be behind.
+// clockSkew backdates a new certificate, so that a machine whose clock is behind accepts it.
 const clockSkew = time.Hour
 
 // authority reads the authority, or makes one.
@@ -136,7 +136,8 @@ func (o Options) issue(files Pair, template *x509.Certificate, ca *issued) (*iss
 	return c, nil
 }
 
-// write writes the files of a new certificate, and leaves one that was read alone.
+// write writes the files of a new certificate. It does nothing for a certificate that was read from
+// existing files.
 func (c *issued) write() error {
 	if !c.pair.Made {
 		return nil

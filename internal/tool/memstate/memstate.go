@@ -1,7 +1,8 @@
 // Package memstate is keyed state in Go maps, for pipelines that run without a state directory.
 //
-// A table overwrites what Get has returned at its next call, as the contract of verb.Table permits.
-// An operator that keeps such a slice therefore fails in tests, and not only under load.
+// By the contract of verb.Table, a slice that Get returns is valid only until the next call to the
+// table. This package deliberately fills the slice with garbage at that call. An operator that keeps
+// it for longer therefore fails in tests, and not only under load.
 package memstate
 
 import (
@@ -30,7 +31,7 @@ type Table struct {
 	// Entries may be read and filled between two batches.
 	Entries map[Key][]byte
 	// changed has the keys that were written in this period, which is the time since the last
-	// EndPeriod. A period stands for the time between two barriers.
+	// EndPeriod. It simulates the time between two checkpoint barriers of a real job.
 	changed map[Key]bool
 	// expired is the greatest argument of Expire, or 0.
 	expired int64
@@ -86,7 +87,8 @@ func (t *Table) Delete(group record.KeyGroup, key []byte) error {
 	return nil
 }
 
-// Warm implements verb.Table. There is nothing to prefetch, so it covers all records.
+// Warm implements verb.Table. There is nothing to prefetch, so it reports all records as
+// prefetched. The interface demands a result of at least 1.
 func (t *Table) Warm(records []record.Record, _ func(*record.Record) record.KeyGroup) int {
 	return max(len(records), 1)
 }

@@ -23,19 +23,23 @@ import (
 // of the next flush. The old files can then be deleted.
 
 const (
-	// spaceAmplification is how many times the size of the live values the files may take. With
-	// changes all over the state, uploads are then 1.4 times the changes. A threshold for the live
-	// share of each file would do nearly as well in the long run. But the files of a state that was
-	// built at once age together, and would reach 2.2 times the state before the first is
-	// collected, which may not fit the page cache.
+	// spaceAmplification limits the total size of the files, as a multiple of the size of the live
+	// values. Rewritten values are uploaded again. With this limit, and changes spread evenly over
+	// the keys, checkpoints upload 1.4 times the bytes that have changed.
+	//
+	// The alternative is to collect each file once its own live share falls below a threshold. That
+	// does nearly as well in the long run. But if a state was built at once, all its files lose their
+	// live values at the same rate. They would grow to 2.2 times the live values before the first is
+	// collected, and might no longer fit into the page cache.
 	spaceAmplification = 1.7
 	// collectedAtOnce limits the number of files that one SSTable collects.
 	collectedAtOnce = 16
 	// readAtOnce limits the size of those files, as a multiple of the newest file. They are read
 	// whole.
 	readAtOnce = 4
-	// rewrittenShare limits the values that one SSTable rewrites, as a share of the previous blob
-	// file, which has rewritten values too. They come to at most twice the SSTable's own values.
+	// rewrittenShare limits the bytes that one flush rewrites, as a share of the size of the previous
+	// blob file. That file has both new and rewritten values. So in a steady state, a flush rewrites
+	// at most two bytes for each new byte.
 	rewrittenShare = 2.0 / 3
 )
 
@@ -54,7 +58,9 @@ type LiveValues struct {
 // on each. maxFiles is the number of files above which small ones are selected. The caller rewrites
 // all live values, closes the result, and calls DropCollected once lookups find the new values.
 //
-// The size of the newest file limits the work. With catchUp, the size of the largest file does.
+// The work is limited in proportion to the size of the newest file. catchUp is true in a series of
+// flushes whose purpose is to remove dead data (lsm.Flusher.BeginCleaning). Their own files may be
+// tiny, so the limit then follows the size of the largest file.
 func (v *Files) PickForGC(db Database, maxFiles int, catchUp bool) (s LiveValues, err error) {
 	if err := v.estimateSome(db); err != nil {
 		return s, err
@@ -73,7 +79,8 @@ func (v *Files) PickForGC(db Database, maxFiles int, catchUp bool) (s LiveValues
 	return s, nil
 }
 
-// SkipGC replaces PickForGC for an SSTable that rewrites nothing.
+// SkipGC is called instead of PickForGC for an SSTable that rewrites nothing. It forgets any earlier
+// selection, so that DropCollected does not delete files whose values were not rewritten.
 func (v *Files) SkipGC() { v.collected = nil }
 
 // DropCollected deletes the files that PickForGC selected. After an error it may be called again.
@@ -160,8 +167,9 @@ type Relocator interface {
 	Relocated(key []byte, to Reference) error
 }
 
-// Rewrite copies the live values with keys below limit to w, in key order. It skips the value of
-// limit itself, which the caller replaces. A nil limit copies all remaining values.
+// Rewrite copies the live values with keys below limit to w, in key order. limit is the next key
+// that the caller itself writes. An old value under that key is about to be replaced, so it is
+// skipped. A nil limit copies all remaining values.
 func (s *LiveValues) Rewrite(limit []byte, w *Writer, r Relocator) error {
 	for {
 		next := s.first()

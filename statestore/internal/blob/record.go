@@ -32,8 +32,8 @@ var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 // counts the values in a row that were stored uncompressed.
 type packer struct{ failed int }
 
-// After untried values in a row that were stored uncompressed, a packer tries only one value in
-// every untried, until one shrinks again.
+// untried saves CPU time on data that does not compress. After 16 values in a row that were stored
+// uncompressed, a packer tries to compress only every 16th value, until one shrinks again.
 const untried = 16
 
 // pack appends a value to b, and reports whether it is compressed.
@@ -65,8 +65,8 @@ func (p *packer) appendRecord(b, key, value []byte) []byte {
 	return b
 }
 
-// recordValue returns the value of the record stored. key is the length of the record's key. A
-// compressed value is decompressed and appended to buffer.
+// recordValue returns the value of a record. stored is the encoded record, and key is the length of
+// its key. A compressed value is decompressed and appended to buffer.
 func recordValue(buffer, stored []byte, key int) (grown, value []byte, err error) {
 	value = stored[recordHeader+key:]
 	if binary.LittleEndian.Uint32(stored[8:])&compressed == 0 {

@@ -9,9 +9,10 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 )
 
-// compactions schedules the compactions of one database. It allows one at a time, and only if turns
-// has a free slot. It allows none while the store is opening or compactions are paused. By default
-// Pebble compacts during Open, which then takes seconds to return.
+// compactions schedules the compactions of one database. It allows one at a time, and only if one of
+// the process's compaction slots is free (type turns). It allows none while compactions are paused.
+// Nor does it while the store is opening, because Pebble would compact during Open, which would
+// then take seconds to return.
 //
 // It implements pebble.CompactionScheduler and pebble.CompactionGrantHandle.
 type compactions struct {
@@ -20,7 +21,8 @@ type compactions struct {
 	opening, paused *atomic.Bool
 	turns           *turns
 	db              pebble.DBForCompaction
-	// patient is true if nothing waits for the compactions, so that they may be throttled.
+	// patient is true if the compactions may be throttled, because that does not slow lookups down;
+	// see Flusher.compactionsCanWait.
 	patient atomic.Bool
 	// since is when the running compaction began, or last checked whether it should sleep.
 	since time.Time
@@ -139,10 +141,10 @@ func (c *compactions) Started() { c.since = time.Now() }
 // MeasureCPU implements pebble.CompactionGrantHandle.
 func (*compactions) MeasureCPU(pebble.CompactionGoroutineKind) {}
 
-// A checkpoint waits for its SSTables. While any store writes some, a compaction that may be
-// throttled (compactions.patient) alternates between working for the duration stretch and sleeping
-// for the duration rest. It still runs a fifth of the time, so it finishes even if SSTables are
-// written continuously.
+// A checkpoint cannot complete until its SSTables are written, and compactions would slow that down.
+// So while any store is writing SSTables, a compaction that may be throttled (compactions.patient)
+// works for 5 ms (stretch) and then sleeps for 20 ms (rest). It still runs a fifth of the time, so
+// it finishes even if SSTables are written continuously.
 const stretch, rest = 5 * time.Millisecond, 20 * time.Millisecond
 
 // CumulativeStats implements pebble.CompactionGrantHandle. A compaction calls it every few keys,

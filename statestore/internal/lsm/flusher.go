@@ -35,8 +35,8 @@ func NewFlusher(set *Set, ingested func(SSTable)) *Flusher {
 }
 
 // Flush makes each database ingest its pending SSTables, and then one more SSTable with the entries
-// of frozen. That is cheaper than Pebble's memtable, and the entries are on disk when Flush
-// returns.
+// of frozen. That is cheaper than writing the entries through Pebble's memtable, and they are on
+// disk when Flush returns.
 func (f *Flusher) Flush(ctx context.Context, frozen *memtable.Frozen) error {
 	for _, d := range f.set.dbs {
 		if err := f.flushInto(ctx, d, frozen); err != nil {
@@ -48,8 +48,9 @@ func (f *Flusher) Flush(ctx context.Context, frozen *memtable.Frozen) error {
 }
 
 // PrepareCheckpoint makes the databases ready for Set.Checkpoint after frozen was given to Ingest.
-// A Pebble checkpoint would miss the pending SSTables, so they are ingested. Each database must
-// also have ingested something since it was opened; see DB.begun.
+// A Pebble checkpoint would miss the pending SSTables, so they are ingested. A database that has
+// ingested nothing since it was opened (DB.begun is false) gets an SSTable too. Pebble writes no
+// MANIFEST before the first change, so the checkpoint would otherwise have an empty one.
 func (f *Flusher) PrepareCheckpoint(ctx context.Context, frozen *memtable.Frozen) error {
 	for _, d := range f.set.dbs {
 		err := f.ingestPending(ctx, d)
@@ -64,8 +65,8 @@ func (f *Flusher) PrepareCheckpoint(ctx context.Context, frozen *memtable.Frozen
 }
 
 // flushInto makes d ingest its pending SSTables, and then one with its share of frozen. That one is
-// left out if it would add nothing: d has its format record (DB.begun) and all table names, and
-// frozen has no changes for its key groups.
+// left out if it would add nothing: frozen has no changes for the key groups of d, and d already
+// has its metadata. The metadata is the version of the format (DB.begun) and all table names.
 func (f *Flusher) flushInto(ctx context.Context, d *DB, frozen *memtable.Frozen) error {
 	if err := f.dropIndex(ctx, d); err != nil {
 		return err
@@ -102,7 +103,8 @@ func (f *Flusher) createSSTable(path string, d *DB) (*sstable.Writer, error) {
 	return sstable.NewWriter(objstorageprovider.NewFileWritable(file), d.write), nil
 }
 
-// beginSSTable creates an SSTable that starts with the metadata: see writeAbout.
+// beginSSTable creates an SSTable that starts with the metadata: the version of the format, and the
+// names of those tables whose ID is at least the parameter from.
 func (f *Flusher) beginSSTable(path string, d *DB, tables []string, from int) (*sstable.Writer, error) {
 	w, err := f.createSSTable(path, d)
 	if err != nil {

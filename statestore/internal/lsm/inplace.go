@@ -17,7 +17,8 @@ import (
 	"github.com/weirstream/weir/statestore/internal/layout"
 )
 
-// Files reads checkpoint files in place. The contract is that of statestore.Files.
+// Files reads checkpoint files "in place": directly from the checkpoint store, without downloading
+// them to the local disk. The contract is that of statestore.Files.
 type Files interface {
 	Open(ctx context.Context, blob record.Blob) (io.ReadCloser, error)
 	OpenAt(ctx context.Context, blob record.Blob) (File, error)
@@ -68,7 +69,8 @@ func openInPlace(ctx context.Context, base record.StateHandle, o Config, files F
 			return nil, err
 		}
 	}
-	o.FS, o.Fail = f, func(error) {} // the calls return their errors
+	// Fail can ignore errors here, because each call that fails also returns its error.
+	o.FS, o.Fail = f, func(error) {}
 	db, err := open(inPlaceDir, o, true)
 	if err != nil {
 		return nil, inPlaceError(err)

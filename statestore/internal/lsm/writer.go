@@ -16,12 +16,14 @@ import (
 // entryWriter writes sorted entries for one database: into SSTables, and large values into a blob
 // file. It implements memtable.Sink.
 type entryWriter struct {
-	// begin creates the SSTable for a kind of entries. tables are those created so far.
+	// begin creates the SSTable of a kind: separated for the keys of separated tables, and mixed for
+	// all others. tables has the SSTables created so far.
 	begin  func(sstableKind) (*sstable.Writer, error)
 	tables [sstableKinds]*sstable.Writer
 	files  *blob.Files  // the blob files of the database
 	values *blob.Writer // writes the new blob file
-	// live are the values that garbage collection rewrites between the entries.
+	// live are the values that garbage collection moves out of old blob files. They are merged with
+	// the new entries in key order.
 	live blob.LiveValues
 	// separated are the tables whose values all go into the blob file, and whose keys go into an
 	// SSTable of their own. moves are the index updates for those keys.
@@ -136,9 +138,9 @@ func (w *entryWriter) Delete(key []byte) error {
 }
 
 // close writes the remaining values that garbage collection moves, completes the files, and
-// registers the blob file. There is always at least one SSTable, even if it has only metadata. err
-// is the caller's error so far. If it is not nil, close only closes the files, removes the blob
-// file and returns the error.
+// registers the blob file. If no entry was written, it still creates an SSTable, because the caller
+// expects a file to ingest. err is the caller's error so far. If it is not nil, close only closes
+// the files, removes the blob file and returns the error.
 func (w *entryWriter) close(err error) error {
 	if err == nil {
 		err = w.live.Rewrite(nil, w.values, w)

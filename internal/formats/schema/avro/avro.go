@@ -12,7 +12,8 @@
 // The writer is the schema of a payload, and the reader is the schema that the job expects. The
 // alternatives of a type are the branches of a union, or else the type itself. A "sized" value is a
 // string or bytes, which start with their length. A decimal is its unscaled integer and a scale:
-// 12.50 is 1250 with the scale 2. A counter named work limits the effort that a schema can cause.
+// 12.50 is 1250 with the scale 2. Fields named work count the steps spent on a schema, so that a
+// huge or malicious schema hits a limit and cannot stall the job.
 package avro
 
 import (
@@ -41,7 +42,8 @@ func (format) Parse(source schema.Source) (schema.Schema, error) {
 	return newMessage(root, root), nil
 }
 
-// message is both a schema and a message, because a payload is always a value of the whole schema.
+// message implements both schema.Schema and schema.Message. They are separate interfaces because one
+// Protobuf schema defines many message types. An Avro payload is always a value of the whole schema.
 type message struct {
 	root *node
 	// selected is root, or the branch of a top-level union that Named has selected. An encoder
@@ -84,7 +86,7 @@ func (m *message) Named(name string) (schema.Message, error) {
 	return nil, fmt.Errorf("the schema has no top-level record %s: it has %s", name, strings.Join(names, ", "))
 }
 
-// At implements schema.Schema.
+// At implements schema.Schema. It ignores the indexes, which only Protobuf has.
 func (m *message) At([]int) (schema.Message, error) { return m, nil }
 
 // Name implements schema.Message.
@@ -96,5 +98,7 @@ func (m *message) Indexes() []int { return nil }
 // Type implements schema.Message.
 func (m *message) Type() *schema.Type { return m.typ() }
 
-// IsBytes reports whether the whole schema is the type bytes, with or without a logical type.
+// IsBytes reports whether the whole schema is the type bytes, with or without a logical type. The
+// code that reads and writes records with a schema ID tests for it (isBareBytes), because such a
+// payload lacks Avro's length prefix.
 func (m *message) IsBytes() bool { return m.root.kind == kindBytes }

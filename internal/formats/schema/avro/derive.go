@@ -42,9 +42,10 @@ type fieldDefinition struct {
 	Default json.RawMessage `json:"default,omitzero"`
 }
 
-// Derive implements schema.Format. A nullable field has the default null. A field also becomes
-// nullable if the earlier schema lacks it or has it as nullable, because the new schema must read
-// what was written with the earlier one.
+// Derive implements schema.Format. It returns the text of an Avro schema for t. earlier is the schema
+// that the registry already has for the subject, or nil. A nullable field has the default null. A
+// field also becomes nullable if the earlier schema lacks it or has it as nullable, because the new
+// schema must read what was written with the earlier one.
 func (format) Derive(name string, t *schema.Type, earlier schema.Message) (string, error) {
 	if slices.ContainsFunc(strings.Split(name, "."), func(part string) bool { return !validName.MatchString(part) }) {
 		return "", fmt.Errorf("%q cannot name a record: %s; set schema.record", name, nameRule)
@@ -114,8 +115,9 @@ func alternativeOf(n *node, k kind) *node {
 	return nil
 }
 
-// element returns the schema of the elements of the list or map t. NullableIfNew applies only if
-// the earlier schema has no such collection.
+// element returns the schema of the elements of the list or map t. An element type with
+// NullableIfNew becomes nullable only if the earlier schema has no such collection. Changing an
+// existing element to nullable could make the registry or a consumer refuse the schema.
 func (d *deriver) element(name string, t *schema.Type, before *node) (any, error) {
 	if before != nil {
 		before = before.element
@@ -170,8 +172,9 @@ func (d *deriver) field(record string, f schema.Field, before *node) (fieldDefin
 	return derived, err
 }
 
-// deriveLeaf returns the schema of a type that is no list, map or record. The scale of a time is
-// rounded up to milliseconds, microseconds or nanoseconds.
+// deriveLeaf returns the schema of a type that is no list, map or record. For a time or a
+// timestamp, t.Scale is the number of digits after the seconds. It is rounded up to 3, 6 or 9, for
+// Avro's milliseconds, microseconds or nanoseconds.
 func deriveLeaf(t *schema.Type) (any, error) {
 	// connectPrecision is what Kafka Connect gives a decimal that has only a scale.
 	const connectPrecision = 64

@@ -12,8 +12,9 @@ import (
 // writes with the source's schema, the original payload therefore travels along. This file tells
 // which schemas need that, and copies from the original each part that the job has not changed.
 
-// Fingerprint implements schema.Lossy. JSON loses the branch of a union that has a choice of types,
-// and the offset of a zoned timestamp.
+// Fingerprint implements schema.Lossy. sum is a hash of the schema, by which a sink can tell that it
+// has the schema of the source. ok is true only if JSON can lose something of a payload: which
+// branch of a union was written, or the UTC offset of a Debezium ZonedTimestamp.
 func (m *message) Fingerprint() (sum uint64, ok bool) {
 	f := fingerprint{hash: fnv.New64a(), seen: map[*node]int{}}
 	f.add(m.root)
@@ -51,7 +52,9 @@ func (f *fingerprint) add(n *node) {
 	fmt.Fprint(f.hash, ")")
 }
 
-// versions holds the encodings of one value: the original, and those before and after an edit.
+// versions holds three Avro encodings of one value. The first is the original from the source's
+// payload. The other two are encoded from its JSON, before and after the job changed it. In this
+// file, an edit is such a change of a value by the job.
 type versions [3][]byte
 
 // Merge implements schema.Lossy. It descends into records. An edited array or map is replaced as a

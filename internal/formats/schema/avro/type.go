@@ -6,8 +6,9 @@ import "github.com/weirstream/weir/internal/formats/schema"
 // be exponentially larger than its text.
 const maxTypeNodes = 50_000
 
-// typeOf describes n. If the tree is too large, its lower levels are Any. The top-level fields are
-// always described.
+// typeOf converts n to a schema.Type. If that would have more than maxTypeNodes nodes, it tries again
+// with half the depth, and describes everything deeper as Any. The try with one level has no limit,
+// so the top-level fields are always described.
 func typeOf(n *node) *schema.Type {
 	for levels := schema.MaxDepth; ; levels /= 2 {
 		b := typeBuilder{open: map[*node]bool{}, unlimited: levels == 1}
@@ -37,7 +38,7 @@ func (b *typeBuilder) build(n *node, levels int) *schema.Type {
 		return &schema.Type{}
 	case n.kind == kindUnion:
 		return b.union(n, levels)
-	case n.logical != logicalNone || n.kind < kindArray:
+	case n.logical != logicalNone || n.kind < kindArray: // the kinds before kindArray contain no other types
 		return leafType(n)
 	case levels == 0 || b.open[n]:
 		return &schema.Type{}

@@ -29,15 +29,16 @@ type Options struct {
 	FromMySQL func() bool
 }
 
-// Schema tells what the schema of the current record has done to its row.
+// Schema tells a Converter whether the current record came with a schema. Decoding with a schema may
+// already have converted some of its values.
 type Schema interface {
 	HasSchema() bool
 	// HasTimes reports whether the schema has turned numbers in the column into the text of times.
 	HasTimes(column string) bool
 }
 
-// Doubt is a number in a time or a timestamp that has been read in Unit, although it may count
-// another unit. The caller reports it.
+// Doubt describes a number in a time or timestamp column whose unit is uncertain. The Converter has
+// read it in Unit, such as milliseconds, which may be wrong. The caller warns the user of it.
 type Doubt struct {
 	Column string
 	Number int64
@@ -147,9 +148,9 @@ func (c *Converter) Row(row []byte) ([]byte, error) {
 	return c.row, nil
 }
 
-// addEdit notes the new text of column i, if it has one. It leaves alone a missing column, a number
-// that is declared as one, and Debezium's placeholder for an unchanged large value. An unused
-// column raises no Doubt.
+// addEdit notes the new text of column i, if it has one. It leaves alone a missing column, a JSON
+// number in a column of the kind Number, and Debezium's placeholder for an unchanged large value. An
+// unused column raises no Doubt.
 func (c *Converter) addEdit(i int, value []byte) error {
 	if value == nil || c.columns[i].Kind == Number && logical.IsNumber(value) || envelope.IsPlaceholder(value) {
 		return nil

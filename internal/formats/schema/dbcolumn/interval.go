@@ -12,12 +12,13 @@ import (
 // millisPerMonth is a twelfth of 365.25 days, as in Debezium's numbers.
 const millisPerMonth = 365.25 * millisPerDay / 12
 
-// isoInterval matches what interval.handling.mode=string writes. Its limits rule out an overflow.
+// isoInterval matches the text that Debezium writes with interval.handling.mode=string. It limits the
+// number of digits, so that the total in milliseconds fits into an int64.
 var isoInterval = regexp.MustCompile(
 	`^"P(-?\d{1,8})Y(-?\d{1,8})M(-?\d{1,10})DT(-?\d{1,10})H(-?\d{1,10})M(-?\d{1,9}(?:\.\d+)?)S"$`)
 
-// appendInterval appends the milliseconds of an interval for the kind Interval, and otherwise its
-// months, which must be whole. A value that is no interval is copied.
+// appendInterval appends the length of an interval: in milliseconds if kind is Interval, and in months
+// if it is Months. A fraction of a month is an error. A value that is not an interval is copied.
 func appendInterval(dst, value []byte, kind Kind) ([]byte, error) {
 	length, ok := intervalMillis(value)
 	switch {
@@ -25,7 +26,8 @@ func appendInterval(dst, value []byte, kind Kind) ([]byte, error) {
 		return append(dst, value...), nil
 	case kind == Interval:
 		return strconv.AppendInt(dst, length, 10), nil
-	// A small number such as 14 is cut to 0 milliseconds, and must not pass as 0 months.
+	// The second test catches a small number such as 14, which may be meant as months. It is read as
+	// microseconds, which gives a length of 0 milliseconds, and would silently become 0 months.
 	case length%millisPerMonth != 0, length == 0 && logical.IsNumber(value) && string(value) != "0":
 		return dst, fmt.Errorf("the interval %s is no whole number of months (a number counts microseconds); "+
 			"declare the column as INTERVAL DAY TO SECOND", logical.Show(value))

@@ -70,7 +70,10 @@ func (c *Converter) appendTime(dst, value []byte, t Type) ([]byte, error) {
 	if unit == millis || err != nil {
 		return append(dst, value...), err
 	}
-	if t.Digits == unstated && c.options.Encoding.Time == adaptive && n != 0 && t.holdsMillis(n) { // it may be a time(3)
+	// In the mode adaptive, the unit follows from the column's precision. If the declared type states
+	// none, microseconds are assumed. But the column may be a TIME(3), which counts milliseconds, so
+	// a number that is also a valid time in milliseconds is doubtful.
+	if t.Digits == unstated && c.options.Encoding.Time == adaptive && n != 0 && t.holdsMillis(n) {
 		c.Doubt = Doubt{c.column, n, unitNames[unit]}
 	}
 	return logical.AppendTime(dst, n, unit), nil
@@ -105,11 +108,15 @@ func (c *Converter) appendTimestamp(dst, value []byte, t Type) ([]byte, error) {
 
 // unitOf returns the unit of a number in a time or a timestamp.
 //
-// If encoding.time is set or the record has a schema, Encoding.unit decides. Otherwise a type with
-// more than three digits has its declared unit if the number is too large for any larger unit. A
-// smaller number is ambiguous. Scripts often declare TIMESTAMP or TIME for milliseconds, and every
-// release has read those, so a value that is usual in milliseconds keeps that meaning and raises a
-// Doubt. The other ambiguous numbers are errors.
+// If encoding.time is set or the record has a schema, Encoding.unit decides. Otherwise the declared
+// precision suggests a unit, such as microseconds for TIMESTAMP(6). But in other modes the connector
+// writes a coarser unit for the same column. So microseconds or nanoseconds are accepted only if the
+// number would be out of range in every coarser unit.
+//
+// A smaller number is ambiguous. Scripts often declare TIMESTAMP or TIME for a column that arrives in
+// milliseconds, and earlier releases of Weir have read it that way. To keep such jobs working, a
+// number that is plausible as milliseconds is read as milliseconds, and raises a Doubt. The other
+// ambiguous numbers are errors.
 func (c *Converter) unitOf(n int64, t Type) (int, error) {
 	if c.options.Encoding.Time != "" || c.schema.HasSchema() || n == 0 {
 		return c.options.Encoding.unit(t), nil
@@ -157,8 +164,9 @@ func (t Type) isUsualInMillis(n int64) bool {
 	return year >= 1000 && year <= 3000 || year == 1 || year == 9999 || day == 1 || day >= 365
 }
 
-// appendCount appends the number from which a schema has made the text of a time. That text has one
-// digit after the seconds for each digit of its unit.
+// appendCount undoes the conversion of a number to the text of a time, which decoding with a schema
+// has made. It appends the original number. The text tells the unit: it has 3, 6 or 9 digits after
+// the seconds for milliseconds, microseconds or nanoseconds. A date gives days.
 func appendCount(dst, text []byte) []byte {
 	_, fraction, _ := bytes.Cut(text, []byte("."))
 	digits, _ := numbertext.CutDigits(fraction)

@@ -13,7 +13,7 @@ import (
 	"strings"
 )
 
-// Kind is a Type without its digits.
+// Kind is the name of a declared type without its precision, such as timestamp for timestamp(6).
 type Kind string
 
 // The kinds, by their names in a pipeline file.
@@ -82,10 +82,11 @@ func TimeModes() []string {
 // BinaryModes lists the values of Encoding.Binary.
 func BinaryModes() []string { return []string{"bytes", "base64", urlSafe, hexText} }
 
-// A unit of time is its number of digits after the seconds.
+// A unit of time is represented by the number of digits that it gives after the seconds.
 const millis, micros, nanos = 3, 6, 9
 
-// declaredUnit returns the unit that the mode adaptive has for t. PostgreSQL's default is six digits.
+// declaredUnit returns the unit in which Debezium writes a column of type t with
+// time.precision.mode=adaptive. An unstated precision counts as six digits, PostgreSQL's default.
 func (t Type) declaredUnit() int {
 	switch {
 	case t.Digits > micros:
@@ -110,7 +111,8 @@ func (e Encoding) unit(t Type) int {
 }
 
 // InKey names the conversion that a column gets in the key of a row, or returns "" for none. State is
-// stored by key, so only an explicit setting converts a key. Checkpoints store the result.
+// stored by key, so a conversion that was guessed from the values could separate a row from its state.
+// A key is therefore converted only if the user has set the encoding. Checkpoints store the result.
 //
 // The conversions are those of a time in a finer unit than milliseconds, bytes in another text than
 // standard base64, a date or a time with isostring's final Z, a number that a schema has turned

@@ -90,8 +90,9 @@ func nameOf(fields fieldPair) string {
 }
 
 // matchFields pairs fields by number, in the reader's order. The fields that only the writer has
-// follow, unless the reader uses their names for other numbers. A field that kept its name and
-// changed to an unlike type keeps the writer's type, so that its value is not lost.
+// follow, unless the reader uses their names for other numbers. If a field has the same number
+// and name in both, but its values cannot be converted to the reader's type, it keeps the writer's
+// type, so that its value is not lost.
 func matchFields(messages messagePair) (matched []fieldPair) {
 	writer, reader := messages.writer.Fields(), messages.writer.Fields()
 	if messages.reader != nil {
@@ -116,9 +117,9 @@ func matchFields(messages messagePair) (matched []fieldPair) {
 	return matched
 }
 
-// selectFields returns the wanted fields as shown, or all fields if wanted is nil. hidden has the
-// unwanted members of their oneofs. The decoder must scan those too, because a later member of a
-// oneof in the payload clears an earlier one.
+// selectFields chooses the fields to decode. The result shown has those that wanted names, or all
+// if wanted is nil. The result hidden has the other members of their oneofs. The decoder must scan
+// those too, because a later member of a oneof in the payload clears an earlier one.
 func selectFields(messages messagePair, wanted []string) (shown []fieldPair, hidden []protoreflect.FieldDescriptor) {
 	isShown := map[protoreflect.Descriptor]bool{}
 	for _, fields := range matchFields(messages) {
@@ -135,7 +136,7 @@ func selectFields(messages messagePair, wanted []string) (shown []fieldPair, hid
 	return shown, hidden
 }
 
-// Conflicts implements schema.Message.
+// Conflicts implements schema.Message. It returns the reasons why m cannot read writer's payloads.
 func (m *message) Conflicts(writer schema.Message) []string {
 	w := descriptorOf(writer)
 	if w == nil {
@@ -146,8 +147,9 @@ func (m *message) Conflicts(writer schema.Message) []string {
 	return c.reasons
 }
 
-// Resembles implements schema.Message. Unrelated messages use the same numbers, so a shared number
-// must have the same name too.
+// Resembles implements schema.Message. It reports whether writer may be m under another name: the
+// two share a field, and have no conflicts. Equal field numbers prove nothing, because most messages
+// number their fields from 1. So each number that both use must have the same field name in both.
 func (m *message) Resembles(writer schema.Message) bool {
 	other, shared := descriptorOf(writer), false
 	if other == nil {
@@ -163,7 +165,7 @@ func (m *message) Resembles(writer schema.Message) bool {
 	return shared && len(m.Conflicts(writer)) == 0
 }
 
-// Missing implements schema.Message.
+// Missing implements schema.Message. It returns the fields of m that get no value from writer.
 func (m *message) Missing(writer schema.Message) (names []string) {
 	other := descriptorOf(writer)
 	if other == nil {

@@ -16,7 +16,8 @@ type shape uint8
 const (
 	// recordShape is an object with a member for each field.
 	recordShape shape = iota
-	// bareShape is the value of the only field. The wrappers, Struct and ListValue have it.
+	// bareShape is the value of the message's only field, without an object around it. It is the
+	// shape of Struct, ListValue, and the wrapper types such as Int32Value.
 	bareShape
 	// valueShape is any JSON value.
 	valueShape
@@ -116,8 +117,9 @@ func digitsOf(f protoreflect.FieldDescriptor) digits {
 	return digits{precision, scale}
 }
 
-// confluentParams reads the option from its bytes, because it is an unknown field of the options in
-// a descriptor and a known extension in compiled text.
+// confluentParams returns the params of the option confluent.field_meta of f. If the schema came as
+// .proto text, that option is a parsed extension. If it came as a binary descriptor, the option is
+// an unknown field. Marshaling the options and reading the bytes works in both cases.
 func confluentParams(f protoreflect.FieldDescriptor) map[string]string {
 	// These are the field numbers in confluent/meta.proto; see standardFiles.
 	const fieldMeta, params, key, value = 1088, 2, 1, 2

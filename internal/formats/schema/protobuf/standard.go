@@ -10,8 +10,9 @@ import (
 
 const metaPath = "confluent/meta.proto"
 
-// standardFiles are the imports that Confluent's serializers use without a reference, besides
-// google/protobuf. They declare only names, numbers and types.
+// standardFiles has the well-known imports other than google/protobuf. Confluent's serializers
+// register a schema without a schema reference for these imports, so the registry does not supply
+// them. The copies here declare only names, numbers and types.
 var standardFiles = map[string]string{
 	metaPath: `import "google/protobuf/descriptor.proto";
 		message Meta { string doc = 1; map<string, string> params = 2; repeated string tags = 3; repeated Rule rules = 4; }
@@ -65,7 +66,8 @@ func standardText(file string) (string, bool) {
 	return `syntax = "proto3"; package ` + strings.ReplaceAll(path.Dir(file), "/", ".") + "; " + body, ok
 }
 
-// isBuiltIn reports whether file is one of the imports that the compiler has.
+// isBuiltIn reports whether file is a standard import that package protocompile itself supplies,
+// such as google/protobuf/timestamp.proto.
 func isBuiltIn(file string) bool {
 	nothing := func(string) (protocompile.SearchResult, error) { return protocompile.SearchResult{}, fs.ErrNotExist }
 	_, err := protocompile.WithStandardImports(protocompile.ResolverFunc(nothing)).FindFileByPath(file)

@@ -12,8 +12,9 @@ import (
 const (
 	// nullValue is Hive's name for a partition value that is null or empty.
 	nullValue = "__HIVE_DEFAULT_PARTITION__"
-	// maxLevelBytes is the longest name that file systems take. maxDirBytes leaves room for the prefix
-	// and the file's name in the 1,024 bytes of an S3 key.
+	// maxLevelBytes limits one level of the path, NAME=VALUE, to the longest name that file systems
+	// take. maxDirBytes limits all levels together. It leaves room for the prefix and the file's
+	// name in the 1,024 bytes of an S3 key.
 	maxLevelBytes, maxDirBytes = 255, 700
 )
 
@@ -27,7 +28,8 @@ func appendLevel(dir []byte, name string, value []byte) ([]byte, error) {
 	if len(value) == 0 {
 		out = append(out, nullValue...)
 	}
-	// Readers take these two texts for null. Encoding their first byte keeps them apart from it.
+	// Programs that read the files take nullValue and "null" for a null. If the value really is one
+	// of those strings, its first byte is percent-encoded, so that it is read back as a string.
 	readAsNull := string(value) == nullValue || bytes.EqualFold(value, []byte("null"))
 	for i, c := range value[:min(len(value), maxLevelBytes)] {
 		if isPlain(c) && (i > 0 || !readAsNull) {

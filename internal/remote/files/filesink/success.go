@@ -18,25 +18,27 @@ import (
 // batch jobs that they may read it. That wait must outlast a restart, so each commit leaves a small
 // reminder file for it in the store.
 
-// remindersDir is below a commit log, and its number is the version of its format. It has a reminder
-// for each file whose directory still awaits its success file. A reminder is called MILLIS-TOKEN,
-// after the time of the commit, and holds the directory.
+// remindersDir is a subdirectory of a partition's commit log. The 1 is the version of its format. It
+// has a reminder for each data file whose directory still awaits its success file. A reminder is
+// called MILLIS-TOKEN, after the time of the commit and the random ID of the data file. Its content
+// is the path of that file's directory.
 const remindersDir = "success-1"
 
 // successFiles writes the files of files.success for the commits of one log.
 type successFiles struct {
 	sink *Sink
 	log  commitLog
-	// due and none save listings of the reminders. No reminder is due before the time in due. none
-	// is true while the log is known to have no reminders.
+	// due and none let writeDue return without listing the reminders in the store. No reminder is due
+	// before the time in due. none is true while the log is known to have no reminders.
 	due  time.Time
 	none bool
 }
 
 func (s *successFiles) dir() string { return path.Join(s.log.dir, remindersDir) }
 
-// remember stores the reminders for a commit of the log. It must precede the next commit, because
-// only the last one is repeated after a crash.
+// remember stores the reminders for a commit of the log. It must succeed before the next commit is
+// created. After a crash, a writer publishes only the last commit again, so the missing reminders of
+// an earlier one would never be stored.
 func (s *successFiles) remember(ctx context.Context, c *commit) error {
 	if s.sink.Target.SuccessFile == "" {
 		return nil
@@ -56,9 +58,9 @@ func (s *successFiles) remember(ctx context.Context, c *commit) error {
 	return nil
 }
 
-// writeDue writes the success files of up to listLimit reminders that are due. All commits must be
-// published. The reminders are listed in the order of their times, so it stops at the first one that
-// is not due.
+// writeDue writes the success files of up to listLimit reminders that are due. Call it only when
+// all commits are published, or a success file could appear before its data. The reminders are listed
+// in the order of their times, so writeDue stops at the first one that is not due.
 func (s *successFiles) writeDue(ctx context.Context) error {
 	now := s.sink.now()
 	if s.sink.Target.SuccessFile == "" || s.none || now.Before(s.due) {

@@ -11,7 +11,8 @@ import (
 // other rules, it could withhold a row that Weir would keep. This file decides which of those
 // conditions are safe to send.
 
-// plainTypes has the types that a declared kind reads without rounding or rules of their own.
+// plainTypes lists, for each declared kind, the PostgreSQL types whose values Weir reads unchanged.
+// It omits types that are rounded or have comparison rules of their own, such as real and char(n).
 var plainTypes = map[schema.Kind][]string{
 	schema.Bool: {"boolean"}, schema.Int: integerTypes, schema.Date: {"date"},
 	schema.String: {"text", "character varying"},
@@ -29,9 +30,10 @@ func (c *catalog) agrees(e *dblookup.Expr, inEquality bool) bool {
 	case dblookup.Column:
 		read, err := c.column(e.Name)
 		return err == nil && isPlain && !read.nondeterministic && slices.Contains(plainTypes[e.Kind], read.typeName)
-	case "IS NULL": // a string may stand for a composite, which is null if its fields are
-		// A column that is not declared as a string may be tested for null without having a plain
-		// type.
+	case "IS NULL":
+		// Both sides agree on whether a column is null, whatever its type, unless it is declared as
+		// a string. Such a column may have a composite type on the server. PostgreSQL takes a
+		// composite whose fields are all null for null, while Weir sees a string.
 		operand := e.Args[0]
 		return operand.Op == dblookup.Column && operand.Kind != schema.String || c.agrees(operand, true)
 	}

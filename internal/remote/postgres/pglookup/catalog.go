@@ -17,8 +17,9 @@ import (
 	"github.com/weirstream/weir/internal/report/nearest"
 )
 
-// catalogQuery lists the columns of a table or a view. It follows domains to their base types, and
-// omits lengths, so that no cast can cut a key.
+// catalogQuery lists the columns of a table or a view. It follows domains to their base types. It
+// omits lengths such as the 10 in varchar(10), because keys are cast to these types, and a cast
+// with a length would truncate a longer key.
 const catalogQuery = `WITH RECURSIVE step(relation, name, type, rules) AS (
 	SELECT attrelid, attname, atttypid, attcollation FROM pg_attribute
 	WHERE attrelid = coalesce(to_regclass($1), to_regclass($2)) AND attnum > 0 AND NOT attisdropped
@@ -44,8 +45,8 @@ type column struct {
 	name, typeName, typeOID string
 	// collation is "" for the default.
 	collation string
-	// nondeterministic is true if the collation can take different bytes for equal, as by ignoring
-	// case.
+	// nondeterministic is true if strings with different bytes can be equal under the collation,
+	// for example because it ignores case.
 	nondeterministic bool
 }
 
@@ -75,7 +76,7 @@ func readCatalog(ctx context.Context, pg *pgconn.PgConn, table postgres.Name) (*
 	return c, nil
 }
 
-// column returns the column with exactly that name, or else in lower case.
+// column looks a column up by its exact name, and then by that name in lower case.
 func (c *catalog) column(name string) (column, error) {
 	if found := cmp.Or(c.columns[name], c.columns[postgres.Fold(name)]); found.name != "" {
 		return found, nil
@@ -107,7 +108,8 @@ var (
 	integerTypes = []string{"smallint", "integer", "bigint"}
 	exactTypes   = slices.Concat(integerTypes, []string{"numeric"})
 
-	// columnTypes has the types whose values a declared kind takes without a conversion.
+	// columnTypes lists, for each declared kind, the PostgreSQL types whose values keep their form
+	// when Weir reads them as that kind; see holds.
 	columnTypes = map[schema.Kind][]string{
 		schema.Bool: {"boolean"}, schema.Int: exactTypes, schema.Decimal: exactTypes,
 		schema.Float: slices.Concat(exactTypes, []string{"real", "double precision"}),
@@ -115,13 +117,14 @@ var (
 		schema.Time: {"time without time zone"}, schema.Bytes: {"bytea"},
 	}
 
-	// parameterTypes hold every value of a kind unchanged. Other values are read as the column's type.
+	// parameterTypes maps a declared kind to a PostgreSQL type that can hold all its values. Keys of
+	// that kind are sent as that type. Keys of other kinds are sent as the type of their column.
 	parameterTypes = map[schema.Kind]string{
 		schema.Bool: "boolean", schema.Int: "bigint", schema.Decimal: "numeric", schema.Date: "date",
 		schema.Timestamp: "timestamptz", schema.Time: "time", schema.Bytes: "bytea",
 	}
 
-	// uncutTypes replace the types that silently cut a long text.
+	// uncutTypes maps each type that would silently truncate a long key to the type to send instead.
 	uncutTypes = map[string]string{`"char"`: "text", "name": "text"}
 )
 
@@ -135,7 +138,7 @@ func (c column) holds(declared schema.Kind) bool {
 	return slices.Contains(columnTypes[declared], c.typeName)
 }
 
-// keyType returns the type of a value that c must equal.
+// keyType returns the SQL type in which to send a key part of this kind that is compared with c.
 func (c column) keyType(kind schema.Kind) string {
 	if kind == schema.Decimal && slices.Contains(integerTypes, c.typeName) {
 		return "bigint" // a comparison with numeric could not use the index
@@ -144,7 +147,8 @@ func (c column) keyType(kind schema.Kind) string {
 }
 
 // operandType returns the SQL type for a constant or an argument that a condition compares with c.
-// c is the zero column if the condition has no column to take the type from.
+// c is the zero column if the condition has no column to take the type from. A float that is
+// compared with a real column is sent as real, because 0.1 as a real does not equal 0.1 as a double.
 func (c column) operandType(kind schema.Kind) string {
 	if kind == schema.Float && c.typeName != "real" {
 		return "double precision"

@@ -5,9 +5,9 @@
 // keeps no prepared statement and no open transaction, so it also works through a pooler.
 //
 // A declared kind is the type that the pipeline gives a column, which may differ from its type on
-// the server. Besides the key, a lookup may have conditions, which the server checks if it can. An
-// argument of a condition is a value from the record that is looked up. It follows the key's parts
-// in a dblookup.Key.
+// the server. Besides the key, a lookup may have conditions, which the server checks if it can. A
+// condition may use values of the stream record for which the lookup is made, called arguments. A
+// dblookup.Key holds the parts of the key first, and then the arguments.
 package pglookup
 
 import (

@@ -22,9 +22,10 @@ type statement struct {
 	// selected is the list of the values and the nulls.
 	selected   string
 	parameters []parameter
-	// conditions are the terms of the WHERE clause: those of the key, and then the further ones.
+	// conditions are the terms of the WHERE clause: first the comparisons of the key, and then the
+	// lookup's other conditions that narrowed has added.
 	conditions []string
-	// decided has a bit for each of the lookup's further conditions that the statement checks.
+	// decided has bit i set if narrowed has added the lookup's condition i, so the server checks it.
 	decided dblookup.Decided
 }
 
@@ -60,9 +61,10 @@ func newStatement(c *catalog, o *dblookup.Options) (*statement, error) {
 	return s, nil
 }
 
-// narrowed adds those further conditions of the join that the server accepts. If arguments is true,
-// it takes the conditions that read values of the record, and otherwise the rest. It returns s
-// itself if it adds none.
+// narrowed returns a copy of s that also checks those conditions in all that the server accepts.
+// all has the lookup's conditions besides the key. If arguments is true, narrowed tries only the
+// conditions that use values of the stream record, and otherwise only the rest. It returns s itself
+// if it adds none.
 func (s *statement) narrowed(
 	ctx context.Context, pg *pgconn.PgConn, all []*dblookup.Expr, arguments bool,
 ) (*statement, error) {
@@ -82,7 +84,9 @@ func (s *statement) narrowed(
 		next.conditions = append(slices.Clip(next.conditions), sql)
 		next.decided |= 1 << i
 
-		// A type may lack the operator, or be unable to hold a constant.
+		// The server may reject the condition, because a column's type lacks the operator
+		// (invalidStatement) or cannot parse a constant. The latter gives the same errors as a key
+		// that cannot be parsed (mayBeOfKey). In both cases the condition is just left out.
 		_, err := pg.Prepare(ctx, "", next.joined(), nil)
 		if err == nil {
 			accepted = &next
@@ -93,7 +97,8 @@ func (s *statement) narrowed(
 	return accepted, nil
 }
 
-// addParameter returns the SQL for the part of a Key at index.
+// addParameter adds an array parameter that carries element index of each dblookup.Key in a batch.
+// It returns the SQL that refers to that element, a column of the table k; see keys.
 func (s *statement) addParameter(index int, typeName string) string {
 	s.parameters = append(slices.Clip(s.parameters), parameter{index, typeName})
 	return fmt.Sprint("k.k", len(s.parameters))
@@ -110,11 +115,13 @@ func (s *statement) keys() string {
 	return fmt.Sprintf("unnest(%s) WITH ORDINALITY AS k(%s, n)", strings.Join(arrays, ", "), strings.Join(names, ", "))
 }
 
-// joined returns the form that leaves the kind of join to the planner. The planner never moves the
-// condition of a join below GROUP BY, DISTINCT or a window, so it computes such a view whole.
+// joined returns the SQL of s in the form that lets the planner choose how to join the keys with
+// the table. That is slow for a view with GROUP BY, DISTINCT or a window function: the planner does
+// not push a join condition into such a view, and so computes all its rows.
 func (s *statement) joined() string { return s.text("") }
 
-// perKey returns the form that runs a query for each key. Without an index, each is a full scan.
+// perKey returns the SQL of s in the form that makes the server run a subquery for each key.
+// Without an index, each subquery scans the whole table.
 func (s *statement) perKey() string { return s.text(" OFFSET 0") }
 
 // text returns the SQL of s. fence ends the subquery: OFFSET 0 there keeps the planner from turning

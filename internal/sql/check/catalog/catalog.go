@@ -18,8 +18,9 @@ import (
 type Catalog struct {
 	// Files has the sorted names of the tables that are read from files.
 	Files []string
-	// Topic returns nil if a topic has the given name. The topic is then read like a file, unless
-	// the script gives a table of that name options. Topic may be nil.
+	// Topic checks that a topic with the given name exists, and returns an error otherwise. A script
+	// can read such a topic without declaring it, or declare it without a WITH clause. Its records
+	// are then read like the lines of an input file. Topic may be nil.
 	Topic func(name string) error
 	// TableOf returns the declaration of a topic that has the rows of a table, and nil for a stream. It
 	// serves the topics that the script does not declare. It must be set if Topic is.
@@ -29,16 +30,19 @@ type Catalog struct {
 	// InMemory is true if the caller runs the INSERT statements itself, without Kafka. A table that
 	// has no input file then has the rows that the script inserts into it.
 	InMemory bool
-	// InMillis is true for a job whose state and keys have only the milliseconds of a TIMESTAMP(6).
+	// InMillis cuts a type such as TIMESTAMP(6) to milliseconds. Early releases did that, and a job
+	// that began on one must go on doing so, because its state and its keys have such values.
 	InMillis bool
-	// SkipsSelects is true if the caller runs no SELECT statement, which may then have any ORDER BY.
+	// SkipsSelects is true if the caller runs only the INSERT statements, as a job does. The checker
+	// then accepts any ORDER BY in a SELECT statement, because that statement never runs.
 	SkipsSelects bool
 	// RenamesTopics is true if the records arrive without the name of their topic.
 	RenamesTopics bool
-	// Observed names a view whose rows a job also gives as the result of a SELECT. It may be empty.
+	// Observed names a view whose rows a test wants to read, or is empty. The checker adds an output
+	// for it, as if the script had SELECT * FROM that view.
 	Observed string
-	// Reordered lists the joins that are to run in their second order, and not as they are written;
-	// see product.go in package check.
+	// Reordered lists the joins that are to run in their "second order". That is an order which the
+	// checker has found as an alternative to the written one; see product.go in package check.
 	Reordered []JoinRange
 }
 
@@ -71,6 +75,7 @@ func (d *Tables) standIn(t *tabledef.Table) {
 		t.File = t.Name
 	case d.InMemory && isInserted && isTopic && slices.ContainsFunc(t.Columns, tabledef.IsPhysical):
 		t.File, t.InMemory, t.ExceptKey = t.Name, true, false
+		// A table without options has no format. With a PRIMARY KEY, treat it as upsert-kafka.
 		if t.Format == "" && t.Definition.PrimaryKey != nil {
 			t.Upsert, t.KeyFormat = true, connector.JSON
 		}
@@ -156,8 +161,9 @@ func (d *Tables) definitionOf(name syntax.Name) *syntax.CreateTable {
 
 // infer asks Catalog.Columns for the columns of a table that declares no physical column, and puts
 // them before the declared ones. That works for the lines of a file, and for a topic in JSON or
-// Avro. Any other table must declare some column. An inferred STRING that WATERMARK names becomes a
-// TIMESTAMP, and a declared column hides an inferred one with its name.
+// Avro. For any other table nothing is inferred, and it is an error if the script lists no column.
+// An inferred STRING that WATERMARK names becomes a TIMESTAMP, and a declared column hides an
+// inferred one with its name.
 func (d *Tables) infer(t *tabledef.Table, def *syntax.CreateTable) {
 	inferable := t.OnLines() && t.Trial == "" ||
 		t.Destination == nil && (t.Format == connector.Avro || t.Format == connector.JSON)
@@ -188,7 +194,8 @@ func (d *Tables) infer(t *tabledef.Table, def *syntax.CreateTable) {
 	t.Columns = append(t.Columns, def.Columns...)
 }
 
-// JoinRange is a series of inner joins in one FROM that can run in a second order.
+// JoinRange is a series of inner joins in one FROM that can also run in another order than the
+// written one. That alternative is called the second order; see product.go in package check.
 type JoinRange struct {
 	// Joins has the position of each join in the script, which identifies it between checks.
 	Joins []syntax.Pos

@@ -15,7 +15,8 @@ import (
 	"github.com/weirstream/weir/internal/sql/types"
 )
 
-// Declare checks CREATE TABLE, and returns the rows of the table. It may return nil after an error.
+// Declare checks CREATE TABLE, and returns the relation through which queries read the table. It
+// may return nil after an error.
 func (d *Tables) Declare(def *syntax.CreateTable) *relation.Relation {
 	earlier := len(d.Errors)
 	t := &tabledef.Table{
@@ -70,8 +71,8 @@ func (d *Tables) keyColumns(r *relation.Relation, names []syntax.Name) {
 	switch changes := t.Upsert || t.Format == connector.Debezium; {
 	case t.Upsert && names == nil, changes && len(t.KeyFields) > 0:
 		d.Errorf(t.Pos, "upsert-kafka and debezium-json take their key from a PRIMARY KEY; declare one, without 'key.fields'")
-	// A table without a format, or in a filesystem, may have a PRIMARY KEY without being
-	// upsert-kafka.
+	// Of the Kafka tables, only one with upserts or change events may have a PRIMARY KEY. That rule
+	// does not apply to a table with an empty Format, as one without options has, or to files.
 	case !changes && names != nil && t.Format != "" && !t.IsFiles():
 		d.Errorf(names[0].Pos, "a PRIMARY KEY needs 'connector' = 'upsert-kafka'; for the key of a stream, set 'key.fields'")
 	}
@@ -125,8 +126,9 @@ func (d *Tables) computeColumns(r *relation.Relation, plain []relation.Column) {
 	for i, def := range t.Columns {
 		switch e := def.Computed; {
 		case e == nil:
-		// A row that changes must have the same values when it is taken back. Its PROCTIME() is
-		// therefore the timestamp of its record, which the source copies into the row.
+		// When a row changes, its old version is retracted, and must then have the same values as
+		// before. The current time would differ. So PROCTIME() of such a row is the timestamp of its
+		// record, which the source copies into the row.
 		case r.Updating && e.Kind == syntax.Call && e.Text == "PROCTIME" && e.Args == nil:
 			r.Columns[i].Read, r.Columns[i].IsProcTime = t.Store("timestamp", expr.ProcTime().Type), true
 		default:
@@ -137,7 +139,7 @@ func (d *Tables) computeColumns(r *relation.Relation, plain []relation.Column) {
 
 // metadata returns the expression that reads a METADATA column. If the rows of the table change,
 // the source copies the attribute into the row (Store), because an old row must have the same
-// values when it is taken back.
+// values when it is retracted.
 func (d *Tables) metadata(def syntax.ColumnDef, r *relation.Relation) *expr.Expr {
 	attribute, kind, known := attributeOf(def.Metadata, r.Table)
 	switch t := expr.MetadataType(kind, def.Type); {
@@ -155,7 +157,8 @@ func (d *Tables) metadata(def syntax.ColumnDef, r *relation.Relation) *expr.Expr
 		return r.Table.Store("headers_base64", t)
 	case r.Updating:
 		return d.Zone.Cast(r.Table.Store(attribute, t), def.Type.Holding(t))
-	// The attribute timestamp would give the event time, which WATERMARK has replaced.
+	// WATERMARK overwrites a record's timestamp with its event time, so the attribute "timestamp"
+	// would give the event time. The column must have the original Kafka timestamp.
 	case attribute == "timestamp" && d.hasOtherEventTime(r.Table):
 		return d.Zone.Cast(expr.KafkaTimestamp(t), def.Type.Holding(t))
 	default:
@@ -198,7 +201,9 @@ func (d *Tables) uniqueKey(r *relation.Relation) {
 		key := expr.New(expr.Part, "KEY", types.Of(types.String))
 		r.Key = []relation.Column{{Name: "unknown without a PRIMARY KEY", Read: key, FromKey: key}}
 	}
+	// A job can read this table to its end before the first lookup in it.
 	r.Loadable = true
+	// ForeignKey is no SQL foreign key. It marks a key whose fields may differ from the columns.
 	switch {
 	case t.OnLines():
 		t.LineKey = d.Apply(t.Pos, "ROW", parts...)
@@ -206,7 +211,7 @@ func (d *Tables) uniqueKey(r *relation.Relation) {
 		r.KeyForm = relation.TextKey
 	case t.Format == connector.Debezium:
 		r.KeyForm = relation.ForeignKey
-	case t.KeyPrefix != "": // the members lack the names of their columns
+	case t.KeyPrefix != "": // the key's fields are named without the prefix that the columns have
 		r.KeyForm, t.KeyType = relation.ForeignKey, t.TypeOfKey()
 	default:
 		r.KeyForm, t.KeyType = relation.ObjectKey, t.TypeOfKey()
@@ -214,9 +219,9 @@ func (d *Tables) uniqueKey(r *relation.Relation) {
 }
 
 // watermark checks a clause such as WATERMARK FOR ts AS ts - INTERVAL '5' SECOND, which makes ts
-// the event time, with a disorder of 5 seconds. In a stream, the column gets the timing of the
-// event time. A table whose rows change becomes Versioned instead, so that a join can read it as of
-// a time.
+// the event time, with a disorder of 5 seconds. In a stream, Column.Timing then records that ts
+// equals the event time. A table whose rows change becomes Versioned instead, so that a join can
+// read it as of a time.
 func (d *Tables) watermark(r *relation.Relation, def *syntax.CreateTable) {
 	i := d.Find("column", def.TimeColumn, relation.NamesOf(r.Columns))
 	e := d.Bind(clause.NewScope(r.Name, r.Columns), def.Watermark)
@@ -256,7 +261,8 @@ func (d *Tables) watermark(r *relation.Relation, def *syntax.CreateTable) {
 	}
 }
 
-// destinationColumns resolves the names in the Destination of a table, which has its Fields.
+// destinationColumns replaces each column name in t.Destination by the declared spelling of that
+// column, and reports unknown names. readColumns must have filled t.Fields.
 func (d *Tables) destinationColumns(t *tabledef.Table) {
 	var names []string
 	for _, f := range t.Fields {

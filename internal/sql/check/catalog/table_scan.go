@@ -2,10 +2,13 @@ package catalog
 
 import "github.com/weirstream/weir/internal/sql/relation"
 
-// ScanOf returns the rows of a filesystem or a jdbc table with a PRIMARY KEY as a stream, because
-// they never change. Only a lookup with FOR SYSTEM_TIME AS OF needs the key, and it does not call
-// ScanOf. The stream is a copy of the table without its key, which all readers share. Any other r,
-// also nil, is returned as it is.
+// ScanOf returns a filesystem or jdbc table with a PRIMARY KEY as an append-only stream. Any other
+// r, also nil, is returned as it is.
+//
+// A PRIMARY KEY normally marks a table as updating, but the rows that a job reads from these
+// connectors never change. So ScanOf declares the table again without its key, and keeps the result
+// in r.Scan for all later readers. Only a lookup with FOR SYSTEM_TIME AS OF needs the key, and it
+// does not call ScanOf.
 func (d *Tables) ScanOf(r *relation.Relation) *relation.Relation {
 	if r == nil || r.Table == nil || !r.Table.IsFilled() || !r.Updating {
 		return r
@@ -22,7 +25,8 @@ func (d *Tables) ScanOf(r *relation.Relation) *relation.Relation {
 		r.Scan.Columns = append(r.Scan.Columns, relation.Column{Name: column.Name})
 	}
 
-	warnings := d.Warnings // CREATE TABLE has given those about the columns
+	// Checking the columns again would repeat the warnings of CREATE TABLE, so discard the new ones.
+	warnings := d.Warnings
 	d.readColumns(r.Scan)
 	if t.Definition.Watermark != nil {
 		d.watermark(r.Scan, t.Definition)

@@ -39,8 +39,9 @@ type Options struct {
 // checkpoint and after each savepoint.
 type watcher struct {
 	Options
-	// guard checks the checkpoint. savedGuard checks the savepoints, whose topics may have been
-	// deleted.
+	// guard checks the input of the checkpoint, and savedGuard that of the savepoints. A savepoint's
+	// topics may have been deleted, and an error about those must not fail the check of the
+	// checkpoint.
 	guard, savedGuard *retention.Guard
 	// logged has the last logged risk, by the name of the need and the name of the source.
 	logged map[[2]string]logged
@@ -54,8 +55,8 @@ type watcher struct {
 }
 
 const (
-	// restartedWithin is how long a process that has died may wait for its next start. Kubernetes
-	// takes up to five minutes.
+	// restartedWithin is the longest time that is assumed between a crash and the next start of the
+	// process. Kubernetes backs off for up to five minutes.
 	restartedWithin = 10 * time.Minute
 	// earlyCheck is the delay of the first check in a crash loop. A process usually has its first
 	// commit by then.
@@ -64,10 +65,12 @@ const (
 
 // Start checks the input at the partition discovery interval until stop is called. Normally two
 // checks are needed to see that the job makes no progress. In a crash loop no process may live that
-// long, so the first check runs early and the crashes count as the evidence.
+// long, so the first check runs early, and assumes from the start that the job makes no progress.
 func Start(ctx context.Context, o Options) (stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
-	// An idle job commits the offsets behind new transaction markers only once per idle interval.
+	// patience is how long a position may stay unchanged before that counts as a stall. It includes
+	// the idle interval: if only transaction markers are added to the input, the job is idle, and
+	// commits its new offsets only that often.
 	patience := 2*o.Settings.Checkpoint.Interval + o.Settings.Checkpoint.IdleInterval
 	w := &watcher{
 		Options: o, guard: retention.New(o.Kafka, patience), savedGuard: retention.New(o.Kafka, 0),
@@ -83,6 +86,8 @@ func Start(ctx context.Context, o Options) (stop func()) {
 	var watching sync.WaitGroup
 	watching.Go(func() {
 		for sleep.For(ctx, wait) == nil {
+			// wait is shorter than the usual interval only until the early check has succeeded. That
+			// check is retried with backoff, or at the same pace while there is no checkpoint yet.
 			err := w.check(ctx)
 			if err == nil {
 				wait = o.Settings.Discovery
@@ -188,9 +193,10 @@ func (w *watcher) read(all []record.Position) (read []record.Position) {
 	return read
 }
 
-// readCommitted reads the positions that a restart would continue from. Without transactions, any
-// retained checkpoint may be restored, so it uses the oldest within checkpoint.keep. The checkpoint
-// of an automatic savepoint stays longer, but no restart falls back to it.
+// readCommitted reads the positions that a restart would continue from. With transactions, those
+// are the positions of the last commit. Without them, a restart may fall back to any retained
+// checkpoint, so readCommitted uses the oldest within checkpoint.keep. The checkpoint of an
+// automatic savepoint stays longer, but no restart falls back to it.
 func (w *watcher) readCommitted(ctx context.Context) error {
 	ref, err := w.LastCommit()
 	if err == nil && !w.Settings.ExactlyOnce() {

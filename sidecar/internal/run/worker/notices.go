@@ -12,9 +12,13 @@ import (
 // noticeCheckInterval is how often logNotices looks for new notices.
 const noticeCheckInterval = time.Second
 
-// logNotices logs the notices of the operators until ctx ends, and then those that are left. A
-// notice counts records that were late or dropped, or that show a likely mistake; see
-// jobstatus.Notice. With several instances, it uses the status of the whole job while it runs.
+// logNotices logs the notices of the operators until ctx ends, and finally those that it has not
+// logged yet. A notice counts records that were late or dropped, or that show a likely mistake; see
+// jobstatus.Notice.
+//
+// With several instances, the text of a notice comes from the status of the whole job, because a
+// record may be late on one instance while only another one knows the cause. The final lines use only
+// the status of this instance.
 func (dep *Deployment) logNotices(ctx context.Context) {
 	log := observe.NewNoticeLog(dep.env.Settings.Logger, dep.plan, dep.subtaskStats())
 	job := dep.operatorStatus

@@ -13,13 +13,16 @@ import (
 //
 // Suppose that a record has failed and become a dead letter, and that weir dlq redrive has later
 // appended a copy of it to the input. The job has counted only the copy. A replay with the fixed
-// pipeline would count both, so it leaves out each copy whose original it reads. The original is
-// the one to keep, because a copy may be late. A copy of a copy names the first copy, so the
-// earliest record that remains in the topic counts.
+// pipeline would count both, so it leaves out each copy whose original it reads. It keeps the
+// original and not the copy, because the copy was appended later and may be behind the watermark.
+//
+// A copy can fail and be redriven too. The header of the second copy then names the first copy as its
+// original. Of such a chain, the replay counts the earliest record that is still in the topic.
 type redriveFilter struct {
 	// sources are those of the plan.
 	sources []replayedSource
-	// skipped reports whether an administrator has given up an input record.
+	// skipped reports whether an administrator has told the job to skip an input record. The replay
+	// does not read such a record, so its copy must count.
 	skipped func(*record.Record) bool
 	// crossed is the result of Crossed.
 	crossed atomic.Bool
@@ -35,8 +38,8 @@ type replayedSource struct {
 	outputs []topology.Target
 }
 
-// newRedriveFilter returns the filter of a replay between two lists of positions. skipped reports
-// whether an administrator has given up an input record.
+// newRedriveFilter returns the filter of a replay between two lists of positions. skipped is
+// described at the field of that name.
 func newRedriveFilter(
 	plan *topology.Plan, starts, ends []record.Position, skipped func(*record.Record) bool,
 ) *redriveFilter {
@@ -80,8 +83,9 @@ func outputsOf(plan *topology.Plan, targets []topology.Target) (outputs []topolo
 }
 
 // Omits reports whether the replay leaves r out, because r is a copy whose original it also reads.
-// A table keeps its copies: they replace a row as they did in the job, and compaction removes their
-// originals. A record beyond the end of the replay is new input, and is kept too.
+// A copy in the topic of a table is never left out. It only replaces a row, as it did in the job, and
+// compaction may have removed its original. A record beyond the end of the replay is new input, and
+// is kept too.
 func (f *redriveFilter) Omits(r *record.Record) bool {
 	original, isCopy := originalOf(r)
 	own := &f.sources[r.Source]

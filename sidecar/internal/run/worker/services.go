@@ -13,7 +13,8 @@ import (
 // outageCheckInterval is how often the services are checked for the log.
 const outageCheckInterval = time.Second
 
-// fillServices adds the calls of the operators. Sinks that deliver report and log on their own.
+// fillServices adds the counters of the operators' calls to the status. It omits the calls of sinks
+// with "deliver:", which are reported and logged by their deliveries.
 func (dep *Deployment) fillServices(to *jobstatus.Status) {
 	status.FillServices(to, dep.plan, dep.subtaskStats())
 }

@@ -12,8 +12,8 @@ import (
 
 // SpecOf returns the message from which the workers restore an attempt. The parameter at is the
 // point from which the attempt starts: its checkpoint, plan and input positions. SpecOf first adds
-// to that plan the recomputations that an edit needs. The caller adds the members and the table
-// files.
+// to that plan the recomputations that an edit needs. The caller adds Members, and TableFiles for
+// the sources that read a file.
 func SpecOf(s *settings.Settings, brokers *kafka.Cluster, at *restore.Point) (control.Deploy, error) {
 	if err := at.Plan.SetBackfill(topology.BackfillOf(at.Transitions)); err != nil {
 		return control.Deploy{}, &failure.PlanError{Cause: err}
@@ -33,7 +33,9 @@ func SpecOf(s *settings.Settings, brokers *kafka.Cluster, at *restore.Point) (co
 	d.Inherited = at.WrittenBefore.HasInherited()
 	if at.Repair != nil {
 		d.Repair, d.Producers = at.Repair, at.WrittenBefore.Producers
-		d.ReportIdle = false // a repair advances without input
+		// ReportIdle lets the job skip checkpoints while no input arrives. A repair needs them all,
+		// because it makes progress without input too.
+		d.ReportIdle = false
 	}
 	if at.Base.Savepoint != nil {
 		d.Savepoint = at.Base.Savepoint.Name

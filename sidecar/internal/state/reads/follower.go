@@ -15,9 +15,9 @@ import (
 )
 
 const (
-	// recheckInterval is the longest wait for the announcement of a commit. An instance that has
-	// handed the job over to another one gets no announcements. retryInterval is the pause after a
-	// failure of the checkpoint store.
+	// recheckInterval is how often the follower looks for a new commit if nextCommit signals none.
+	// It must poll, because an instance that has handed the job over to another one gets no such
+	// signals. retryInterval is the pause after a failure of the checkpoint store.
 	recheckInterval, retryInterval = 250 * time.Millisecond, 500 * time.Millisecond
 	// idleAfter is the time without lookups after which the follower ends.
 	idleAfter = 5 * time.Minute
@@ -25,7 +25,7 @@ const (
 	preloadTimeout = 30 * time.Second
 	// defaultCacheBytes applies if the settings have no ReadCache.
 	defaultCacheBytes = 64 << 20
-	// memoryShare is the memory limit divided by the largest cache.
+	// memoryShare limits the cache to one eighth of the instance's memory limit.
 	memoryShare = 8
 )
 
@@ -90,7 +90,9 @@ func (f *follower) advance() error {
 		if operators := c.InUse(); len(operators) > f.preloaded {
 			f.preload(c, operators)
 		}
-		f.publish(c, ref) // clears a failure with a commit that the instance no longer knows of
+		// An earlier call may have failed to open a later commit, which committed no longer returns.
+		// Publishing c again clears that failure, which would otherwise make the lookups fail.
+		f.publish(c, ref)
 		return nil
 	}
 	next, err := f.open(ref)

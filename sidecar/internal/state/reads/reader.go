@@ -90,7 +90,8 @@ func (r *Reader) read(ctx context.Context, use func(*view.View) error) error {
 	}
 }
 
-// use calls f and ends a lookup, also if the Render function of a verb panics.
+// use calls f, and then ends the lookup that await has begun. It does so even if f panics, as an
+// operator's own code for rendering a row may. The checkpoint could otherwise never be closed.
 func (c *opened) use(f func(*view.View) error) error {
 	defer c.lookups.Done()
 	return f(c.View)
@@ -145,8 +146,9 @@ func (r *Reader) acquire(after record.CheckpointID) (*opened, <-chan struct{}, e
 	case c != nil && c.Checkpoint > after:
 		c.lookups.Add(1)
 		return c, nil, nil
-	// No checkpoint is usable. Waiting is worthwhile only if the one that failed was deleted, because
-	// a later commit then replaces it.
+	// No checkpoint is usable, and the follower has failed to open one. Report that at once, unless
+	// the cause is that the job has deleted that checkpoint. A later commit will then replace it, so
+	// the lookup waits.
 	case failure != nil && !errors.Is(failure, checkpoint.ErrNotFound):
 		return nil, nil, failure
 	}

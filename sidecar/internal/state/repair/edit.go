@@ -26,9 +26,9 @@ type edit struct {
 	unchanged map[string]bool
 }
 
-// edit compares the new pipeline with that of the last checkpoint. A topic is unchanged if the job
-// has written that very topic with the same query, the same windows and watermarks (Timing), and
-// the same encoding and partitioning of its keys.
+// edit compares the new pipeline with that of the last checkpoint. A topic is unchanged if it was
+// not recreated, and the job has written it with the same query, the same windows and watermarks
+// (Timing), and the same encoding and partitioning of its keys.
 func (j *Job) edit() *edit {
 	e := &edit{Job: j, before: new(topology.Blueprint), unchanged: map[string]bool{}}
 	before, err := topology.ParseBlueprint([]byte(j.Last.Plan))
@@ -83,7 +83,8 @@ func (e *edit) formerInputs(output string) (all []checkpoint.FormerInput) {
 	return all
 }
 
-// hasMovedSource reports whether a stream of a topic's former query now has another topic.
+// hasMovedSource reports whether a stream source that fed the given output topic at the last
+// checkpoint still exists, but now reads another input topic.
 func (e *edit) hasMovedSource(topic string) bool {
 	return slices.ContainsFunc(e.formerPositions(topic), func(p record.Position) bool {
 		return inputs.Node(e.Settings.Graph, p.Source) != nil && !inputs.Continues(e.Settings.Graph, p)

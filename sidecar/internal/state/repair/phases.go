@@ -28,7 +28,8 @@ type Orders struct {
 	acceptedLater []string
 }
 
-// ReadOrders reads the job's request. A damaged one counts as canceled.
+// ReadOrders reads the job's rebuild request. If its file is damaged, Request is nil, as it is after
+// weir rebuild --cancel.
 func ReadOrders(ctx context.Context, catalog *checkpoint.Catalog, revision string) (Orders, error) {
 	request, err := catalog.Rebuild(ctx)
 	if errors.Is(err, checkpoint.ErrUnreadable) {
@@ -52,9 +53,9 @@ func (o Orders) IsOwn(revision string) bool {
 }
 
 // Pauses reports whether the job must stop reading for a requested rebuild, provided that no other
-// repair is under way. A request with AtHandover lets the old pipeline run on while the instances
-// are restarted. Its pause begins only when the cluster has chosen another revision, or the new
-// pipeline coordinates.
+// repair is under way. The pause normally begins at once. With Request.AtHandover, the old pipeline
+// runs on while the instances are restarted with the new one. The pause then begins only when the
+// cluster has chosen another revision, or when this coordinator itself has the new pipeline.
 func (o Orders) Pauses() bool {
 	return o.Request.Pending(time.Now()) && o.Request.Pause && (o.HandsOver || o.Rebuilds() || !o.Request.AtHandover)
 }
@@ -91,8 +92,8 @@ func (o Orders) cancels(r *checkpoint.Repair) bool {
 
 // Next returns the repair of an attempt that continues from a checkpoint with r. Both may be nil.
 // Finished corrections end the repair. A finished replay leads to the corrections, unless it is
-// canceled or in doubt. Without a replay or corrections, the attempt pauses if a request asks for
-// that.
+// canceled, or has shown a risk that the user has yet to accept (see Doubt). Without a replay or
+// corrections, the attempt pauses if a request asks for that.
 func (o Orders) Next(r *checkpoint.Repair) *checkpoint.Repair {
 	switch {
 	case r.In(checkpoint.Correcting) && r.Done:
@@ -164,6 +165,9 @@ func (o Orders) Describe(r *checkpoint.Repair) string {
 }
 
 // LeftKeys counts the keys that a correction was meant to put right, and had to leave as they were.
+// Those are the keys whose correction the topic has refused, and those whose right row is unknown.
+// The latter do not count if the replay lacked input (Partial), or if the job could not read the
+// topic (Denied).
 func LeftKeys(c *checkpoint.Correction) int64 {
 	if c.Partial || c.Denied { // the user has agreed to leave the unknown keys
 		return c.Refused
@@ -172,13 +176,15 @@ func LeftKeys(c *checkpoint.Correction) int64 {
 }
 
 // NeedsRebuild reports whether the finished repair r has left rows in the topic of c that a rebuild
-// would correct. That does not hold for the other shortfalls: a rebuild would also leave the keys of
-// another producer, or those whose input is gone. It would also skip a topic whose keys have changed
-// their format, which written tells.
+// would correct. Not every reason that Shortfalls lists is such a case. A rebuild, too, would leave
+// the keys of another producer and the keys whose input is gone. It would also skip a topic whose
+// keys have changed their encoding or partitioning, which the parameter written records as Rekeyed.
 func NeedsRebuild(r *checkpoint.Repair, c *checkpoint.Correction, written *checkpoint.Written) bool {
-	// The topic was skipped, and may still have the wrong rows from before the repair.
+	// The topic was skipped, and may still have the wrong rows from before the repair. A skipped
+	// correction has c.From only if the topic has no such rows.
 	hasEarlierRows := c.Skipped != "" && c.From == nil && written.Topic(c.Topic).Rekeyed == 0 // see recreated.go
-	// A rollback whose replay was in doubt has kept the rows that it would have deleted.
+	// If the replay of a rollback has shown a risk, its results may be incomplete, so the rollback
+	// deletes no row. The keys that it would have deleted are counted in c.Unknown.
 	keptOutOfDoubt := c.Unknown > 0 && len(rollbackRisks(r)) > 0
 	return LeftKeys(c) > 0 || c.Denied || hasEarlierRows || keptOutOfDoubt
 }

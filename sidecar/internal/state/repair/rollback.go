@@ -14,8 +14,14 @@ import (
 
 // A rollback has no pause, because it must work while the job is down. A kept query therefore
 // continues from the last checkpoint as it does after a crash.
+//
+// A step is shared if it feeds both a kept query and a replayed one. It continues with the state of
+// the replay, and the kept query gets no records during the replay. So a record that was still
+// waiting in a shared step, or in flight, at the last checkpoint could never reach the kept query.
 
-// CheckRollback returns a *KeepError unless a rollback can keep the queries of the topics.
+// CheckRollback returns a *KeepError unless a rollback can keep the queries of the topics. For
+// example, it cannot if a shared step has totals that the replay may change (SharedTotals), or may
+// hold a record back, as a sort does (SharedWait).
 func (j *Job) CheckRollback(topics []string) error {
 	if len(topics) == 0 {
 		return nil
@@ -83,8 +89,9 @@ func (e *edit) hasInFlightFor(d topology.Division) bool {
 	return false
 }
 
-// KeepInRollback makes the rollback r take the state of some topics from the last checkpoint, which
-// is stored in the file manifest. The topics must have passed CheckRollback and CheckDrained.
+// KeepInRollback makes the rollback r take the state of some topics from the last checkpoint. The
+// parameter manifest names that checkpoint's manifest file. The topics must have passed
+// CheckRollback and CheckDrained.
 func (j *Job) KeepInRollback(r *checkpoint.Repair, topics []string, manifest record.Blob) {
 	r.Kept, r.Silent = topics, topics
 	r.KeptSteps = topology.Divide(j.Settings.Graph, topics, nil).Owners
@@ -92,7 +99,9 @@ func (j *Job) KeepInRollback(r *checkpoint.Repair, topics []string, manifest rec
 	dropKeptCorrections(r)
 }
 
-// RepairsUndoneBy returns a risk for each repair that a rollback would undo along with its own change.
+// RepairsUndoneBy returns a risk for each topic that was repaired after the savepoint was taken. A
+// rollback to that savepoint would bring back the wrong state from before the repair. A repair that
+// began right at the savepoint is no risk, because it belongs to the change that the user is undoing.
 func (j *Job) RepairsUndoneBy(to *checkpoint.Savepoint, kept []string) []Risk {
 	return j.undoneRepairs(to, kept, to.Checkpoint)
 }

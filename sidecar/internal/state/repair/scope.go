@@ -12,15 +12,17 @@ import (
 )
 
 // The scope of a rebuild says, for each output topic, which rows it may change. This file gathers
-// the facts about each output, lets decision.go decide, and applies the result to the plan.
+// the facts about each output, lets decision.go decide, and applies the result to the plan. Input
+// that the replay lacks, as when Kafka has deleted it, is called a loss; see missing.go.
 
-// scopeOf decides what the request does to each output. It returns nil if the replay computes all
-// outputs from all input.
+// scopeOf decides what the request does to each output. from is the savepoint at which the replay
+// starts, or nil for an empty state. scopeOf returns nil if the replay computes all outputs from
+// all input.
 func (j *Job) scopeOf(
 	ctx context.Context, request *checkpoint.Rebuild, from *checkpoint.Savepoint,
 ) (*checkpoint.Scope, error) {
-	// The request has the scope with which the head start was computed, and the job must use the
-	// same.
+	// The command weir rebuild may have replayed part of the input already (head_start.go). The
+	// request then has the scope of that replay, and the job must continue with the same one.
 	if request.Scope != nil {
 		return request.Scope, nil
 	}
@@ -48,7 +50,8 @@ func (j *Job) scopeOf(
 	}
 	j.trimStartsAndTables(scope)
 
-	// No input is missing, no table comes from the job's state, and nothing limits any output.
+	// No input is missing, no table comes from the job's state, --since is not given, and every
+	// output is corrected in full.
 	isLimited := func(d checkpoint.Decision) bool { return d.Treatment != checkpoint.Complete }
 	if len(scope.Missing)+len(scope.Tables) == 0 && request.Since.IsZero() &&
 		!slices.ContainsFunc(scope.Decisions, isLimited) {
@@ -57,8 +60,8 @@ func (j *Job) scopeOf(
 	return scope, nil
 }
 
-// addMissing merges the losses of one query into scope.Missing, which has the latest for each
-// source.
+// addMissing merges the losses of one query into scope.Missing, which has for each source the
+// latest event time of a missing record.
 func addMissing(scope *checkpoint.Scope, l *losses) {
 	for source, latest := range l.latest {
 		if known, lacks := scope.Missing[source]; !lacks || latest > known {
@@ -67,10 +70,14 @@ func addMissing(scope *checkpoint.Scope, l *losses) {
 	}
 }
 
-// trimStartsAndTables removes from scope what no decision depends on. It keeps a source's start
-// offsets only if an output that is corrected in full, or from a horizon, reads that source.
-// CheckStarts would otherwise restart the rebuild for deletions that do not matter. It keeps a
-// stored table only if a replayed output reads it.
+// trimStartsAndTables removes the entries of scope.Starts and scope.Tables that no decision needs.
+//
+// Starts has the first offsets that the decisions assume the replay can read. If Kafka deletes
+// further records meanwhile, CheckStarts makes the rebuild begin again. That is necessary only for
+// the sources of an output that is corrected in full or from a horizon, so only those stay.
+//
+// Tables names the sources whose rows come from the job's state. Only those stay that a replayed
+// output reads.
 func (j *Job) trimStartsAndTables(scope *checkpoint.Scope) {
 	proven, replayed := map[string]bool{}, map[string]bool{}
 	for _, d := range scope.Decisions {
@@ -109,8 +116,8 @@ func (j *Job) evidenceFor(t *sinkTopic, request *checkpoint.Rebuild, l *losses) 
 	times := j.eventTimes()
 	for _, s := range j.Sources {
 		name := subscription.SourceOf(s.Name)
-		// Only the sources of this query count. A table counts only if a join reads it as of event
-		// times.
+		// Find the lowest watermark of this query's sources, and whether one has a start time. A
+		// table is skipped unless a temporal join reads it (FOR SYSTEM_TIME AS OF an event time).
 		if !upstream[name] || s.Table && !s.ReadAsOf {
 			continue
 		}
@@ -157,9 +164,10 @@ func (j *Job) applyScope(plan *Rebuild) {
 	}
 
 	dropKeptCorrections(plan.Repair)
-	// In a Partial correction, a key without a result keeps its row. That is needed if history is
-	// lost, and also if input is missing and the keys have no time that would place them before the
-	// horizon.
+	// A correction normally deletes a key for which the replay has no result. But that key may lack
+	// a result only because its input is gone, so a Partial correction leaves its row alone. Partial
+	// is set if the topic loses history. It is also set if input is missing and the keys contain no
+	// time (Horizon.Last is empty), so that a key does not show whether it is before the horizon.
 	for i, c := range plan.Outputs {
 		d, lacksInput := plan.Scope.Of(c.Topic), j.readsAny(c.Topic, plan.Incomplete)
 		hasUndatedKeys := d.Treatment == checkpoint.FromHorizon && d.Horizon.Last == ""
@@ -180,8 +188,9 @@ func dropKeptCorrections(r *checkpoint.Repair) {
 	})
 }
 
-// HidesPartialRows reports whether a source lacks records, but the scope s already keeps the
-// windows that need them out of all outputs. s may be nil.
+// HidesPartialRows reports whether a source lacks records, and the scope s ensures that no window
+// that is incomplete for that reason is written to any output. The caller then need not report
+// incomplete windows. s may be nil.
 func HidesPartialRows(s *checkpoint.Scope, source string) bool {
 	if s == nil {
 		return false

@@ -20,7 +20,8 @@ import (
 // canUseRows reports whether a rebuild can take the rows of a table source from the job's state,
 // instead of reading its topic. The stored rows must be complete, so no replay or backfill may be
 // under way. They must also be the rows that the new pipeline would store, so the source's topic,
-// options and event time must be unchanged.
+// options and event time must be unchanged. Finally, the current rows alone must determine the
+// results of all operators that read the table (topology.NeedsOnlyRows).
 func (e *edit) canUseRows(source string) bool {
 	g, last := e.Settings.Graph, e.Last
 	if !last.Written.HasHistory() || last.Written.History.Tables[source] != short(topology.SourceOptions(g, source)) {
@@ -31,7 +32,7 @@ func (e *edit) canUseRows(source string) bool {
 	if last.Repair.In(checkpoint.Replaying) || e.before.Backfill != nil || !inputs.Resuming(g, last.Positions)[source] {
 		return false
 	}
-	if last.Written.EventTimes[source].From != e.eventTimes()[source].From { // that time can choose the latest row
+	if last.Written.EventTimes[source].From != e.eventTimes()[source].From { // it can decide which row a key keeps
 		return false
 	}
 
@@ -43,9 +44,13 @@ func (e *edit) canUseRows(source string) bool {
 	return err == nil && topology.NeedsOnlyRows(g, source, list)
 }
 
-// chooseTables returns the sources whose rows a replay from an empty state takes from the job, and
-// removes them from l. A complete topic is still read if the stored rows may be what the user wants
-// corrected: after a change of the table's options, or if an unchanged query is to be rebuilt.
+// chooseTables returns the table sources whose rows a replay from an empty state takes from the
+// job's state. l lists the input that the replay lacks. These sources then lack nothing, so they
+// are removed from l.
+//
+// The stored rows may themselves be the mistake that the user wants corrected. That is possible if
+// the table's options were changed earlier, or if an unchanged query is to be rebuilt. In those
+// cases the replay reads the topic again, provided that it is complete.
 func (e *edit) chooseTables(ctx context.Context, request *checkpoint.Rebuild, l *losses) (tables []string, _ error) {
 	gone, err := e.goneTopics(ctx)
 	if err != nil {
@@ -71,7 +76,9 @@ func (e *edit) chooseTables(ctx context.Context, request *checkpoint.Rebuild, l 
 }
 
 // tablesToCount returns the tables that the replay reads from topics which seem to be complete.
-// Compaction can still have removed the only record with a large value.
+// Their rows are counted, because such a topic can still have lost data. For example, Debezium
+// leaves a large PostgreSQL value out of an update that does not change it, and compaction may have
+// removed the only record that had the value.
 func (j *Job) tablesToCount(plan *Rebuild, request *checkpoint.Rebuild) (tables []string) {
 	// There is nothing to compare if the user has accepted any loss, or if the job's own rows are
 	// incomplete.
@@ -91,8 +98,9 @@ func (j *Job) tablesToCount(plan *Rebuild, request *checkpoint.Rebuild) (tables 
 	return tables
 }
 
-// CountJobRows returns the least number of rows that each of the tables has in the job's checkpoint
-// m. A change that the job has read and not applied may be a deletion, so each counts as one.
+// CountJobRows returns a lower bound for the number of rows that each of the tables has in the
+// job's checkpoint m. A change that the job has read but not yet applied may be a deletion, so one
+// row is subtracted for each such change.
 func CountJobRows(
 	ctx context.Context, s *settings.Settings, catalog *checkpoint.Catalog, m *checkpoint.Manifest, tables []string,
 ) (map[string]int64, error) {

@@ -64,15 +64,15 @@ type Databases struct {
 	tracker *Tracker
 	// sinks has, by topic, the sinks whose databases have not answered yet.
 	sinks map[string]*topology.SinkNode
-	// ends has, by topic, the offsets to wait for. They do not follow the live results, which a
-	// database with a steady lag would never reach.
+	// ends has, by topic, the offsets that the database must reach. They are set only once. If they
+	// moved on with the job's new results, a database with a steady lag would never reach them.
 	ends    map[string][]record.Position
 	failing seldom.Log
 }
 
 // AwaitDatabases keeps the corrections from ending before Databases.Check has succeeded. It marks
-// the effect of the tombstones as unknown for each sink that writes to a database table. It must
-// precede the first report, and does nothing unless the attempt is correcting.
+// the effect of the tombstones as unknown for each sink that writes to a database table. Call it
+// before any subtask reports a checkpoint. It does nothing unless the attempt is correcting.
 func (t *Tracker) AwaitDatabases(g *topology.Graph) *Databases {
 	d := &Databases{tracker: t, sinks: map[string]*topology.SinkNode{}, ends: map[string][]record.Position{}}
 	if t == nil || !t.Progress().In(checkpoint.Correcting) {
@@ -87,8 +87,9 @@ func (t *Tracker) AwaitDatabases(g *topology.Graph) *Databases {
 	return d
 }
 
-// setEffect records what the tombstones of a topic have done to its database. That applies only to
-// the checkpoints for which no subtask has reported yet.
+// setEffect records what the tombstones of a topic have done to its database. It replaces the map
+// instead of changing it. A checkpoint keeps the map from its first report, because its summary must
+// not change between its manifest and its commit. So the new effect applies only to later ones.
 func (t *Tracker) setEffect(topic string, effect tombstoneEffect) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -139,7 +140,9 @@ func correctedEnds(c *checkpoint.Correction, w *checkpoint.Written) (ends []reco
 	return ends
 }
 
-// effectOn waits until a destination that merges keys has written the records before ends.
+// effectOn finds out what the tombstones may have done to the database of sink. If the database
+// keeps all keys apart, it returns ownRowsOnly at once. Otherwise it waits until the database has
+// written the records before ends, and returns otherRowsToo.
 func effectOn(ctx context.Context, sink *topology.SinkNode, ends []record.Position) (tombstoneEffect, error) {
 	to := topology.DestinationOf(sink).Open(destination.Env{Logger: slog.New(slog.DiscardHandler)})
 	defer to.Close()

@@ -18,8 +18,9 @@ import (
 const (
 	// maxRanges limits the unsorted ranges of a job, in memory and in the store.
 	maxRanges = 256
-	// A write of the ranges is due after storeEvery, or once they have manyRecords. So an import is
-	// stored with its checkpoints, and steady late records cost one write a minute.
+	// New ranges are written to the store once storeEvery has passed since the last write, or as soon
+	// as they cover manyRecords records. So the ranges of a bulk import of old records are stored at
+	// each checkpoint, while a steady trickle of late records costs only one write a minute.
 	storeEvery  = time.Minute
 	manyRecords = 1000
 )
@@ -35,7 +36,8 @@ type UnsortedInput struct {
 }
 
 // Observe notes the unsorted ranges in the report of a subtask, for the sources with event time.
-// The report of a final checkpoint makes a write due at once. w may be nil.
+// If the report is for the final checkpoint before a stop, the next Store writes without delay,
+// because no later one follows. w may be nil.
 func (u *UnsortedInput) Observe(r *task.Report, w *checkpoint.Written) {
 	if len(r.Idleness) > 0 { // only a final checkpoint has that
 		u.makeDue()
@@ -88,7 +90,8 @@ func (u *UnsortedInput) Store(ctx context.Context, catalog *checkpoint.Catalog) 
 	add := func(stored []checkpoint.UnsortedRange) []checkpoint.UnsortedRange {
 		return mergeRanges(slices.Concat(stored, added))
 	}
-	if len(added) > 0 && catalog.UpdateUnsortedRanges(ctx, add) != nil { // checkpoints report a failing store
+	// The error is not logged, because a failing store also fails checkpoints, which report it.
+	if len(added) > 0 && catalog.UpdateUnsortedRanges(ctx, add) != nil {
 		u.add(added)
 	}
 }
@@ -103,8 +106,8 @@ func (u *UnsortedInput) take() (ranges []checkpoint.UnsortedRange) {
 	return ranges
 }
 
-// mergeRanges returns one range for each partition and hour of event time. Beyond maxRanges, it keeps
-// those with the most records for their age.
+// mergeRanges returns one range for each partition and hour of event time. If there are more than
+// maxRanges, it keeps those with the highest ratio of their number of records to their age.
 func mergeRanges(ranges []checkpoint.UnsortedRange) (merged []checkpoint.UnsortedRange) {
 	indexes := map[checkpoint.TimeMark]int{}
 	for _, r := range ranges {
@@ -125,9 +128,11 @@ func mergeRanges(ranges []checkpoint.UnsortedRange) (merged []checkpoint.Unsorte
 	return worthiest(merged, maxRanges, func(r checkpoint.UnsortedRange) (int64, int64) { return r.Records, r.Greatest })
 }
 
-// allowForDisorder returns the latest event time of the deleted records of a partition. That is
-// m.Deleted, or a later time if the record from which it was estimated lies in an unsorted range.
-// That record may then be behind by up to the Lag of the range. All times are in milliseconds.
+// allowForDisorder returns the latest event time of the deleted records of a partition. m.First
+// is the first offset that Kafka still has, so it is 0 if nothing was deleted. m.Deleted is an
+// estimate from the remaining record at the offset m.Dated. If that record lies in an unsorted
+// range, the estimate may be too low by up to the Lag of the range, so it is raised. All times are
+// in milliseconds.
 func allowForDisorder(m inputs.Missing, partition int32, ranges []checkpoint.UnsortedRange) int64 {
 	latest := m.Deleted
 	for _, r := range ranges {

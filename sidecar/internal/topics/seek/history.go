@@ -29,12 +29,13 @@ func (h History) Has(request string) bool {
 	return slices.ContainsFunc(h, func(s checkpoint.Seek) bool { return s.Request == request })
 }
 
-// Without returns the entries of h that other lacks.
+// Without returns the entries of h that are not in the given history.
 func (h History) Without(other History) History {
 	return slices.DeleteFunc(slices.Clone(h), func(s checkpoint.Seek) bool { return other.Has(s.Request) })
 }
 
-// LeftTopicSince reports whether a request that earlier lacks has moved a source to another topic.
+// LeftTopicSince reports whether a source was moved to another topic, or to a recreated one, by a
+// request that is in h but not in the earlier history.
 func (h History) LeftTopicSince(earlier History) bool {
 	return slices.ContainsFunc(h.Without(earlier), func(s checkpoint.Seek) bool { return s.Replaced > 0 })
 }
@@ -72,7 +73,9 @@ func (h History) Option(r Request) string {
 	return "--seek=" + r.String()
 }
 
-// Unconditional returns h without the skips that apply only to a record that fails.
+// Unconditional returns h without the skips that have IfFailing set. Those name a record that the
+// job had already read, and drop it only where it causes an error, so the consumer must still
+// deliver it.
 func (h History) Unconditional() History {
 	return slices.DeleteFunc(slices.Clone(h), func(s checkpoint.Seek) bool { return s.IfFailing })
 }

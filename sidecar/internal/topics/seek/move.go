@@ -15,9 +15,10 @@ func partitionOf(p record.Position) kafka.TopicPartition {
 	return kafka.TopicPartition{Topic: p.Topic, Partition: p.Partition}
 }
 
-// move replaces the positions that r covers by those at its target time or group. The watermarks
-// carry over. It refuses a source without stored positions, a run with --until, and a second move
-// of the same source in one attempt. It refuses a risky move unless r is forced.
+// move sets the positions of the source that r names to the offsets at r.Time, or to those that
+// r.Group has committed. The watermarks carry over. It refuses a source without stored positions, a
+// run with --until, and a second move of the same source in one attempt. It refuses a risky move
+// (see checkRisks) unless r is forced.
 func (s *Seeker) move(ctx context.Context, r Request, source *groupstart.Source) (Result, error) {
 	before := s.stored(r)
 	switch {
@@ -48,13 +49,15 @@ func (s *Seeker) move(ctx context.Context, r Request, source *groupstart.Source)
 		return r.Covers(p.Source, p.Topic)
 	})
 	s.Positions = slices.Concat(others, after)
+	// The job normally does not overwrite offsets that someone else has committed to its own consumer
+	// group. It may overwrite those that it has just been moved to, so note them.
 	if r.Kind == ToGroup && r.Group == s.Settings.Group {
 		s.Translated = append(s.Translated, after...)
 	}
 	return describeMove(before, after), nil
 }
 
-// target returns the new positions, without clocks.
+// target returns the new positions. Their Clock, which holds the watermark, is left for move to set.
 func (s *Seeker) target(
 	ctx context.Context, r Request, source *groupstart.Source, before stored,
 ) ([]record.Position, error) {

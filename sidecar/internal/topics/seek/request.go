@@ -1,12 +1,14 @@
 // Package seek carries out --seek, which changes what a source reads and keeps the state.
 //
-// A request either moves a source or skips one record. The coordinator applies it after it has chosen
-// the base of an attempt, and adds it to the History in that attempt's manifests. An attempt that commits
-// nothing has changed nothing, so the next one applies the request again.
+// A request either moves a source to other offsets or skips one record. The coordinator applies it
+// after it has chosen the checkpoint that an attempt restores, and adds it to the History in that
+// attempt's manifests. An attempt that commits nothing has changed nothing, so the next one applies
+// the request again.
 //
-// The History outlives the restore of an older savepoint. Such a restore undoes a move, and does not
-// repeat it: from the older positions, the same move would skip more records. A skipped record stays
-// skipped, so that a replay has the same input.
+// Restoring an older savepoint undoes a move, but the request stays in the History, and so is not
+// applied again. If it were, it would start from the savepoint's older offsets, and skip more
+// records than it did the first time. A record that a skip request has dropped stays dropped after
+// such a restore, so that a replay has the same input.
 package seek
 
 import (
@@ -42,9 +44,10 @@ type Request struct {
 	// Round is the N in SOURCE@N. A job applies each request only once, so a repetition needs a new
 	// number. It is 0 for the first request, which has no number, and at least 2 for a repetition.
 	Round uint64
-	// Force is set by SOURCE+force. In a move it accepts the risks that checkRisks names. In a skip
-	// of a record that the job has already read, it makes a replay drop the record even if it does
-	// not fail. Force is not part of the canonical form, which String returns.
+	// Force is set by SOURCE+force. In a move it accepts the risks that checkRisks names. In a skip,
+	// it matters only if the job has already read the record. Without Force, that record is dropped
+	// only where it causes an error. With Force, it is also dropped whenever it is read again. Force
+	// is not part of the canonical form, which String returns.
 	Force bool
 	Kind  Kind
 	// Partition and Offset belong to Skip, Time to ToTime, and Group to ToGroup.
@@ -120,12 +123,13 @@ func (r Request) String() string {
 	return fmt.Sprintf("%s=%s:%s", source, r.Kind, value)
 }
 
-// forced returns r with Force as an option of weir run.
+// forced returns the command-line option that repeats r with +force.
 func (r Request) forced() string {
 	return "--seek=" + strings.Replace(r.String(), "=", forceSuffix+"=", 1)
 }
 
-// Covers reports whether r concerns a topic of a source. name is that of the plan or of a position.
+// Covers reports whether r applies to a topic of the source called name. name is SOURCE or, for a
+// source with a topic pattern, SOURCE/TOPIC, as in the running plan and in record.Position.Source.
 func (r Request) Covers(name, topic string) bool {
 	source := subscription.SourceOf(name)
 	return r.Source == source || r.Source == subscription.Name(source, topic)

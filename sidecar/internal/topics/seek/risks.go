@@ -47,12 +47,16 @@ func repeats(before, after stored) []string {
 	return []string{"the job has processed offsets " + groupstart.List(ranges) + ", which would count twice"}
 }
 
-// gaps describes the partitions in which the target time may precede the oldest record, so that
-// Kafka may have deleted wanted records. A move that only goes forward has no gap in a partition
-// whose position stays the same, because the job has already read the deleted records.
+// gaps describes the partitions in which a move to a time may miss records. If the move lands on
+// the oldest remaining record of a partition, Kafka may already have deleted earlier records that
+// were written after the target time.
+//
+// There is one exception. If the move goes back in no partition and forward in some, the user does
+// not want to read anything again. A partition whose position stays the same then misses nothing,
+// because the job has already read its deleted records.
 func gaps(before, after stored, logs map[kafka.TopicPartition]kafka.Extent) []string {
 	move := describeMove(before, after)
-	forward := move.Skipped > 0 && move.Repeated == 0 // which needs none of the records that the job has read
+	forward := move.Skipped > 0 && move.Repeated == 0
 
 	var trimmed []kafka.TopicPartition
 	for _, p := range after {
@@ -84,7 +88,9 @@ func reorderings(before, after stored, users []string) (risks []string) {
 		return nil
 	}
 
-	// Timed and Measured together mark a table with event time.
+	// Only a source with event time sets Timed, and only a table sets Measured. Such a table takes a
+	// change with a lower offset than its stored row for outdated, unless the change is later by more
+	// than the watermark delay; see topology/internal/runtime/stage/rows.go.
 	if slices.ContainsFunc(before, func(p record.Position) bool { return p.Clock.Timed && p.Clock.Measured }) {
 		risks = append(risks, "the new offsets are lower, so the table ignores a change within the watermark delay "+
 			"of a stored row, unless the producers have paused for twice that delay")

@@ -51,7 +51,7 @@ type Blueprint struct {
 	KeptTimestamps []string `json:"kept_timestamps,omitempty"`
 	// InMillis is true if the timestamps of a script keep only milliseconds, whatever their precision.
 	InMillis bool `json:"in_millis,omitempty"`
-	// Reordered is true if joins of a script have left their written order.
+	// Reordered is true if the joins of a script run in another order than the written one.
 	Reordered bool `json:"reordered,omitempty"`
 	// Backfill is set in a checkpoint that was taken during a backfill.
 	Backfill *backfill.Work `json:"backfill,omitempty"`
@@ -65,18 +65,20 @@ type Blueprint struct {
 	// could fail or leave nulls. Such a start must succeed, so migrate.Compare discards that state
 	// instead of converting it.
 	Unconverted []string `json:"-"`
-	// Dropping names the operators whose state the user gives up. Compare then takes a new name of such
-	// an operator, or of one of its fields, as a request to start empty.
+	// Dropping names the operators whose state the user gives up with --drop-state. migrate.Compare
+	// normally lets state follow an operator or a result field that an edit has renamed. For these
+	// operators it does not, so the renamed one starts empty.
 	Dropping []string `json:"-"`
 	// Recreated names the output topics that were deleted and created again since the blueprint was
 	// stored, and so have none of its results.
 	Recreated []string `json:"-"`
-	// InFlight tells a stored blueprint that its checkpoint has in-flight records. InFlightTo has
-	// the names of their destinations.
+	// InFlight is true if the checkpoint that this blueprint was read from has in-flight records.
+	// InFlightTo has the names of their destinations. NoteInFlight sets both.
 	InFlight   bool     `json:"-"`
 	InFlightTo []string `json:"-"`
-	// Saved is true if a repair replays from the state that is stored with this blueprint. A
-	// corrected SUM(a - b) may then continue the saved SUM(a); see migrate/match/unnamed.go.
+	// Saved is true if a rebuild or a rollback replays from the state that is stored with this
+	// blueprint. The user then changes the query on purpose, so a column that was SUM(a) and is now
+	// SUM(a - b) may continue from its saved value; see migrate/match/unnamed.go.
 	Saved bool `json:"-"`
 	// Cutoffs tells which windows have an incomplete input, as the hour from 9:00 has if the job
 	// began to read at 9:20; see migrate/setup/cutoffs.go.
@@ -92,9 +94,11 @@ type Blueprint struct {
 	pickers []string
 	// lacking lists the columns that some stored rows lack.
 	lacking Lacking
-	// clocks has the event time of each source that decides which row of a key is the latest.
+	// clocks tells where a source takes its event time from. It has only the sources whose times
+	// decide which row of a key is the latest; see clocks.go.
 	clocks map[string]clock
-	// kafkaTimes names the sources whose event time only sorts them by their Kafka timestamps.
+	// kafkaTimes names the sources whose event time is their Kafka timestamp, and is used only to
+	// sort their records.
 	kafkaTimes []string
 	// views has the SQL view and the clause that each operator comes from, such as totals and GROUP
 	// BY. Messages use them in place of generated names.
@@ -105,7 +109,8 @@ type Blueprint struct {
 	nettedTopics []string
 	// seeks has the requests to move a source's offsets that the job has applied.
 	seeks json.RawMessage
-	// repeatable lists the parts that an input record may pass a second time.
+	// repeatable lists the stateless sources and operators through which an input record may safely
+	// be sent again, to replace an in-flight record; see repeatable.go.
 	repeatable repeatable
 	// removed names the sources that are no longer in the pipeline, and whose offsets are stored.
 	removed []string
@@ -143,13 +148,16 @@ type OperatorBlueprint struct {
 	KeyMeans string `json:"key_means,omitempty"`
 	// Previously is a name that the operator had before.
 	Previously string `json:"previously,omitempty"`
-	// KeyForm is CanonicalKeyForm or 0. Plan.Blueprint sets it where the form matters.
+	// KeyForm is the version of the rules that have turned the keys into bytes: CanonicalKeyForm, or
+	// 0 for the old rules. For an operator, Plan.Blueprint sets it; see physical/key_rules.go.
 	KeyForm int `json:"key_form,omitempty"`
-	// StateForm is 0, unless the entries of a converted plan still need released.EntriesOf.
+	// StateForm is not 0 if an old release has stored the operator's entries in another layout. The
+	// restore must then convert them with released.EntriesOf.
 	StateForm int `json:"state_form,omitempty"`
-	// ExactSums is not used, because all sums of floats are exact.
+	// ExactSums is obsolete, and is neither set nor read. Sums of floats are always exact.
 	ExactSums bool `json:"exact_sums,omitempty"`
-	// StateKind is the verb of any other operator with state, and StateSpec is its verb.State.
+	// StateKind is the verb of an operator whose state the field State does not describe, and
+	// StateSpec is its verb.State as JSON.
 	// StateArgs holds the arguments that must stay the same, by their paths below the operator.
 	StateKind string            `json:"state_kind,omitempty"`
 	StateSpec json.RawMessage   `json:"state_spec,omitempty"`
@@ -160,7 +168,8 @@ type OperatorBlueprint struct {
 	// Kept lists, for each input, the only fields that the stored records are sure to have. It is set
 	// only with optimizer.prune_state. A nil element stands for whole records.
 	Kept [][]string `json:"kept,omitempty"`
-	// Metadata describes the fields that a source has set in its stored rows.
+	// Metadata describes the fields that a source has copied into its stored rows from the Kafka
+	// record, such as the offset. The source's option metadata lists them.
 	Metadata []string `json:"metadata,omitempty"`
 	// Times names the entries of Blueprint.Times whose form the state depends on.
 	Times []string `json:"times,omitempty"`
@@ -173,21 +182,24 @@ type OperatorBlueprint struct {
 	// a step, OnlySorted is true for the steps that read the copies.
 	Copied     bool `json:"copied,omitempty"`
 	OnlySorted bool `json:"only_sorted,omitempty"`
-	// SameAs names the step that has the entries of this one. Skips describes the rows that a join has
-	// not stored. Plan.Blueprint sets both; see dag.Shortcut.
+	// SameAs names an equal step that has stored the state for both, so that this one has none. Skips
+	// describes the rows that a join has not stored. Both come from shortcuts (dag.Shortcut), and
+	// Plan.Blueprint sets them.
 	SameAs string      `json:"same_as,omitempty"`
 	Skips  []skip.Rows `json:"skips,omitempty"`
 	// Lanes lists the lanes that store the table of a lookup. In plan version 1, all lanes do.
 	Lanes []string `json:"lanes,omitempty"`
 	// Pruned replaces Kept if a shortcut has dropped further fields.
 	Pruned [][]string `json:"pruned,omitempty"`
-	// Bypassed is true if the operator and its table have stored nothing; see dag.Shortcut.RowsOf.
+	// Bypassed is true if the operator only gives the rows of a source's table a new, unique key, and
+	// a shortcut has therefore let it store nothing; see dag.Shortcut.RowsOf.
 	Bypassed bool `json:"bypassed,omitempty"`
 	// Star is set for the last of several joins that have stored their state as a star. Plan version 3
 	// lacks it.
 	Star *star.Layout `json:"star,omitempty"`
-	// KeptBy names the top that has the rows of this table, and RowKeys is their top.RowKeys. Only
-	// release d4beb77 sets them.
+	// KeptBy and RowKeys occur only in plans of an old release (commit d4beb77), and package released
+	// clears them. KeptBy names the top that has stored the rows of this table, and RowKeys is their
+	// top.RowKeys.
 	KeptBy  string `json:"kept_by,omitempty"`
 	RowKeys string `json:"row_keys,omitempty"`
 }
@@ -524,8 +536,9 @@ func Skipping(b *Blueprint, streams []string, skip func(*OperatorBlueprint) bool
 // name is the name of the later operator, and previously is its former name, or "".
 func Predecessor(b *Blueprint, name, previously string) *OperatorBlueprint {
 	was := b.Operator(name)
-	// The former name counts if b lacks the new name, or if the former one has state. After the
-	// first checkpoint with the new name, the former name has no state.
+	// Prefer the operator with the former name if b has none with the new name, or if it has state.
+	// Once the job has taken a checkpoint under the new name, no state is stored under the former
+	// one, so the new name wins although the pipeline file may still say previously.
 	if old := b.Operator(previously); old != nil && (was == nil || old.HasState()) {
 		return old
 	}

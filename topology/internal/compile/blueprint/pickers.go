@@ -9,9 +9,10 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// The stored meaning of a key lists the columns that the key reads, so that a change of one of them
-// shows. With key: value[name], nobody knows those columns before the job runs. For such a key,
-// migrate/diff compares all steps upstream instead. This file finds those expressions.
+// A blueprint stores which columns a key reads and how they are computed, so that a restore notices
+// if an edit changes one of them. With key: value[name], the column is not known until the job
+// runs. For such a key, migrate/diff compares all steps upstream instead. This file finds those
+// expressions, which are called pickers.
 
 // ColumnPickers returns the texts of the expressions that columnPickers has found for b. They are
 // not stored, so a blueprint that was parsed from a checkpoint has none.
@@ -33,9 +34,10 @@ func columnPickers(o *dag.OperatorNode) (sources []string) {
 	return sources
 }
 
-// picksColumn reports whether p reads a member of value whose name is unknown. Inputs lists "value"
-// both for value[name] and for a use of the whole value, which AllOfValue rules out. The result is
-// thus false for an expression that does both.
+// picksColumn reports whether p reads a member of the record's value by a computed name. p.Inputs
+// lists "value" (dag.WholeValue) for value[name], but also for a use of the whole value, such as
+// string(value). The regular expression AllOfValue finds the latter kind of use in the text of p.
+// The result is thus false for an expression that does both.
 func picksColumn(p *expression.Program) bool {
 	return slices.Contains(p.Inputs(), dag.WholeValue) && !dag.AllOfValue.MatchString(p.Source())
 }

@@ -8,9 +8,12 @@ import "slices"
 //
 // ../doc.go defines "backfill".
 
-// RenameSteps applies renamed to the names of the steps of b, and to the references to them. It
-// does not change Previously, KeptBy, views, conversions or repeatable. It works in place, so b
-// must not share its operators, sinks or backfill with another blueprint.
+// RenameSteps replaces the name of each step of b by the result of renamed, also where other steps,
+// sinks or a backfill refer to it. It works in place, so b must not share its operators, sinks or
+// backfill with another blueprint.
+//
+// Some fields keep the old names: OperatorBlueprint.Previously and KeptBy, and Blueprint.views,
+// conversions and repeatable.
 func RenameSteps(b *Blueprint, renamed func(step string) string) {
 	all := func(steps []string) (names []string) {
 		for _, step := range steps {
@@ -40,7 +43,7 @@ func RenameSteps(b *Blueprint, renamed func(step string) string) {
 	}
 }
 
-// WithKeys returns a copy of a map by step in which the steps are renamed.
+// WithKeys copies a map whose keys are names of steps, and applies renamed to each key.
 func WithKeys[M ~map[string]V, V any](byStep M, renamed func(step string) string) M {
 	if byStep == nil {
 		return nil

@@ -18,10 +18,11 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
-// This file runs the phase. Compile first builds the nodes, and then applies the checks that span
-// several of them. It goes on after an error, so that the user can fix many in one go, but skips
-// the checks that need valid nodes. Only a graph without errors gets its derived facts, its
-// optimizations and its alternative forms, such as those of reordered.go and millis.go.
+// Compile first builds a node for each source, operator and sink, and then applies the checks that
+// span several nodes. It goes on after an error, so that the user can fix many in one go, but skips
+// the checks that need valid nodes. Only a graph without errors is analyzed further, for example for
+// unread columns, and gets its optimizations and its alternative forms, such as those of
+// reordered.go and millis.go.
 
 // Compile checks a spec with the verbs of r. It returns a graph, or else the validation errors.
 // resolver loads the schemas of formats such as Avro.
@@ -208,6 +209,7 @@ func (c *compilation) inputs(path string, from []string) *format.Shape {
 					from[0], shape, from[i], in)
 				return nil
 			}
+			// The merged stream can carry the records that declare a row final if any input can.
 			both.Final = shape.Final || in.Final
 			shape = both
 		}
@@ -236,8 +238,9 @@ func (c *compilation) eachInput(path string, from []string) (shapes []*format.Sh
 	return shapes
 }
 
-// input returns the shape of a source, an operator or a branch, or nil after an error. It reports
-// an unknown name at path.
+// input returns the shape of a source, an operator or a branch, or nil after an error. A branch is a
+// named output of a verb such as route, written OPERATOR.BRANCH. input reports an unknown name at
+// path.
 func (c *compilation) input(path, name string) *format.Shape {
 	switch {
 	case slices.Contains(c.known, name), c.streams[name] != nil: // a source, an operator or a branch

@@ -12,20 +12,21 @@ import (
 )
 
 // Some operators pass rows on inside a list: a top can emit its rows as one list, and UNNEST takes
-// a list apart. Seen from outside, each result depends on the whole list. Adding one column to the
-// query would then seem to change all others, and the edit would be refused. This file follows
-// single columns through such lists.
+// a list apart. The expressions alone say only that each result column depends on the whole list.
+// Adding one column to the list would then change the meaning of all others, and the edit would be
+// refused. This file follows single columns through such lists.
 //
-// For an UNNEST of the items of an order, the result column shop gets a meaning that quotes only
+// For an UNNEST of the items of an order, the result column shop gets a meaning that mentions only
 // the order's shop. A count by shop then keeps its state if an edit also selects the note of the
 // order.
 //
 // ../doc.go defines "top".
 
-// traceElements gives each field of an unpacked list element a meaning of its own. The meaning of
-// the whole value quotes all fields, so a further column would change every key downstream. The
-// meanings go into made, by field. Checkpoints store their wording. Nothing is added without the
-// setting TraceElements.
+// traceElements gives each field of an unpacked list element a meaning of its own. Otherwise a field
+// would have the meaning of the whole element, which mentions all its fields. An added column would
+// then change the meaning of every key downstream, and the stored state would not match. The meanings
+// go into made, by field. Checkpoints store their text, so it must not change. Nothing is added
+// without the setting TraceElements.
 func (v *verbCompilation) traceElements(made map[string]string) {
 	node := v.node
 	if !v.graph.Settings.TraceElements || len(node.Expressions) != 1 || len(node.From) != 1 {
@@ -49,7 +50,8 @@ func (v *verbCompilation) traceElements(made map[string]string) {
 // change the other columns of stored rows.
 //
 // A top emits whole rows, so it seems to need all columns. But if it ranks by price and its reader
-// takes only the id, the result is id and price. Other operators get their NeededColumns.
+// takes only the id, TracedColumns returns just id and price. For an operator other than a top, it
+// returns o.NeededColumns.
 func TracedColumns(g *dag.Graph, o *dag.OperatorNode, side int) (columns needed.Columns) {
 	writes := func(s dag.SinkNode) bool { return slices.Contains(s.From, o.Name) }
 	traces := g.Settings.TraceElements && o.Op == dag.TopN && !slices.ContainsFunc(g.Sinks, writes)
@@ -95,11 +97,13 @@ func unpacksRow(o *dag.OperatorNode) bool {
 	if !isElement && !isFirstElement(p.Scalar().Root) {
 		return false
 	}
-	// A new key that reads the row needs columns too, which the reader's Demand does not list.
+	// If o also computes a new key from the row, that key needs columns which o.Demand does not list.
+	// Report false then, so that the caller assumes that all columns matter.
 	return o.Key == nil || !slices.ContainsFunc(p.Names(), needed.Columns{}.WithPaths(o.Key.Program.Paths()...).Has)
 }
 
-// elementField has the row in the results of a top with output: changes.
+// elementField names the field that holds the ranked row in each result of a top with the option
+// "output: changes".
 const elementField = "element"
 
 // isFirstElement reports whether the expression tree n reads the first element of a field, as

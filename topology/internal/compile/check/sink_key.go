@@ -50,8 +50,9 @@ func (c *compilation) sinkKey(
 	return key, in
 }
 
-// keepsRowsApart reports whether each row of the table from, and its tombstone, gets a key of its
-// own. If that depends on undeclared parts of the table's key, it adds a warning and reports true.
+// keepsRowsApart reports whether the new key is different for all rows of a table, and can also be
+// computed for a tombstone. from is the name of the table. If the answer depends on undeclared parts
+// of the table's key, it adds a warning and reports true.
 func (c *compilation) keepsRowsApart(path, from string, key *dag.KeyChange) bool {
 	// A tombstone has only its key. An expression of fields or of now() could not find the row to
 	// delete.
@@ -73,8 +74,8 @@ func (c *compilation) keepsRowsApart(path, from string, key *dag.KeyChange) bool
 	return verdict != unique.Merges
 }
 
-// addLastRow adds the operator that gives the table from the key of s. It returns nil after an
-// error.
+// addLastRow adds a last_row operator that reads the table named by from, and re-keys it by the key
+// of the sink s. It returns nil after an error.
 func (c *compilation) addLastRow(path string, s written.SinkSpec, from string, in *format.Shape) *dag.OperatorNode {
 	name := s.Name + "-by-key"
 	if len(s.From) > 1 {

@@ -8,9 +8,10 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// A verb only states its needs, and this file adds the stages Order, Sequence and Rows to meet
-// them. sides.go adds Merge. Package dag adjusts Order and Sequence once all readers are known. A
-// running count called total gets:
+// A verb only declares what it needs, and this file adds the stages that provide it. Order sorts the
+// verb's input by time, Sequence keeps the times of each key's results ascending, and Rows stores the
+// results as a table. A fourth stage, Merge, belongs to joins and is added in sides.go. Package dag
+// adjusts Order and Sequence once all readers are known. A count without a window, called total, gets:
 //
 //	with event time:        total.order -> total
 //	with table: true too:   total.order -> total -> total.rows
@@ -21,7 +22,8 @@ import (
 // time, and whether they are a table.
 func (v *verbCompilation) addStages(o written.OperatorSpec) {
 	node, compiled := v.node, &v.node.Compiled
-	// Results that come out at checkpoints follow no watermark.
+	// The results of a verb with EmitsAtBarriers depend on when checkpoints are taken. No watermark
+	// applies to them, so they do not count as having event time.
 	node.Out.Timed = node.In.Timed && !compiled.EmitsAtBarriers
 	node.Out.Table = node.PassesTable()
 	// InOrder and InOrderWithExpiry ask the compiler to sort the verb's input. That applies to a
@@ -33,13 +35,13 @@ func (v *verbCompilation) addStages(o written.OperatorSpec) {
 		in.By = node.Out.By
 		node.Order = dag.OrderStage(in, compiled.Arrival)
 	}
-	// With Supersedes, each result replaces the previous one of its key. On arrival, a count may
-	// emit 1 for 10:05 and then 2 for 10:00, and a reader that sorts would end with 1. The stage
-	// Sequence prevents that.
+	// With Supersedes, each result replaces the previous one of its key. A count that takes records
+	// as they arrive (Arrival) may emit 1 for 10:05 and then 2 for 10:00, and a reader that sorts by
+	// time would end with 1. The stage Sequence prevents that by raising the time of the second result.
 	//
 	// A top that keeps only the latest record of a key (Ranked.Latest) gets the stage even if it
-	// sorts. Earlier releases always ran it on arrival, and their results may still wait
-	// downstream.
+	// sorts. Earlier releases always ran it on arrival, so after an upgrade their results may still
+	// wait in a step downstream that sorts. New results must not be sorted before those.
 	mayHaveArrived := node.In.Timed && compiled.Traits.Ranked.Latest
 	if (compiled.Arrival || mayHaveArrived) && compiled.Supersedes {
 		// The plan leaves the stage out if no later step sorts; see NeededSequence.
@@ -75,8 +77,8 @@ func handleExpiredRows(node *dag.OperatorNode) {
 	// A verb that works row by row, such as a map, passes the final rows of its input on.
 	node.Out.Final = compiled.MakesFinal || node.In.Final && compiled.Tables == verb.RowByRow
 	if node.Out.Final && node.Rows != nil {
-		// A release without final rows refuses a checkpoint with State.Final. The flag therefore
-		// stays off where such a release can read the state.
+		// An older release of Weir, which knows no final rows, refuses a checkpoint with State.Final.
+		// To allow a downgrade, the flag stays off for the tables that such a release can read.
 		node.Rows.Build, node.Rows.State.Final = stage.NewFinalRows, !continuesWithoutFinalRows(node)
 	}
 }

@@ -18,7 +18,8 @@ import (
 
 // Demand tells what the operators and sinks downstream need of a stream.
 type Demand struct {
-	// Columns are the top-level fields that can affect a result. A field that is merely stored cannot.
+	// Columns are the top-level fields that can affect a result. A field that an operator stores,
+	// but that nothing reads afterwards, is not among them.
 	Columns needed.Columns
 	// Stamps is true if the records have event time and reach a keyed step, which may sort them.
 	Stamps bool
@@ -31,7 +32,9 @@ type Demand struct {
 	// Expiry is true if an operator expires state. A source without event time then estimates a
 	// watermark from Kafka timestamps.
 	Expiry bool
-	// Sorted is true if an operator may sort a backlog of the records for a TTL.
+	// Sorted is true if an operator downstream has a TTL. When the job catches up on a backlog, that
+	// operator sorts its input by time. A partition that is read far ahead of the others would
+	// otherwise expire keys that are still in use.
 	Sorted bool
 	// History is false for a table that serves only joins with at: latest. These joins want the
 	// current rows, so nothing waits for its watermark.
@@ -41,8 +44,8 @@ type Demand struct {
 	AsOf, Current bool
 	// Windows is true if the rows of a table reach the verb window_rows.
 	Windows bool
-	// TableDeletes and SinkDeletes are true if the tombstones are meant for a table or for a sink. A
-	// condition on the value drops those for a sink on purpose.
+	// TableDeletes is true if the stream's tombstones are meant to delete rows of a table downstream.
+	// SinkDeletes is true if they are meant to reach a sink. See addDeletes.
 	TableDeletes, SinkDeletes bool
 
 	// kafkaTime is true if a step reads the Kafka timestamps of the records beside their event times.
@@ -51,7 +54,7 @@ type Demand struct {
 	// on_error of its own, and parses each value or leads to a step that does. The validation of
 	// JSON can then be left to that reader; see validate.go.
 	read, scanned bool
-	// onlyJoins is true if all readers are joins, directly or through projections of a table.
+	// onlyJoins is true if all readers are joins, directly or through maps over a table.
 	onlyJoins bool
 	// joinKeys are the columns from which such joins compute their keys.
 	joinKeys needed.Columns
@@ -139,9 +142,9 @@ func (g *Graph) PassesEachChange(streams []string) bool {
 // passesEachChange reports whether each result of an operator with one input stands for exactly one
 // of its records.
 //
-// That holds for a verb that handles each record or row alone (rowByRow). It also holds for a top
-// that only gives rows a new key (OnlyRekeys), or in which each record replaces the row of its key
-// (Latest).
+// That holds for a verb that handles each record or row alone (rowByRow), even if it stores its
+// result for each row (StoresResults). It also holds for a top that only gives rows a new key
+// (OnlyRekeys), or in which each record replaces the row of its key (Latest).
 func (o *OperatorNode) passesEachChange() bool {
 	traits := &o.Compiled.Traits
 	// last_row (LatestWins) hides a row while a later one has the same key. That cannot happen if
@@ -153,9 +156,8 @@ func (o *OperatorNode) passesEachChange() bool {
 	return rowByRow || traits.Ranked.OnlyRekeys || traits.Ranked.Latest
 }
 
-// readsKafkaTime reports whether an expression of o reads the Kafka timestamp, or o is a join with
-// at: latest, which dates changes by it. Only a verb with two inputs has Sides, and AwaitsTable
-// marks such a join.
+// readsKafkaTime reports whether an expression of o reads the Kafka timestamp, or o is a lookup.
+// A lookup compares Kafka timestamps to tell whether a row changed before or after a record.
 func (o *OperatorNode) readsKafkaTime() bool {
 	for side := range o.InputsBySide() {
 		if key := o.KeyOf(side); key != nil && key.Program.ReadsKafkaTimestamp() {
@@ -193,8 +195,8 @@ func (o *OperatorNode) PassesTombstones() bool { return o.Compiled.Tables == ver
 func (o *OperatorNode) NeedsStamps() bool { return o.Out.Timed && (o.Rows != nil || o.Demand.Stamps) }
 
 // KeepsStamps reports whether o or a reader may keep a pointer to a stamp after its batch, as a
-// call does while it waits for its reply. The memory of stamps cannot be reused then; see
-// rewrite/stamps.go.
+// call does while it waits for its reply. An Extension runs code that the compiler cannot inspect,
+// so it may do that too. The memory of stamps cannot be reused then; see rewrite/stamps.go.
 func (o *OperatorNode) KeepsStamps() bool {
 	return o.Op == Extension || o.Compiled.Async || o.Demand.KeepsStamps
 }
@@ -206,7 +208,8 @@ func (g *Graph) findNeededColumns() {
 	}
 }
 
-// columnsFor returns the columns of one side that o needs if its readers need results.
+// columnsFor returns the input columns of one side that o needs. The parameter results has the
+// columns of its output that its readers need.
 func (o *OperatorNode) columnsFor(side int, results needed.Columns) needed.Columns {
 	return o.ReadColumns(side, nil).Union(o.PassedColumns(results))
 }
@@ -233,8 +236,8 @@ func (o *OperatorNode) PassedColumns(columns needed.Columns) needed.Columns {
 // ReadColumns returns the columns of one side that o itself looks at. It omits the expressions
 // whose names skip reports true for, but never the key or the condition of a join. skip may be nil.
 func (o *OperatorNode) ReadColumns(side int, skip func(name string) bool) (columns needed.Columns) {
-	// Both flags declare that the verb reads values only through its expressions. Any other verb
-	// may read every column.
+	// With OnlyExpressions or OpaqueValues, a verb declares that it reads values only through its
+	// expressions. A verb with two inputs needs OpaqueValues. Any other verb may read every column.
 	if onlyExpressions := o.Compiled.OnlyExpressions && o.Sides == nil; !onlyExpressions &&
 		!o.Compiled.Traits.OpaqueValues {
 		return needed.All()
@@ -266,8 +269,8 @@ func (o *OperatorNode) isCondition(p *expression.Program) bool {
 }
 
 // pathsInto returns the paths into the values of one side that an expression of the verb reads. In
-// a join, left.price gives [price] for the left side, and nothing for the right. left.value gives
-// the empty path, which stands for the whole value.
+// a join, left.price gives [price] for the left side, and nothing for the right. The name "value"
+// (WholeValue) reads a record's entire value, so left.value gives the empty path.
 func (o *OperatorNode) pathsInto(side int, p *expression.Program) (paths [][]string) {
 	for _, path := range p.Paths() {
 		switch {

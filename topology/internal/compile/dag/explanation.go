@@ -11,7 +11,7 @@ import (
 //	total = aggregate(total.key): stream by shop, no event time
 //	  row: n int
 //
-// ../doc.go defines "shortcut".
+// A rule is an optimization that the compiler applies to the pipeline.
 
 // Explanation describes the streams of a graph, and what the rules did. It is neither stored nor
 // compared between instances, so its wording may change.
@@ -35,7 +35,8 @@ type ExplainedStream struct {
 	Table   bool              `json:"table"`
 }
 
-// ExplainedColumn describes a column of rows or a declared member of JSON values.
+// ExplainedColumn describes a column of rows or a declared member of JSON values. Origin tells
+// where the column comes from, as STEP.COLUMN.
 type ExplainedColumn struct {
 	Name   string `json:"name"`
 	Type   string `json:"type"`

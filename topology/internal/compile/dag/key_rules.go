@@ -20,8 +20,8 @@ import (
 // KeyRules chooses between the current and the legacy program of each expression of a plan.
 type KeyRules struct {
 	Graph *Graph
-	// Basic is true for the plan of release 3763dbf, which has only form 0; see
-	// topology.NewBasicPlan.
+	// Basic is true for a plan that imitates an early release of Weir (commit 3763dbf), which had only
+	// form 0. No job runs such a plan; see topology.NewBasicPlan.
 	Basic bool
 	// Canonical names the operators with key form 1, among those where the form matters.
 	Canonical []string
@@ -41,8 +41,9 @@ func (r *KeyRules) Program(p *expression.Program) *expression.Program {
 }
 
 // Choose gives key form 1 to the operators for which wanted is true. An operator that shares an
-// expression with one of form 0 gets form 0 too, because that expression runs in only one form. Its
-// keys then stay the same if the other is removed.
+// expression with one of form 0 gets form 0 too, because that expression runs in only one form. As
+// its own form is then recorded as 0, its keys stay the same if a later edit removes the operator
+// that forced that form on it.
 func (r *KeyRules) Choose(wanted func(operator string) bool) {
 	r.Canonical, r.legacy = nil, nil
 	// sources has, by operator, the expressions that compute its keys and whose results depend on
@@ -50,9 +51,9 @@ func (r *KeyRules) Choose(wanted func(operator string) bool) {
 	sources := map[string][]*expression.Program{}
 	for i := range r.Graph.Operators {
 		o := &r.Graph.Operators[i]
-		// An operator whose state is described as JSON (Stored.Spec) always records its form, even
-		// if no expression depends on it yet. Otherwise, an edit that adds such an expression would
-		// take that state for form 0.
+		// An operator that stores a description of its state in checkpoints (Stored.Spec) is a
+		// candidate for Canonical even if none of its expressions depends on the form yet. If it were
+		// left out, a later edit that adds such an expression would mistake its state for form 0.
 		sources[o.Name] = r.Graph.KeySources(o)
 		if len(sources[o.Name]) > 0 || o.Stored.Spec != nil {
 			r.Canonical = append(r.Canonical, o.Name)

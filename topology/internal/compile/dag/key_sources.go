@@ -12,8 +12,9 @@ import (
 // k, the map decides the bytes of the key. This file finds all such expressions.
 //
 // It follows names upstream. A name is a part of a record that an expression reads: a field such as
-// k or value.address, the key (RecordKey), or the entire value (WholeValue). Above, the key leads
-// to the name k, and k leads to value.address.
+// k or value.address, the key (RecordKey), or the entire value (WholeValue). In the example, the
+// key expression reads k, so the search looks for the operator that computes k. That is the map, which
+// reads value.address, so the search goes on with that name.
 //
 // ../doc.go defines "key form".
 
@@ -44,10 +45,11 @@ func (g *Graph) KeySources(o *OperatorNode) []*expression.Program {
 	return slices.DeleteFunc(t.programs, (*expression.Program).SameAsLegacy)
 }
 
-// keyTrace collects the expressions that produce some names, in one pass towards the sources.
+// keyTrace is the state of the search in KeySources, which makes one pass towards the sources.
 type keyTrace struct {
-	// wanted has the names to follow, by stream.
-	wanted   map[string][]string
+	// wanted has, for each stream, the names whose computation is still to be traced.
+	wanted map[string][]string
+	// programs has the expressions found so far.
 	programs []*expression.Program
 }
 

@@ -36,15 +36,17 @@ type Lineage struct {
 	// Computed is true if an operator has replaced the values of those sources. Edited is also true
 	// if one has changed single fields. Rekeyed is true downstream of a key change.
 	Computed, Edited, Rekeyed bool
-	// Tolerant is true if on_error is not fail for some records.
+	// Tolerant is true if some records have an on_error policy other than "fail".
 	Tolerant bool
 	// DeadLetters and LateLetters are true if on_error or on_late writes some records to a topic.
 	DeadLetters, LateLetters bool
-	// Superseding is true if a record may replace an earlier one of its key that has a later time.
+	// Superseding is true if each record replaces the previous one of its key, although it may have
+	// an earlier time. Sorting such records by time could put a stale one last.
 	Superseding bool
 	// FinalTTL is the shortest TTL that makes rows final, in milliseconds, or 0.
 	FinalTTL int64
-	// Calm is for how many milliseconds after its last change a row is sure not to become final.
+	// Calm is the time in milliseconds after a row's last change in which no TTL can make it final.
+	// Within that time, a join can match the row without waiting to learn whether it has expired.
 	Calm int64
 	// KeyParts has the types of the parts of the key. It is nil if their number is unknown.
 	KeyParts []*scalar.Type
@@ -54,15 +56,19 @@ type Lineage struct {
 	// Splitters names the operators with branches that the rows of a table have passed, nearest first.
 	Splitters []string
 	Identity  Identity
-	// Dating is nil unless the keys of a table tell the times of its rows.
+	// Dating extracts the event time that the key of a row contains, as the key of a join's result
+	// does. It is nil if the keys contain none.
 	Dating latest.Dating
 }
 
 // Identity tells whether the records of a stream can have idempotency keys: IDs by which a service
 // recognizes a repeated call.
+//
+// Such a key is made of the topic, partition and offset of the input record. A flat_map makes
+// several results of one record, so it adds an index: the position of each result among them.
 type Identity struct {
-	// Unique is true if each record has a topic, partition, offset and indexes that no other has, and
-	// that a replay repeats.
+	// Unique is true if no two records have the same topic, partition, offset and indexes, and if a
+	// replay gives each record the same ones again.
 	Unique bool
 	// Numberers names the operators that must each add an index to the origin of their results.
 	// topics are those from which the records come.
@@ -122,12 +128,14 @@ func (g *Graph) AddOperator(o OperatorNode) {
 			l.KeyParts = append(slices.Clip(list), scalar.OfStorage(row.Int))
 		}
 	}
+	// A verb that handles each row alone, as a filter does, leaves the rows in their branches.
 	if o.Compiled.Tables == verb.RowByRow {
 		l.Splitters = left.Splitters
 	}
 	if o.PassesTable() && len(o.Compiled.Branches) > 0 {
-		// o splits a table into branches, which must not meet again in one topic; see
-		// check/branches.go.
+		// o splits a table into branches. They must not be written to the same topic, because the
+		// tombstone for a row that leaves one branch could delete that row of the other branch.
+		// check/branches.go uses Splitters to refuse that.
 		l.Splitters = append([]string{o.Name}, l.Splitters...)
 	}
 	switch {
@@ -155,8 +163,9 @@ func (l *Lineage) storedBy(owner string) {
 	l.Stores, l.SinceStored = []string{owner + stepname.Rows}, []string{"rows"}
 }
 
-// DescribeTables tells what was done to the rows since their table, as in "rows, then filter seats
-// > 0". It returns "" without a table. Checkpoints store the text under TableArg.
+// DescribeTables describes the operators that the rows have passed since a stage stored them, as in
+// "rows, then filter seats > 0". It returns "" without a table. The blueprint stores this text
+// (TableArg), so that an edit of those operators is detected.
 func (l *Lineage) DescribeTables() string { return strings.Join(l.SinceStored, "; ") }
 
 // Merged returns the Lineage of several streams together. For more than one stream, Calm, KeyParts,
@@ -251,8 +260,9 @@ func (id Identity) merged(other Identity) Identity {
 }
 
 // behind returns the identity of the results of o. A verb with at most one result for a record
-// keeps it. A flat_map (Elements) extends it by the index of each result. A table ends it, and so
-// does a verb with state downstream of a flat_map, which does not keep those indexes.
+// keeps it. A flat_map (Elements) extends it by the index of each result. The results are not
+// unique if o stores them as a table. Neither are those of a verb with state downstream of a
+// flat_map, because that verb does not keep the indexes.
 func (id Identity) behind(o *OperatorNode) Identity {
 	replacesIndexes := o.Keyed && id.Numberers != nil
 	switch results := o.Compiled.Traits.Results; {

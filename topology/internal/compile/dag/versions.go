@@ -20,8 +20,9 @@ func (o *OperatorNode) joinsAsOf(side int) bool {
 	if o.Sides == nil || side != verb.Right {
 		return false
 	}
-	// A join that makes a table declares this. A join of a stream with a table reads by time if its
-	// records can be late.
+	// A join whose result is a table sets ReadsVersions for at: as_of. A join of a stream with a table
+	// has no such flag, and counts if it sets ReportsLate: a record can be late for a join that looks
+	// rows up by event time, but not for one that takes the latest row.
 	return c.TwoInputs.ReadsVersions || c.ReportsLate && !c.MakesTable && o.Sides[side].Shape.Table
 }
 
@@ -57,10 +58,12 @@ func (g *Graph) HasVersions(stream string) bool {
 	})
 }
 
-// DatesDeletes reports whether a delete in the table of s counts from its own timestamp. A
-// tombstone has no fields for time.from, so it otherwise gets the greatest event time of its
-// partition. Joins and windows have the same rule, so that adding one does not change the results
-// of the other.
+// DatesDeletes reports whether a tombstone in the table of s takes effect at its own Kafka
+// timestamp. If the source reads event time from a field (time.from, compiled to Extraction.Program),
+// a tombstone has no such field, and normally gets the greatest event time of its partition. Its
+// own timestamp is used instead if an as_of join or a window reads the table, unless the source has
+// time.deletes: partition (UndatedDeletes). Both kinds of readers follow the same rule, so that adding
+// a join does not change the results of a window, or the reverse.
 func (s *SourceNode) DatesDeletes() bool {
 	readByTime := s.Demand.AsOf || s.Demand.Windows
 	return s.Rows != nil && readByTime && s.Extraction.Program != nil && !s.UndatedDeletes

@@ -10,12 +10,10 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/steps"
 )
 
-// A repair may leave a query alone if a replay would give the same results. Equal operators do not
-// prove that: the source may have another on_error, or a lookup file may have new content. This
-// file describes such inputs of a query. Its parameters called upstream are the set of the query's
-// sources and operators.
-//
-// ../doc.go defines "lookup".
+// A repair replays only the queries that have changed, and keeps the others. Comparing operators is
+// not enough to tell them apart: a source may have another on_error, or a file that the query reads
+// may have new content. This file describes such settings and inputs of a query. In each function,
+// the parameter upstream is the set of the query's sources and operators.
 
 // Options describes the connector options and the error policies of the query of a topic. Connector
 // options are those of its sources and sinks. A stored plan lacks most of them, so Unchanged cannot
@@ -55,8 +53,10 @@ func OutsideInput(g *dag.Graph, upstream map[string]bool) string {
 	return ""
 }
 
-// runsOwnCode reports whether o runs the user's code: a Go function, an added verb, or a call to a
-// service. A call that only reads from its service does not count.
+// runsOwnCode reports whether o runs the user's code: a Go function, a verb that a program
+// embedding Weir has registered, or a call to a service. An operator with the trait OnlyReads, such
+// as a lookup in a database, is exempt. A repair should be able to keep its query, because a replay
+// would give old records today's rows.
 func runsOwnCode(g *dag.Graph, o *dag.OperatorNode) bool {
 	traits := &o.Compiled.Traits
 	isFunction := traits.Nondeterminism != nil && traits.Nondeterminism.Kind == "function"

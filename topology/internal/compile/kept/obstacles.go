@@ -46,8 +46,9 @@ func (q *query) subject(step string) string { return blueprint.GraphOf(q.now).Na
 // otherInput finds a source whose records in the new pipeline differ from those that the former
 // state has seen.
 func (q *query) otherInput() string {
-	// The former job has cut timestamps to milliseconds (InMillis). Either field of g shows that
-	// the script has columns with more digits; see check/millis.go.
+	// If the former job cut timestamps to milliseconds (before.InMillis), and the new script keeps more
+	// digits, the former state does not match the new records. g.InMillis or g.DigitsMatter is set if
+	// the script has columns with more digits; see ../check/millis.go.
 	if g := blueprint.GraphOf(q.now); q.before.InMillis && (g.InMillis != nil || g.DigitsMatter) {
 		return "its stored timestamps have only three digits of a second"
 	}
@@ -77,7 +78,8 @@ func (q *query) lostState(list []migrate.Transition) string {
 		if lost := append(t.Losses(), t.Nulls()...); len(lost) > 0 && (removed || q.Keeps(t.To)) {
 			return fmt.Sprintf("the edit would lose the state of %s: %s", q.subject(t.Name()), lost[0].Reason)
 		}
-		// The restore would send waiting records on, or scan a table.
+		// The restore would have to process stored data again: it would send on the records that wait
+		// in the step's state (Forwards), or scan a table for the step (BackfillOf).
 		if migrate.Forwards(t) || migrate.BackfillOf(list[i:i+1]) != nil {
 			return fmt.Sprintf("the stored records of %s would have to be processed again", q.subject(t.Name()))
 		}
@@ -113,11 +115,12 @@ func (q *query) replayedView() string {
 	return ""
 }
 
-// sharedKeyForm finds a replayed operator on which a kept one would force its key form.
+// sharedKeyForm finds a replayed operator whose key form would change when the kept state is
+// restored. The key form is the encoding of keys: 0 is the old one, and 1 (Canonical) the current.
 //
-// The replay starts empty, so its operators have form 1 (Canonical). A kept operator may then
-// return with form 0, which spreads to all that share a key expression with it. Their replayed
-// state would have the wrong keys.
+// The replay starts without state, so its operators use form 1. The former state of a kept operator
+// may have form 0. Operators that share a key expression must use the same form, so restoring that
+// state would switch them to form 0 too. They could then not find the keys that the replay stored.
 func (q *query) sharedKeyForm(list []migrate.Transition) string {
 	own, _ := q.Split(list)
 	own = slices.DeleteFunc(own, func(t migrate.Transition) bool { return !q.is[stepname.Owner(t.To)] })

@@ -15,18 +15,20 @@ import (
 
 // A rebuild need not read the topic of a table again, if its queries need only the current rows.
 //
-// A replay can begin with the job's rows of a table, and at the job's offsets in its topic. It then
-// restores a plan with nothing but that table:
+// The replay then starts from the rows that the job has stored for the table, and continues at the
+// job's offsets in the table's topic. To that end, it restores the job's checkpoint as if the stored
+// plan had nothing but that table:
 //
 //	stored:  customers -> customers.rows
 //	replay:  customers -> customers.rows -> per_country -> countries
 //
-// All readers are new in that comparison, so a backfill gives them the stored rows.
+// Compared with that stored plan, all readers of the table are new, so a backfill gives them the
+// stored rows.
 //
 // ../doc.go defines "backfill" and "in-flight record".
 
-// OnlyTables returns a copy of a stored plan with only the given sources and their rows. Cutoffs
-// and Backlogs go too, because they concern the windows and the TTLs of the removed operators.
+// OnlyTables returns a copy of a stored plan with only the given sources and their rows. It also
+// clears the fields Cutoffs and Backlogs, which describe windows and TTLs of the removed operators.
 func OnlyTables(stored *blueprint.Blueprint, sources []string) *blueprint.Blueprint {
 	b := blueprint.Clone(stored)
 	b.Sources = slices.DeleteFunc(slices.Clone(b.Sources), func(s blueprint.SourceBlueprint) bool {
@@ -39,8 +41,9 @@ func OnlyTables(stored *blueprint.Blueprint, sources []string) *blueprint.Bluepr
 	return b
 }
 
-// IsStepOf reports whether a stored destination of in-flight records is a step of one of the
-// sources, such as "operator customers.rows by key".
+// IsStepOf reports whether destination names a step of one of the sources. destination is the text
+// with which a checkpoint names the receiver of in-flight records, such as
+// "operator customers.rows by key".
 func IsStepOf(destination string, sources []string) bool {
 	step, isStep := strings.CutPrefix(destination, physical.StepPrefix)
 	return isStep && slices.Contains(sources, stepname.Owner(step))
@@ -62,7 +65,8 @@ func NeedsOnlyRows(now *blueprint.Blueprint, source string, list []migrate.Trans
 	}
 
 	g, work := blueprint.GraphOf(now), migrate.BackfillOf(list)
-	scanned := map[string]bool{source: true} // the streams that have the rows, or results that follow from them
+	// scanned has the source, and each table that is computed from its rows, directly or not.
+	scanned := map[string]bool{source: true}
 	for i := range g.Operators {
 		o := &g.Operators[i]
 		if !slices.ContainsFunc(o.Inputs(), func(input string) bool { return scanned[input] }) {
@@ -71,7 +75,7 @@ func NeedsOnlyRows(now *blueprint.Blueprint, source string, list []migrate.Trans
 		if !followsFromRows(o, work) || !feedsSink(now, o.Name) {
 			return false
 		}
-		// The search goes on only through results that are a table.
+		// The readers of o are checked in turn only if its result is a table too.
 		scanned[o.Name] = o.Out.Table
 	}
 	return fillsSinks(g, scanned, work)
@@ -82,9 +86,10 @@ func NeedsOnlyRows(now *blueprint.Blueprint, source string, list []migrate.Trans
 func followsFromRows(o *dag.OperatorNode, work *backfill.Work) bool {
 	traits := &o.Compiled.Traits
 	switch {
-	// These need the history. With table: false (Unpacks), each change is a record. With
-	// StoresResults, a result may contain the time of its change. With LatestWins, the order of
-	// changes decides among rows that share a key.
+	// These readers need every past change, not just the current rows.
+	// With table: false (Unpacks), each change is a record. With StoresResults, a result may contain
+	// the time of its change. With LatestWins, the order of changes decides among rows that share a
+	// key, which cannot happen with UniqueKey.
 	case o.Unpacks, traits.StoresResults, traits.LatestWins && !traits.UniqueKey:
 		return false
 	case o.Keyed:
@@ -94,9 +99,9 @@ func followsFromRows(o *dag.OperatorNode, work *backfill.Work) bool {
 	return o.PassesTable()
 }
 
-// fillsSinks reports whether the backfill work sends the rows to each sink of the scanned streams.
-// It is false if such a sink needs the original changes: it sets headers or timestamps, or its
-// topic is not read as rows by key.
+// fillsSinks reports whether the backfill work sends the rows to each sink that reads one of the
+// tables in scanned. It is false if such a sink needs the original changes: it sets headers or
+// timestamps, or its topic is not read as a table with one current row for each key.
 func fillsSinks(g *dag.Graph, scanned map[string]bool, work *backfill.Work) bool {
 	for i := range g.Sinks {
 		k := &g.Sinks[i]

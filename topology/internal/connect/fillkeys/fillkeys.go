@@ -1,4 +1,4 @@
-// Package fillkeys declares and checks the keys of the section fill of a source. With that section,
+// Package fillkeys declares and checks the YAML keys under "fill:" in a source. With that section,
 // the job writes rows to the source's topic once, before it reads them. The rows are constants, or
 // come from files or a database table. Package fill reads them.
 package fillkeys
@@ -59,8 +59,8 @@ func Compile(c *verb.Compiler, section verb.Arg) *fill.Input {
 	section = args.Check(c.Errorf, section, Property().Keys)
 	in := &fill.Input{Key: texts(section.Get("key"))}
 
-	// applicable has the keys that go with the chosen origin of the rows, beginning with its own
-	// key.
+	// One of the keys rows, path, postgres and mysql chooses where the rows come from. applicable has
+	// that key first, and then the other keys that may be combined with it.
 	var applicable []string
 	switch {
 	case section.Get("rows").Given():

@@ -30,8 +30,8 @@ func IndexOfField(fields []schema.Field, name string) int {
 }
 
 // MapChildren returns a copy of t whose children, the element type and the type of each field, are
-// replaced by the results of f. f gets a child of t and the corresponding child of other, which may
-// be nil.
+// replaced by the results of f. f gets a child of t and the corresponding child of other, or nil
+// if other lacks that child. other itself must not be nil.
 func MapChildren(t, other *schema.Type, f func(child, other *schema.Type) *schema.Type) *schema.Type {
 	mapped := *t
 	if t.Element != nil {

@@ -31,13 +31,17 @@ type Kind struct {
 
 // Compiled is the compiled section of one sink.
 type Compiled interface {
-	// Describe may be called at any time, and must be cheap.
+	// Describe returns the properties of the destination. It may be called at any time, and must be
+	// cheap.
 	Describe() destination.Target
 }
 
-// WriterChecker is a Compiled that checks each sink which writes to its topic, including its own.
+// WriterChecker is an optional interface of a Compiled. Several sinks may write to one topic, and
+// the destination gets the records of all. Package check tests for this interface, and lets the
+// destination check each of those sinks. Without it, the destination sees only its own, in Compile.
 type WriterChecker interface {
-	// CheckWriter is called if all sinks are valid. reader is the name of the destination's sink.
+	// CheckWriter checks one sink that writes to the topic, which may be the destination's own sink.
+	// reader is the name of that own sink. CheckWriter is called only if all sinks are valid.
 	CheckWriter(c *Compiler, reader string, writer *Sink)
 }
 

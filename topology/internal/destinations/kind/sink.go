@@ -19,7 +19,9 @@ type Sink struct {
 	Inputs     []Input
 	// Types is nil if the rest of the sink has an error.
 	Types *Types
-	// KeysDelete tells the compiler that the destination deletes by the keys of tombstones.
+	// KeysDelete is called by a destination that deletes a row when a tombstone has its key. If the
+	// sink sets a new key and must drop a tombstone, the destination misses that delete, so the job
+	// then counts such tombstones.
 	KeysDelete func()
 }
 
@@ -46,8 +48,9 @@ type Types struct {
 	Open   bool
 	// UsesSchemas is true if a schema may supply further fields.
 	UsesSchemas bool
-	// Declared reports whether the values reach the sink as their sources had them, and known has
-	// all fields that those sources declare.
+	// Declared reports whether the values reach the sink unchanged from their sources, and the list
+	// known has all fields that those sources declare. A field outside that list is then one that the
+	// user has not declared, so the destination may leave it out instead of refusing the record.
 	Declared func(known []schema.Field) bool
 }
 
@@ -59,7 +62,8 @@ func (s *Sink) WritesTable() bool {
 	return slices.ContainsFunc(s.Inputs, func(in Input) bool { return in.Shape.Table })
 }
 
-// RequireObjects reports an error unless the values are read back as JSON.
+// RequireObjects reports an error unless the destination gets the values as JSON when it reads the
+// sink's topic.
 func (s *Sink) RequireObjects(errorf args.Errorf, given verb.Arg) {
 	if slices.ContainsFunc(s.Inputs, func(in Input) bool { return in.Format != format.JSON }) {
 		errorf(given, "the sink writes %s values, expected JSON objects; "+

@@ -12,7 +12,7 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// Kind returns the destination.
+// Kind defines the sink option "destination": its keys in a pipeline file, and how it is compiled.
 func Kind() kind.Kind { return kind.Kind{Property: property(), Compile: compile} }
 
 func property() verb.Property {
@@ -32,7 +32,8 @@ func property() verb.Property {
 // Compiled implements kind.Compiled.
 type Compiled struct{ *custom.Target }
 
-// Describe implements kind.Compiled.
+// Describe implements kind.Compiled. If the sink writes only tables, the target is Keyed, which means
+// that the destination needs only the last record of each key.
 func (t Compiled) Describe() destination.Target {
 	return destination.Target{
 		Label: t.Name, Summary: t.Name, Batch: customBatch, Keyed: t.OnlyTables,

@@ -59,13 +59,15 @@ type customWriter struct {
 	// first is where a new destination starts. stored is the position that the destination is
 	// expected to have.
 	first, stored record.Position
-	// inDoubt is true if the destination's position may differ from stored: a failed write may have
-	// taken effect, and an administrator may skip a refused record. The next Write then checks the
-	// position first.
+	// inDoubt is true if the destination's position may differ from stored. A write that returned an
+	// error may still have taken effect. And after a record was refused, an administrator may skip it
+	// by changing the position in the destination. The next Write then reads the position again, and
+	// returns ErrMoved if it has changed.
 	inDoubt bool
 }
 
-// Resume implements destination.Resumer.
+// Resume implements destination.Resumer. It opens the program's destination if that is not open yet,
+// and returns the position that the destination has stored for this partition.
 func (w *customWriter) Resume(ctx context.Context, first record.Position, _ []int64) (_ record.Position, err error) {
 	if d := w.to; d.opened == nil {
 		err = d.call(ctx, func(ctx context.Context) error {
@@ -101,7 +103,8 @@ func (w *customWriter) cursor() record.Position {
 }
 
 // Write implements destination.Writer. An empty batch reaches the destination only if it moves the
-// position, as after a transaction marker.
+// position, as after a transaction marker. No new write starts once ctx has ended, but one that has
+// started may go on until the context requests ends.
 func (w *customWriter) Write(
 	ctx, requests context.Context, b destination.Batch,
 ) (done destination.Progress, err error) {

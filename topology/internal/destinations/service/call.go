@@ -33,9 +33,9 @@ func (d *serviceDestination) newCall(records []record.Record) *service.Call {
 	return call
 }
 
-// encodeValue returns a value of format f as JSON. If f is raw, it returns the value itself and
-// true. It does the same for a value that does not have the format, which another producer may have
-// written to the topic.
+// encodeValue returns a value of format f as JSON. If f is format.Raw, it returns the bytes unchanged,
+// with raw set to true. It does the same for a value that is not valid in the format f, which another
+// producer may have written to the topic.
 func encodeValue(f format.Format, value []byte) (encoded []byte, raw bool) {
 	switch {
 	case value == nil:

@@ -14,7 +14,8 @@ import (
 
 const defaultBatch, maxBatch = 500, 10_000
 
-// Kind returns the destination.
+// Kind defines the sink option "deliver": its keys in a pipeline file, and how it is compiled. A trial
+// run keeps this destination (InTrials), and its sink may omit fields from the values (AllowsOmit).
 func Kind() kind.Kind {
 	return kind.Kind{Property: property(), InTrials: true, AllowsOmit: true, Compile: compile}
 }

@@ -43,7 +43,8 @@ func (d *serviceDestination) Writer(int32) destination.Writer {
 	return w
 }
 
-// Calls returns the counters for the status of the sink.
+// Calls returns the counters of calls to the service. The code that runs destinations tests for this
+// optional method, and shows the counters in the status of the sink.
 func (d *serviceDestination) Calls() *service.Stats { return &d.stats }
 
 // Close implements destination.Destination.
@@ -96,7 +97,7 @@ func (w *serviceWriter) wake() {
 // awaitTurn waits until the throttle admits a call, and returns the most records that it may have.
 func (w *serviceWriter) awaitTurn(ctx context.Context) (size int, err error) {
 	for ctx.Err() == nil {
-		if size, ok := w.caller.Begin(false); ok {
+		if size, ok := w.caller.Begin(false); ok { // false: other calls may be in flight too
 			return size, nil
 		}
 		select {
@@ -117,10 +118,11 @@ func (w *serviceWriter) succeeded() {
 	}
 }
 
-// failed prepares the next call after a failed one with sent records. If a record may be the cause,
-// the batch is halved at once. That delivers the records before a refused one, and gets below a
-// size limit of the service (413). suspect is true if a timeout points to the single record of the
-// call as its cause.
+// failed adjusts the batch size after a failed call, and returns the error for Write. sent is the
+// number of records in that call. If a record may be the cause, the next call has half as many, and
+// follows without a pause. Repeated halving delivers the records before a refused one, and gets below
+// a size limit of the service (413). suspect is true if a call with a single record has timed out
+// while the service was not busy with other timed-out calls, so that the record is the likely cause.
 func (w *serviceWriter) failed(cause *service.Error, sent int, suspect bool) error {
 	stats := &w.to.stats
 	stats.Retried()

@@ -40,11 +40,12 @@ func New(shape *format.Shape, keep []string, f *expression.Frame) Func {
 // objects prunes JSON objects.
 type objects struct {
 	frame *expression.Frame
-	// indexes locates each kept member in Frame.Found, and leads has the text before its value.
+	// indexes locates each kept member in Frame.Found. leads has its quoted name and a colon.
 	indexes []int
 	leads   [][]byte
-	// unseen are the indexes of the members that no value has had. Values stay whole while there are
-	// any, because the warning about a misspelled field suggests a name from the other members.
+	// unseen are the indexes of the kept members that have not occurred in any value yet. Such a name
+	// may be misspelled in the pipeline. The warning about that suggests a similar name from the
+	// members that the values do have. Pruning would remove those, so it waits until unseen is empty.
 	unseen []int
 }
 

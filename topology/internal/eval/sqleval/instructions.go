@@ -21,15 +21,17 @@ import (
 // general evaluator on registers, so a new function needs no code here.
 type Emitter struct {
 	Builder *fast.Builder
-	// Record identifies the record that Input reads. Emitters of one Builder share results only if
-	// it is equal.
+	// Record is any text that is unique to the record that Input reads. The Builder computes a
+	// repeated expression only once. Record keeps it from reusing the result of an expression that
+	// has the same SQL text but reads another record.
 	Record string
 	// Input returns the register with a field or another part of the record, or nil if there is
 	// none.
 	Input func(*expr.Expr) *fast.Register
 }
 
-// errBranch reports a failed instruction to a general evaluator. It never leaves the package.
+// errBranch tells a general evaluator that the instructions for one of its arguments, such as a
+// branch of a CASE, have given up; see valueOf. It never leaves the package.
 var errBranch = errors.New("an instruction of a branch has failed")
 
 // Emit returns the register of an expression that Compile accepts, or nil if an input has none. It
@@ -39,7 +41,7 @@ func (m Emitter) Emit(e *expr.Expr) *fast.Register {
 	switch {
 	case e.Op == expr.Field || e.Op == expr.Part:
 		return m.read(e)
-	case isCall(e, keyedHash): // only the general evaluator has the key
+	case isCall(e, keyedHash): // hmacSHA256: only the general path reads its secret key
 		return nil
 	case e.Constant():
 		return m.constant(e)
@@ -69,8 +71,8 @@ func (m Emitter) call(e *expr.Expr) *fast.Register {
 		operands[i] = m.Emit(arg)
 		args[i] = valueOf(nil, operands[i])
 	}
-	// An input may be a constant false, whose negation needs no instruction. For example, package
-	// fuse knows that the result of a map is no tombstone.
+	// Input may return the constant false, whose negation needs no instruction. Package fuse does so
+	// when an expression asks whether a record is a tombstone, and the record comes from a map.
 	if isCall(e, "NOT") && operands[0] == m.Builder.Constant(row.OfBool(false)) {
 		return m.Builder.Constant(row.OfBool(true))
 	}
@@ -78,6 +80,8 @@ func (m Emitter) call(e *expr.Expr) *fast.Register {
 	return m.Builder.Pure("sql "+e.Text, func(out *fast.Register) fast.Instruction {
 		general := generalCall(e, args, out)
 		if shortcut := shortcutOf(e); shortcut != nil && general != nil {
+			// Setting out.Type lets readers of the register skip Value.As. A float is left out, so
+			// its readers still call As, which also drops any source text that the float has kept.
 			if t := Storage(e.Type); t != row.Float {
 				out.Type = t
 			}
@@ -123,7 +127,8 @@ func (m Emitter) constant(e *expr.Expr) *fast.Register {
 	return nil
 }
 
-// KeepsValues reports whether every value of the type Storage(t) is read as t without a change.
+// KeepsValues reports whether a value from a column of type Storage(t) can be used as the SQL type
+// t without a conversion. A DECIMAL cannot, for example, because it may have another scale than t.
 func KeepsValues(t types.Type) bool {
 	return t.IsInteger() || t.Kind == types.String || t.Kind == types.Boolean
 }

@@ -11,9 +11,10 @@ import (
 )
 
 // A nested value is held as JSON in a normal form, in which equal values have equal texts; see
-// nested.go. Most records spell their values that way already. The methods named skip check that in
-// one pass, so that such a value needs no copy. Each returns the index after the part that it has
-// accepted, or -1, and passes on a -1 that it is given.
+// nested.go. Most records spell their values that way already. The functions whose names begin with
+// "skip" check in one pass that a text is in normal form, so that it need not be rewritten. Each
+// returns the index after the part that it has accepted, or -1 if it accepts none. Given -1 as its
+// start, a function returns -1, so calls can be chained without a check between them.
 
 // layout is a type with all that reading and writing its values needs. It is safe for concurrent use.
 type layout struct {
@@ -57,9 +58,9 @@ func (l *layout) convert(v row.Value) (row.Value, error) {
 // conversion changes a value that is not null to a scalar type.
 type conversion func(v row.Value, from, to types.Type) (row.Value, error)
 
-// change converts v from l to the target layout. It calls each for every scalar in v, with the
-// types that both layouts have at its position. If the target is a scalar, it calls each once, for
-// the whole of v.
+// change converts v from l to the target layout. It calls the function each on every scalar in v,
+// with the types that the two layouts have at that position. If the target is a scalar, it calls
+// the function once, on the whole of v.
 func (l *layout) change(v row.Value, to *layout, each conversion) (row.Value, error) {
 	if !to.IsNested() {
 		return each(v, l.Type, to.Type)
@@ -90,7 +91,7 @@ func (l *layout) skip(text []byte, at int) int {
 	case types.Array:
 		return l.members[0].skipArray(text, skipText(text, at, "["))
 	case types.Map:
-		if l.HasTypedKeys() { // only the rewriter checks those
+		if l.HasTypedKeys() { // keys that are not strings are checked only by a full rewrite
 			return -1
 		}
 		return l.members[0].skipMap(text, skipText(text, at, "{"))
@@ -111,7 +112,8 @@ func skipText(text []byte, at int, want string) int {
 	return -1
 }
 
-// skipArray passes the elements of type l and the closing bracket. It returns their end, or -1.
+// skipArray returns the end of an array with elements of type l, or -1. at is the index after the
+// opening bracket.
 func (l *layout) skipArray(text []byte, at int) int {
 	for end := at; end >= 0; at = skipText(text, end, ",") {
 		if skipText(text, end, "]") >= 0 {
@@ -122,8 +124,8 @@ func (l *layout) skipArray(text []byte, at int) int {
 	return -1
 }
 
-// skipMap passes the entries with values of type l and the closing brace. It returns their end, or
-// -1. The keys must ascend strictly, because the normal form is sorted and has no duplicates.
+// skipMap returns the end of a map with values of type l, or -1. at is the index after the opening
+// brace. The keys must ascend strictly, because the normal form is sorted and has no duplicates.
 func (l *layout) skipMap(text []byte, at int) int {
 	end := at
 	for last := []byte(nil); at >= 0 && skipText(text, end, "}") < 0; at = skipText(text, end, ",") {
@@ -139,7 +141,7 @@ func (l *layout) skipMap(text []byte, at int) int {
 
 // skipNumber returns the end of the number at text[at] if reading it as l would keep its text, and
 // otherwise -1. A DECIMAL must have exactly the scale of l, and an integer no point. The first byte
-// may be a sign. A number that is not small gives -1, which only costs a rewrite.
+// may be a sign. A number of more than 18 digits gives -1, which only costs a rewrite.
 func (l *layout) skipNumber(text []byte, at int) int {
 	end := at + 1
 	for end < len(text) && (text[end]-'0' <= 9 || text[end] == '.') {
@@ -161,7 +163,9 @@ func (l *layout) skipNumber(text []byte, at int) int {
 }
 
 // keeps reports whether a number keeps its text when it is read as l, which is a DOUBLE or a time.
-// Beyond 2^53, a float cannot hold every integer.
+// The text of a DOUBLE may change in two cases. HasLiteral is true if the parser has kept the source
+// text because the float may be written differently, as for 1.50. And an integer from 2^53 on may
+// be rounded when it becomes a float.
 func (l *layout) keeps(number row.Value) bool {
 	const exactFloats = 1 << 53
 	if l.Kind == types.Double {

@@ -32,6 +32,7 @@ var logic = map[string]builder{
 	"GREATEST": plain(func(v []row.Value) (row.Value, error) { return slices.MaxFunc(v, order), nil }),
 	"LEAST":    plain(func(v []row.Value) (row.Value, error) { return slices.MinFunc(v, order), nil }),
 
+	// The test with != makes two nulls not distinct, for which equal alone would report false.
 	"IS DISTINCT FROM": withNulls(test(func(v []row.Value) bool { return v[0] != v[1] && !equal(v[0], v[1]) })),
 }
 
@@ -61,7 +62,8 @@ func comparison(holds func(order int) bool) builder {
 	return plain(func(v []row.Value) (row.Value, error) { return row.OfBool(holds(order(v[0], v[1]))), nil })
 }
 
-// compareAsNumbers builds a comparison that reads each string as a decimal with all its digits.
+// compareAsNumbers builds a comparison between strings and numbers, such as '1.5' < 2. It parses
+// each string as a decimal, without rounding.
 func compareAsNumbers(e *expr.Expr, args []Eval) (Eval, error) {
 	operands := slices.Clone(args)
 	for i, arg := range e.Args {
@@ -102,8 +104,9 @@ func connective(deciding bool) builder {
 	}
 }
 
-// bothTrue turns (a AND b) IS TRUE into a IS TRUE AND b IS TRUE. A null in a then protects b from an
-// error, as false does. The result serves only for evaluation.
+// bothTrue rewrites (x AND y) IS TRUE as (x IS TRUE) AND (y IS TRUE). If x is null, y is then not
+// computed and so cannot fail, just as if x were false. The new nodes keep the Text of the nodes
+// that they are copied from, so use them only to compile an evaluator.
 func bothTrue(e *expr.Expr) *expr.Expr {
 	both := *e.Args[0]
 	left, right := *e, *e

@@ -36,8 +36,9 @@ func toLocal(e *expr.Expr, args []Eval) (Eval, error) {
 }
 
 // fromLocal builds FROM_LOCAL(time, zone), the instant at which the clocks of the zone show the
-// time. The time may be a string, and an offset in it wins over the zone. A string that is no time
-// is an error, except in the variant implied.FromLocal, which gives null.
+// time. The time may be a string, and an offset in it wins over the zone. A string that is not a
+// valid time is an error. The exception is implied.FromLocal, the call that the SQL compiler adds
+// for an implicit conversion: it must never fail, and gives null instead.
 func fromLocal(e *expr.Expr, args []Eval) (Eval, error) {
 	rules, err := zone.Load(e.Args[1].Name)
 	instant := func(local time.Time) (row.Value, error) {
@@ -64,8 +65,9 @@ func fromLocal(e *expr.Expr, args []Eval) (Eval, error) {
 }
 
 // instantOf converts a local time to an instant, both in milliseconds. A change to summer time
-// skips some local times, such as 02:30, for which the instant from zone.Instant shows another
-// time. instantOf then uses the offset from before the change, as Flink does.
+// skips some local times, such as 02:30. For those, zone.Instant returns the moment of the change,
+// at which the clocks show 03:00. instantOf instead applies the offset that held just before the
+// change, as Flink does, so 02:30 becomes the instant at which the clocks show 03:30.
 func instantOf(rules *time.Location, local int64) int64 {
 	instant := zone.Instant(rules, local)
 	if instant+offsetAt(rules, instant) != local {

@@ -12,8 +12,8 @@
 // A field or a column is one call of an aggregate function, such as sum(amount). To retract a value
 // is to remove it from an accumulator again, as when a row of a table changes. A function such as
 // first depends on the order of the records, so it stores each value with the position of its
-// record: bytes that sort in that order, which parameters call order. An edit is a change of the
-// pipeline while its operators have state.
+// record. A position is a byte string that sorts in the order of the records, and is passed in the
+// parameters named order. An edit is a change of the pipeline while its operators have state.
 package accumulate
 
 import (
@@ -175,7 +175,9 @@ func newFunction(kind Function, f Field) (_ function, slotSize int, err error) {
 	return &percentile{percent: parameter}, countSize, err
 }
 
-// RunIn gives the functions the notices and the limits of an operator.
+// RunIn connects the functions to the operator that runs them. Those with a method runIn, such as
+// collect, take two things from ctx: where to send warnings for the user (Notices), and the limit on
+// the length of a list.
 func (a *Accumulators) RunIn(ctx *verb.Context) {
 	for _, f := range a.fields {
 		if limited, ok := f.function.(interface{ runIn(*verb.Context) }); ok {
@@ -193,7 +195,8 @@ func (a *Accumulators) Ordered() bool { return a.ordered }
 // Distinct returns the indexes of the fields for which Function.Distinct is true.
 func (a *Accumulators) Distinct() []int { return a.distinct }
 
-// Empty returns an empty accumulator, which is valid like a result of Add.
+// Empty returns an empty accumulator. It is valid until the next call of Add, Retract, Merge or
+// Empty, to which it may be passed.
 func (a *Accumulators) Empty() []byte {
 	a.packed = slices.Grow(a.packed[:0], a.size)[:a.size]
 	clear(a.packed)
@@ -205,7 +208,8 @@ func (a *Accumulators) Count(acc []byte, column int) int64 {
 	return readInt(acc[a.fields[column].start:])
 }
 
-// SetCount sets the result of Count. The caller keeps the values of a count_distinct field.
+// SetCount sets the result of Count. An accumulator does not store the distinct values of a
+// count_distinct field, so the caller stores them itself, and sets their number with SetCount.
 func (a *Accumulators) SetCount(acc []byte, column int, n int64) {
 	putInt(acc[a.fields[column].start:], n)
 }
@@ -213,8 +217,9 @@ func (a *Accumulators) SetCount(acc []byte, column int, n int64) {
 // Add adds the values of Arguments.Eval to acc. order returns the position of the record as bytes. If
 // order is nil, the record follows all earlier ones.
 //
-// A result of the same length is acc, changed in place. Any other result is valid until the next call
-// of Add, Retract, Merge or Empty, to which it may be passed. Errors are marked by step.Fatal.
+// Add returns the new accumulator. If that has the same length as acc, it is acc itself, changed in
+// place. Otherwise it is valid only until the next call of Add, Retract, Merge or Empty, to which it
+// may be passed. Errors are marked by step.Fatal.
 func (a *Accumulators) Add(acc []byte, values []row.Value, order func() []byte) ([]byte, error) {
 	var position []byte
 	if a.ordered && order != nil {
@@ -229,8 +234,8 @@ func (a *Accumulators) Retract(acc []byte, values []row.Value) ([]byte, error) {
 	return a.add(acc, values, nil, -1)
 }
 
-// add implements Add, with weight 1, and Retract, with weight -1. The value for a count is its
-// condition.
+// add implements Add, with weight 1, and Retract, with weight -1. For a count field, the
+// element of values is a bool that tells whether the record is counted.
 func (a *Accumulators) add(acc []byte, values []row.Value, order []byte, weight int64) ([]byte, error) {
 	if a.onlyCounts && len(acc) == a.size {
 		for i := range a.fields {

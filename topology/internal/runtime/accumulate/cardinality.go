@@ -14,8 +14,8 @@ import (
 
 // cardinality implements approx_distinct. Its accumulator has no part of fixed size, but only a
 // tail, whose length varies. For up to maxHashes different values, the tail is the sorted list of
-// the XXH64 hashes of their canonical JSON. Beyond that it is a sketch, which has a length that no
-// such list has.
+// the XXH64 hashes of their canonical JSON. Beyond that it is a HyperLogLog sketch. The length of the
+// tail tells which: a sketch has sketchSize bytes, which is more than the longest list.
 type cardinality struct {
 	buf, text []byte
 	hash      [hashSize]byte
@@ -111,7 +111,7 @@ func (*cardinality) result(c cell) (row.Value, error) {
 
 // sketch is a HyperLogLog. It has one byte for each register, with the highest rank among its
 // hashes. Then it has, for each rank, the number of registers that have it (2 bytes). With these
-// counts an estimate is cheap enough to follow every record.
+// counts, an estimate need not scan the registers, and is cheap enough to compute after every record.
 type sketch []byte
 
 func (s sketch) counter(rank byte) []byte { return s[registers+2*int(min(rank, maxRank)):] }
@@ -135,7 +135,8 @@ func (s sketch) insert(hashes []byte) {
 }
 
 // estimate uses the improved estimator of Otmar Ertl (arXiv:1702.01284), without its correction for
-// counts near 2^64. The conversions prevent fused operations, which only some processors have.
+// counts near 2^64. The float64 conversions look redundant, but keep the compiler from using fused
+// multiply-add, which rounds differently and would make the result depend on the processor.
 func (s sketch) estimate() int64 {
 	var z float64
 	for rank := byte(maxRank); rank > 0; rank-- {

@@ -15,7 +15,7 @@ import (
 // tailSize returns the length of the tail of a field that has one.
 func (f *field) tailSize(acc []byte) int { return int(binary.BigEndian.Uint32(acc[f.end:])) }
 
-// tail returns the tail of a field in a whole accumulator.
+// tail returns the tail of a field. acc must have passed isWhole.
 func (a *Accumulators) tail(acc []byte, f *field) []byte {
 	start := a.size
 	for i := 0; a.lengths[i] < f.end; i++ {
@@ -36,17 +36,19 @@ func (a *Accumulators) isWhole(acc []byte) bool {
 	return rest == 0
 }
 
-// addInPlace adds the common values that move no tail, without taking acc apart. values belong to
-// the fields from first on. It returns the fields whose values still have to be added in the
-// general way. ordered is true if the record has a position. Without one, it follows all earlier
-// records.
+// addInPlace handles the common cases in which a value changes the length of no tail, without taking
+// acc apart. values[i] belongs to field first+i. It returns the fields whose values still have to be
+// added in the general way. ordered is true if the record has a position. A record without one
+// counts as later than all that were added before.
 func (a *Accumulators) addInPlace(acc []byte, first int, values []row.Value, ordered bool, weight int64) []int {
 	left := a.left[:0]
 	for i, v := range values {
 		f := &a.fields[first+i]
 		slot, isInt := acc[f.start:], v.Kind() == row.IsInt
 		switch {
-		case f.kind == Count: // a processor cannot predict a branch on the condition
+		// v tells whether the record is counted. Multiplying by 0 or 1 avoids a branch on v, which the
+		// processor would often mispredict.
+		case f.kind == Count:
 			addInt(slot, weight*row.OfBool(v.Bool()).Int())
 		// The caller sets a count_distinct with SetCount, and every function ignores null.
 		case f.kind == CountDistinct, v.IsNull():
@@ -86,9 +88,11 @@ func (a *Accumulators) addFractionInPlace(acc []byte, f *field, v row.Value, wei
 	return true
 }
 
-// addDecimalInPlace adds the decimal plain to the tail of a decimal sum. The total must fit into
-// one word, and all its terms must have the scale of plain. It changes nothing and reports false
-// unless the result has that form too.
+// addDecimalInPlace adds a decimal, given as the text plain, to the tail of a decimal sum. That tail
+// has the total, followed by a histogram with one bin for each scale among the added values. The
+// length stays the same only if, before and after, the total is not zero and fits into one 64-bit
+// word, and the only bin is that for the scale of plain. In any other case, addDecimalInPlace
+// changes nothing and reports false.
 func addDecimalInPlace(tail, plain []byte, weight int64) bool {
 	var total narrow
 	term, isNarrow := narrowDecimal(plain)
@@ -122,9 +126,10 @@ func keepExtremeInPlace(kept, plain []byte, greatest bool) bool {
 	return true
 }
 
-// pickInPlace adds v to a first or a last, for a record that follows all earlier ones. A last is
-// overwritten if neither the kept value nor v has text. A first that has a value ignores v.
-// pickInPlace reports false in any other case, in which the length of the tail may change.
+// pickInPlace adds v to a field with the function first or last, for a record that is later than all
+// earlier ones. For last, v replaces the kept value if neither has text in the tail, as with two
+// ints. For first, v is ignored if the field already has a value. pickInPlace reports false in any
+// other case, in which the length of the tail may change.
 func (f *field) pickInPlace(acc []byte, v row.Value) bool {
 	if f.kind == Last && f.tailSize(acc) == noPositionSize && len(v.Text()) == 0 {
 		v.PutFixed(acc[f.start:])
@@ -145,7 +150,7 @@ func (a *Accumulators) FirstTails(values []row.Value) (size int) {
 		case v.IsNull():
 		case a.fields[i].kind.Ordered():
 			size += noPositionSize + len(v.Text())
-		case v.Kind() != row.IsFloat:
+		case v.Kind() != row.IsFloat: // min and max usually keep no text of a float; see Comparable
 			size += len(v.Text())
 		}
 	}

@@ -6,10 +6,10 @@ import (
 	"math/bits"
 )
 
-// narrow is a total that is never rounded, and whose digits fit into 128 bits. Nearly all totals
-// do. It is the fast form of the type exact, which uses math/big, and both have the same stored
-// bytes. An operation that reports false leaves the number undefined, and the caller repeats it
-// with exact.
+// narrow is a total that is never rounded, and whose digits fit into two words of 64 bits.
+// Nearly all totals do. It is the fast form of the type exact, which uses math/big, and both have
+// the same stored bytes. An operation that reports false leaves the number undefined, and the caller
+// repeats it with exact.
 type narrow struct {
 	// high and low are the magnitude of the digits. The number is those digits times 2^exponent, or
 	// times 10^exponent for a decimal. The caller knows which, and passes that as the parameter
@@ -55,8 +55,8 @@ func narrowDecimal(plain []byte) (x narrow, ok bool) {
 }
 
 // load reads a stored number into a zero x, and returns the bytes after it. The type exact
-// describes the bytes. load reports false if the number has more than two words or is cut off. No
-// bytes at all are zero.
+// describes the bytes. load reports false if the number has more than two words or is cut off. An
+// empty b is valid, and stands for the number 0.
 func (x *narrow) load(b []byte) (rest []byte, ok bool) {
 	if len(b) < exactHeader || b[3] > 2 || len(b) < exactHeader+wordSize*int(b[3]) {
 		return nil, len(b) == 0
@@ -147,10 +147,10 @@ func (x *narrow) add(y narrow, weight int64, decimal bool) bool {
 	return true
 }
 
-// nearest returns the float that is nearest to a binary x / n. It changes x. It shifts the digits
-// up to 127 bits before and after the division, so that x.high has more bits than a float, and its
-// conversion is the only rounding. It reports false for an exponent at which the scaling might be
-// inexact, and for an n below 1.
+// nearest divides x by n, and returns the nearest float. x must have an exponent of base 2, and is
+// changed. Before and after the division, the digits are shifted left until they fill 127 bits.
+// x.high then has more bits than a float, so its conversion is the only rounding. nearest reports
+// false for an exponent at which the scaling might be inexact, and for an n below 1.
 func (x *narrow) nearest(n int64) (float64, bool) {
 	const leastExponent = -800 // the result is then a normal float
 	if x.exponent < leastExponent || x.exponent > 0 || n < 1 {
@@ -167,7 +167,9 @@ func (x *narrow) nearest(n int64) (float64, bool) {
 		x.low, remainder = bits.Div64(remainder, x.low, uint64(n))
 		x.shift(2*wordBits - 1 - x.bitLen())
 	}
-	if x.low|remainder != 0 { // the lowest bit stands for the lost ones, so that they break a tie
+	// Only x.high is converted. If anything below it is not zero, set its lowest bit, so that a value
+	// just above the midpoint of two floats is not rounded as if it were exactly on it.
+	if x.low|remainder != 0 {
 		x.high |= 1
 	}
 
@@ -213,7 +215,7 @@ func addFloatInPlace(stored []byte, f float64) bool {
 		return false
 	}
 
-	binary.BigEndian.PutUint64(stored[exactHeader:], high) // with one word, low replaces it
+	binary.BigEndian.PutUint64(stored[exactHeader:], high) // with one word, the next line overwrites this
 	binary.BigEndian.PutUint64(last, low)
 	return true
 }

@@ -33,12 +33,14 @@ func (o *Operator) estimate() int64 {
 	return min(o.watermark.Time, o.newest, record.MaxTime)
 }
 
-// Renewed returns the latest time that was passed to NoteRenewed for the call's key group, or 0. It
-// spares a timer the search for a renewal of its key if no key of the group had a recent one.
+// Renewed returns the latest time that was passed to NoteRenewed for the call's key group, or 0. A
+// TTL timer uses it to avoid a state lookup. If that time is too old to keep any key alive, the timer
+// need not check whether its own key was renewed.
 func (c *Call) Renewed() int64 { return c.op.queue.Clock(c.Group).Renewed }
 
-// NoteRenewed stores that a record of the call's key group counts at the given time, which is later
-// than its own. That happens if its timestamp is far behind the estimate, or if it waits behind an
+// NoteRenewed stores a renewal for the call's key group: a record was treated as if it had the time
+// at, which is later than its own time. That happens if its timestamp is far behind the estimate, so
+// that its key would expire too soon. It also happens if the record must wait in the queue behind an
 // earlier offset with a later time.
 func (c *Call) NoteRenewed(at int64) { c.op.queue.RaiseClock(c.Group, queue.Clock{Renewed: at}) }
 

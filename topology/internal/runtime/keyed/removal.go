@@ -14,11 +14,17 @@ import (
 // So state is removed only once two conditions hold:
 //
 //   - The watermark is a TTL beyond the time of the state. Timers ensure that.
-//   - The job has read all that Kafka held a TTL after the state was written. This file checks
-//     that, and tells a timer that fires too early when to try again.
+//   - A TTL has passed on the wall clock since the state was written, and the job has read every
+//     record that reached Kafka until then. This file checks that, and tells a timer that fires too
+//     early when to try again.
+//
+// The second condition applies only if Operator.bothTimes is true, which means that the TTL counts
+// Kafka timestamps as well as event times.
 //
 // In this file, a group is what an aggregate has stored for one key, and a row is a record that a
-// join or a deduplication has stored.
+// join or a deduplication has stored. Two times count as equal if they differ by at most sameTime,
+// one minute. The Arrival of a row has its Kafka timestamp (Timestamp) and the time by which it was
+// certainly in Kafka (Latest). Each is 0 if it equals the row's own time; see arrival.go.
 
 const (
 	// margin is how far the job must read beyond the TTL of some state to remove it regardless of the
@@ -30,7 +36,7 @@ const (
 
 // readProgress tells how far an operator has handled the records in Kafka, by the wall clock.
 type readProgress struct {
-	// upTo is a time by which Kafka had no record that the operator has yet to handle.
+	// upTo is a wall-clock time. The operator has handled every record that was in Kafka by then.
 	upTo int64
 	// caughtUp is when the sources first had no backlog, or 0.
 	caughtUp int64
@@ -53,7 +59,8 @@ type writes struct {
 	until int64
 }
 
-// unhandled returns the earliest Kafka timestamp of the records that are unread or wait.
+// unhandled returns the earliest Kafka timestamp of the records that are still unread in Kafka, or
+// that wait in the operator's queue.
 func (o *Operator) unhandled() int64 {
 	written := o.watermark.Front.Written
 	if b := o.backlog; !b.isEmpty() {
@@ -66,7 +73,8 @@ func (o *Operator) unhandled() int64 {
 // the years from 1970 to the present.
 func (o *Operator) handled() int64 { return min(max(o.unhandled(), 0), o.now) }
 
-// hasBacklog reports whether records that are not live are unread or wait.
+// hasBacklog reports whether the operator is still working through old records: the sources have not
+// caught up with Kafka, or records of a backlog still wait in the queue.
 func (o *Operator) hasBacklog() bool {
 	b := o.backlog
 	return o.watermark.Front.Current == record.NoTime || !b.isEmpty() && b.waiting.first <= b.end
@@ -86,7 +94,9 @@ func (o *Operator) noteRead() {
 	case r.caughtUp == 0:
 		r.caughtUp = current
 	case current-r.caughtUp < sameTime:
-	case o.opts.Ordered: // the records of another zone may wait for the watermark
+	// An Ordered operator may have read records and still hold them for the watermark, for example if
+	// their event times are ahead because of a wrong time zone. They are not handled yet.
+	case o.opts.Ordered:
 		r.upTo = max(r.upTo, current-o.disorder())
 	case o.hasBacklog():
 		r.upTo = max(r.upTo, min(current, o.unhandled()))
@@ -96,7 +106,9 @@ func (o *Operator) noteRead() {
 
 	if t := o.watermark.Time; !r.started && t > unplaced && t <= record.MaxTime {
 		r.started = true
-		if o.now-t > sameTime { // no checkpoint tells when the restored groups were written
+		// A checkpoint does not store when its groups were written, so assume the worst: just now, by
+		// records as much as margin behind the watermark.
+		if o.now-t > sameTime {
 			o.noteWrite(t-margin, t-margin)
 		}
 	}
@@ -105,7 +117,8 @@ func (o *Operator) noteRead() {
 	}
 }
 
-// disorder returns how far the greatest time is beyond the items that have left the queue.
+// disorder returns the span of times that may still wait in the queue: from o.passed, before which all
+// items have left it, to the greatest time of any record.
 func (o *Operator) disorder() int64 {
 	passed := max(o.passed, record.Beginning)
 	return max(o.watermark.Front.Greatest, passed) - passed
@@ -202,22 +215,25 @@ func (c *Call) Stays(a Arrival, since, ttl int64) (next int64, stays bool) {
 	// time (a.Latest) stays until the job has read that far, or the timer has got there.
 	until, handled := cmp.Or(a.Latest, a.Timestamp, since)+ttl, o.handled()
 	if read := max(o.read.upTo, c.Time, handled-margin); a.Latest > 0 && read < until {
-		// The watermark may advance at any speed. The step grows with the row's age, and shrinks near the end.
+		// Postpone the timer by distance. That grows with the row's age, so that a fast watermark fires
+		// few timers in vain, and shrinks as the job's reading approaches until.
 		remaining := min(float64(until-read)/float64(ttl), 1)
 		distance := int64(maxGrowth*remaining*float64(c.Time-since)) + slackOf(ttl)
 		return min(max(c.Time+distance, o.watermark.Time), until), true
 	}
 
-	// The watermark is beyond the arrival, but the event times of a partition may be ahead or
-	// behind. missing is the most milliseconds that are still lacking: until the slowest partition
-	// reaches the end of the TTL, until a backlog is handled that far, or until the wall clock gets
-	// there. The row stays at most margin beyond its end.
+	// The row's arrival in Kafka no longer keeps it. But the watermark can still be misleading,
+	// because the event times of a partition may run ahead or behind. So three things must reach the
+	// end of the TTL: the slowest partition, the handling of a backlog, and the wall clock. missing
+	// is the largest of their remaining distances. The row stays at most margin beyond its end.
 	end := since + ttl
 	missing := end - min(o.watermarkAt(handled, c.Time), end)
 	if o.hasBacklog() && handled > 0 {
 		missing = max(missing, min(until, o.now)-handled-sameTime)
 	}
-	if until-ttl <= o.now+sameTime { // a watermark in the future tells nothing about Kafka
+	// A watermark in the future does not show that a TTL has really passed, so wait for the wall clock
+	// too. That is skipped for a row whose own arrival time (until-ttl) lies in the future.
+	if until-ttl <= o.now+sameTime {
 		missing = max(missing, until-o.now)
 	}
 	end = max(end, until)

@@ -10,7 +10,8 @@ import (
 // holds, so that they do not remove state which those records need. The queue is sorted by another
 // time, so this file tracks the Kafka timestamps in memory.
 
-// maxTimestamps bounds the length of timestamps. A further record shares the entry of another one.
+// maxTimestamps limits the number of entries in the heap. Once it is full, a new record is merged into
+// an existing entry; see add.
 const maxTimestamps = 1 << 16
 
 // timestamps is a heap that finds the earliest Kafka timestamp of the records that wait.

@@ -19,8 +19,8 @@ func (c *Call) VisibleTime(t int64) int64 {
 func (c *Call) ShowsKafkaTime() bool { return c.cause != nil && c.cause.Written.Visible() }
 
 // BlankAt returns a record with the key of the call and no value, for a stored row that is emitted
-// again after an edit. Such a row has only its event time t. If t lies in the future, sinks write
-// the present, because Kafka may refuse t.
+// again after an edit. Such a row has only its event time t. If t lies in the future, Kafka may refuse
+// it as a timestamp, so the record is marked to be written with the current time instead.
 func (c *Call) BlankAt(t int64) record.Record {
 	blank := c.Blank()
 	blank.Timestamp = t

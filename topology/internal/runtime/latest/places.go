@@ -35,13 +35,14 @@ type placed struct {
 }
 
 // versionName returns the key of the index entry that has the version of a row. It is valid until
-// the next call of s.
+// the buffer s.name is used again.
 func (s *rows) versionName(id, origin []byte) []byte {
 	s.name = append(AppendDigest(append(s.name[:0], versionEntry), id), origin...)
 	return s.name
 }
 
-// orderEntryOf returns the entry that sorts a row. It is valid until the next call of s.
+// orderEntryOf returns the index entry that sorts a row. The bits of the version are inverted, so
+// that the greatest comes first. The entry is valid until s.name or s.value is used again.
 func (s *rows) orderEntryOf(row placed) btree.Entry {
 	s.name = append(s.name[:0], orderEntry)
 	for _, b := range row.version {
@@ -83,7 +84,8 @@ func readOrderEntry(e btree.Entry) (row placed, ok bool) {
 	return row, true
 }
 
-// readVersionEntry returns a row without its ID, and reports false for other entries.
+// readVersionEntry decodes an entry whose key is from versionName, and reports false for other
+// entries. row.id stays nil, because the key has only a digest of the ID.
 func readVersionEntry(e btree.Entry) (row placed, ok bool) {
 	if len(e.Key) <= digestBytes || e.Key[0] != versionEntry {
 		return row, false

@@ -18,11 +18,16 @@ import (
 // replacement, the key may have no row, or the unmatched row may displace the pair. The operator
 // holds such a result until the other half comes.
 //
-// That half may never come, because a filter can drop it. A barrier therefore releases all results, and no
-// checkpoint has one. The stored rows do not depend on any of this.
+// The join marks such changes (change.PartOf). A Half is one of those two. A Follower inserts a
+// second or later pair for the same row, and may overtake the halves.
+//
+// The other half may never come, because a filter can drop it. Each barrier therefore releases all
+// held results, so a checkpoint never has to store one. Holding only delays the output. The stored
+// rows are updated at once.
 
 const (
-	// maxHeldBytes limits the memory of replacements. Beyond it, results pass at once.
+	// maxHeldBytes limits the memory of the tracked keys and their held results. Beyond it, results
+	// are emitted at once.
 	maxHeldBytes = 8 << 20
 	// replacementBytes is the memory of a replacement without its key and its result.
 	replacementBytes = 128
@@ -45,7 +50,7 @@ type replacement struct {
 	// surplus tells whether a half is missing. Both halves come from one input record, so they have the
 	// same hash from causeOf. An insertion adds that hash and a deletion subtracts it, which gives 0
 	// once both have come. With a plain count, halves of different replacements would complete each
-	// other. surplus is also 0 if only a further pair of the row (change.Follower) has come.
+	// other. surplus is also 0 if only a Follower has come so far.
 	surplus uint64
 	group   record.KeyGroup
 	// held is the result that is held back, as keyed.AppendRecord writes it. It is nil if the key's
@@ -60,12 +65,13 @@ type replacement struct {
 // The first row of a key never waits, because it displaces nothing. An update waits only if an
 // earlier result of its key is held.
 func (o *operator) track(r *record.Record) (*replacement, error) {
+	// The compiler sets this flag if the operator is to wait for the halves from a join upstream.
 	if !o.ctx.AwaitsReplacements {
 		return nil, nil
 	}
 	part, open := change.PartOf(r), o.replacing.byKey[string(r.Key)]
-	// Nothing waits for an unmarked change of a key without a replacement, or for a row of a
-	// backfill.
+	// The result need not wait if r is neither a Half nor a Follower, and its key has no replacement
+	// under way. The result of a row from a backfill never waits.
 	if part == change.NoPart && open == nil || r.Partition == change.ScannedPartition {
 		return nil, nil
 	}

@@ -15,8 +15,9 @@ import (
 )
 
 // A step upstream replaces the key of each row, but this operator needs two facts about the old
-// key: a hash that identifies the row, and the time in that key, if it has one. An internal header,
-// the tag, carries them across.
+// key: a hash that identifies the row, and any event time that the key contains. The key of a join's
+// result, for example, contains the times of its stream records (see Dating). An internal header,
+// the tag, carries both facts from that step to this operator.
 
 // Tagging selects what the tag contains: first the time, and then the hash.
 type Tagging struct {
@@ -88,7 +89,8 @@ func takeTag(r *record.Record) tag {
 //
 // A row from a backfill brings its version in a header. Any other row has the time and the offset
 // of r, unless its old key has a time. That time then replaces the time of r, and an update that
-// leaves it unchanged keeps the old version.
+// leaves it unchanged keeps the old version. Otherwise renaming a shop, which updates the join
+// results of all its orders, could make an old order the latest.
 func (t tag) version(c *keyed.Call, r *record.Record, was Version) Version {
 	v := NewVersion(r.Visible(), r.Offset)
 	switch {

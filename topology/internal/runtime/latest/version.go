@@ -16,8 +16,9 @@ const timeBytes, versionBytes = 8, 16
 // the least.
 //
 // An edit can change where a source takes its time from, and old times then cannot be compared with
-// new ones. No time needs the first byte, so the restore lowers that byte in the stored versions.
-// Such versions are called aged, and precede all new ones; see edits.go.
+// new ones. Real times in milliseconds are too small to reach into the first of their eight bytes.
+// So that byte is free to mark old versions, and the restore lowers it in the stored ones. Such
+// versions are called aged, and precede all new ones; see edits.go.
 type Version [versionBytes]byte
 
 func (v Version) after(other Version) bool { return bytes.Compare(v[:], other[:]) > 0 }
@@ -47,11 +48,12 @@ func (v Version) At(time uint64) Version {
 	return v
 }
 
-// Capped limits the time of v to that of the call c, if the operator sorts by time.
+// Capped limits the time of v to c.Time, the time at which the operator processes the current
+// record. It does so only if the operator sorts by time.
 //
-// It serves a version whose time comes from the key of a join's result. That time is normally not
-// after the call. It can be if the join has stored the row before an edit changed the source's
-// time, and the row would then win against later ones.
+// Capped is for a version whose time comes from the key of a join's result. That time is normally
+// not after c.Time. But the join may have stored the row before an edit changed where the source
+// takes its time from. The old time may then lie far ahead, and the row would win against newer ones.
 func (v Version) Capped(c *keyed.Call) Version {
 	// The two times are comparable only if the operator sorts, if versions hold event times and not
 	// Kafka timestamps, and if the call has a real time.

@@ -10,24 +10,28 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
-// Earlier releases computed a ranking with several steps, which wrapped each row in JSON. A
-// checkpoint can still have such values, in the state of later steps or in waiting records. This
-// file unwraps them into the plain rows that the verb top emits today.
+// A ranking, such as SQL's ROW_NUMBER, keeps the first N rows of each key. Today the verb top
+// computes it, and emits plain rows. Earlier releases used several steps, which wrapped each row in
+// JSON. A checkpoint can still have such values, in the state of later steps or in waiting records.
+// This file unwraps them into plain rows.
 
 // RowForm is a way in which the former steps of a ranking have wrapped a row.
 type RowForm string
 
 // The forms.
 const (
-	// InObject is a JSON object.
+	// InObject means that the stored value is a JSON object with the ranked row's columns.
 	InObject RowForm = "object"
-	// InList is a row with a list of one object.
+	// InList means that the stored value is a row of one column: a JSON list with just that object.
 	InList RowForm = "list"
-	// InVersion is a row with one result of ROW_VERSION.
+	// InVersion means that the stored value is a row of one column: a version (see VersionSize),
+	// followed by that object.
 	InVersion RowForm = "version"
-	// InArrays is a row whose first columns each have their value in an array.
+	// InArrays means that the stored value is a row whose first columns each have their value in a
+	// JSON array.
 	InArrays RowForm = "arrays"
-	// InAnyColumns is a result of a join that has taken columns from an object. Those have the type any.
+	// InAnyColumns means that the stored value is a result of a join that took columns from a wrapped
+	// row. Those columns were stored with the type any, and only need their real types.
 	InAnyColumns RowForm = "any"
 )
 
@@ -37,11 +41,12 @@ type Carrier string
 
 // The carriers.
 const (
-	// InChange is a change of a table.
+	// InChange means that the value is a change of a table, with an old and a new row.
 	InChange Carrier = "change"
-	// InRightSide is the envelope of a join. The rows of its left side need no conversion.
+	// InRightSide means that the value is an input of a join, tagged with its side. Only the rows of
+	// the right side need a conversion.
 	InRightSide Carrier = "right side"
-	// InUpdate is a stage.Update, the message within a foreign-key join.
+	// InUpdate means that the value is a stage.Update, which the steps of a foreign-key join exchange.
 	InUpdate Carrier = "update"
 )
 
@@ -49,7 +54,8 @@ const (
 // function with which those steps put a sortable version in front of a row.
 const VersionSize = 33
 
-// FormerRows describes stored values that become the results of top.output: rows.
+// FormerRows describes stored values with wrapped rows, and how to convert them to the rows that a
+// top with the option "output: rows" emits.
 type FormerRows struct {
 	Form RowForm `json:"form"`
 	// From describes the stored values, and To the rows that they become.
@@ -71,7 +77,8 @@ func (f FormerRows) Converter() func(stored []byte) ([]byte, error) {
 	return u.convert
 }
 
-// Inputs returns the conversion of each input of the step that gets the rows. Those belong to one goroutine.
+// Inputs returns one conversion for each input of the step that gets the rows: two for InRightSide,
+// and otherwise one. The conversions belong to one goroutine.
 func (f FormerRows) Inputs() []*keyed.Reshaping {
 	own := keyed.NewConversion(f.To, f.Converter())
 	if f.Carrier != InRightSide {
@@ -101,7 +108,8 @@ func (u *unwrapper) convert(stored []byte) ([]byte, error) {
 	return u.objects.AppendRow(nil, object)
 }
 
-// object returns the row in a stored value, as its readers got it.
+// object returns the row in a stored value as a JSON object, with the text that the steps after the
+// former ranking would have seen.
 func (u *unwrapper) object(stored []byte) ([]byte, error) {
 	switch {
 	case u.Form == InObject:

@@ -14,12 +14,13 @@ type Objects struct {
 	values []row.Value
 }
 
-// NewObjects returns the Objects of a schema.
+// NewObjects returns a converter from JSON objects to rows of the given schema.
 func NewObjects(schema row.Schema) *Objects {
 	return &Objects{schema: schema, values: make([]row.Value, len(schema.Columns))}
 }
 
-// AppendRow appends the row of an object. A column that the object lacks is null.
+// AppendRow converts a JSON object to a row, and appends that to dst. A column that the object lacks
+// is null.
 func (o *Objects) AppendRow(dst, object []byte) ([]byte, error) {
 	clear(o.values)
 	columns, i := o.schema.Columns, -1
@@ -45,8 +46,8 @@ func valueOf(text []byte, t row.Type) (row.Value, error) {
 	switch {
 	case len(text) == 0, text[0] == '"' && len(text) == 1:
 		return row.Value{}, errCorrupt
-	// A number without an exponent is taken as it is. The characters rule out a string, null and an
-	// exponent.
+	// A decimal without an exponent keeps its text as it is. A quote in the text would mean a string,
+	// an n would mean null, and an e or E an exponent; FromJSON handles those.
 	case t == row.Decimal && (decimal.IsPlain(text) || !bytes.ContainsAny(text, `"neE`)):
 		return row.OfDecimal(text), nil
 	}

@@ -2,8 +2,8 @@
 // row (package row) has a slot of fixed size for each column, followed by a tail with its texts. A
 // packed row has neither slots nor column names.
 //
-// Each column begins with a uvarint. Its lowest two bits are the kind, and the others are the number of
-// bytes that follow.
+// Each column begins with a uvarint. Its lowest two bits tell how the value is encoded (nullKind and
+// the constants after it), and its other bits give the number of bytes that follow.
 package packed
 
 import (
@@ -151,13 +151,14 @@ func appendInt(dst []byte, n int64) []byte {
 	return dst
 }
 
-// Restores reports whether Pack and Unpack are certain to give the bytes of a row back. The numbers
-// of the row must be finite.
+// Restores reports whether packing and then unpacking a row is certain to give exactly the same
+// bytes. A caller that needs the unpacked form can then use the row as it is. The numbers of the row
+// must be finite.
 //
 // Equal values can have different bytes, and Unpack writes only one form of them. So the row must
 // have that form already: its texts are valid UTF-8 and follow each other without gaps, the slot of
-// a null is zero, and no float is a negative zero. A column that is unread or of the type any is
-// never certain.
+// a null is zero, and no float is a negative zero. The result is also false if the schema has an
+// unread column, which Unpack sets to null, or if a column of the type any is not null.
 func (c *Codec) Restores(value []byte) bool {
 	if len(c.read) < len(c.columns) || len(value) < c.FixedSize() {
 		return false
@@ -287,8 +288,8 @@ func (c *Codec) locate(packed []byte) bool {
 	return at == len(packed)
 }
 
-// Differ reports whether two packed rows differ in a column whose element of compared is true. A row
-// that is cut short differs from all.
+// Differ reports whether two packed rows differ in any column i for which compared[i] is true. It
+// also reports true if either row is truncated.
 func Differ(a, b []byte, compared []bool) bool {
 	for _, counts := range compared {
 		m, n := columnSize(a), columnSize(b)

@@ -8,13 +8,18 @@ import (
 )
 
 // If a source starts at 10:20, the hourly window from 10:00 lacks its first records. The cutoff of
-// an operator holds the event times for which input is missing. A window with records that the
-// source has skipped is not written, and any other window that may lack input is reported as
-// partial.
+// an operator (cutoff.Cutoff) has three event times that bound the missing input:
+//
+//   - Up to Skipped, records may lie before the start of the source. A window that could contain one
+//     is not written, because an earlier run may have written it whole.
+//   - Up to Missed, records may be missing for another reason, such as Kafka's retention.
+//   - From Beyond on, records may lie after the end of a bounded run.
+//
+// In the last two cases the window is written, and is reported as partial.
 
 // LastResult implements cutoff.Delayer. It returns the event time of the last result that a record
-// of the time t can change. A session has no latest end, so it is assumed to have one further
-// record.
+// of the time t can change. Further records can extend a session without limit. So for sessions the
+// result is an estimate, which assumes that just one more record follows, a full gap after t.
 func (o *Options) LastResult(t int64) int64 {
 	if o.Sessions() {
 		return t + 2*o.Gap
@@ -27,7 +32,8 @@ func (o *Options) LastResult(t int64) int64 {
 	return g.end(g.windowsOf(t).last) - 1
 }
 
-// LastStart returns the latest start of a window that a record of the time t can change.
+// LastStart returns the latest start of a window that a record of the time t can change. A session
+// that starts up to one gap after t would merge with that record.
 func (o *Options) LastStart(t int64) int64 {
 	g, err := newGrid(o.Spec)
 	if err != nil || o.Sessions() { // New reports the error
@@ -45,9 +51,8 @@ func (s *store) noteCut(first int64) {
 }
 
 // admit reports whether the row of a window may be written, and counts it if its input is
-// incomplete. A window is refused if it reaches back to a record that the source has skipped. It
-// counts as partial if it may reach back to other missing input, or beyond the end of a bounded
-// run. s.longestWait stands in for the length of a window whose start is unknown; see until.go.
+// incomplete. The top of this file has the rules. With the option until, a window has only an end
+// (until.go), so its records are assumed to reach back by s.longestWait.
 func (s *store) admit(c *keyed.Call, start, end int64) bool {
 	cut := s.ctx.Cutoff
 	if cut == nil {

@@ -11,11 +11,13 @@ import (
 
 // fixed is the handler that stores each pane as an entry of its own; spec.go explains panes and
 // cells. It runs tumbling windows, and windows that emit a row for each record. The handler of
-// hopping windows also uses it for the panes that do not fit into a pack.
+// hopping windows (packed) stores the panes of a key together in one entry, and uses fixed for the
+// panes that do not fit there.
 //
 // A new pane gets a timer for the last millisecond of its first window. If windows do not overlap,
 // that timer emits the pane and removes it. Otherwise the timer seals the pane: it moves the cell
-// into the key's tree, and sets the timer of the window.
+// into a B+ tree with the sealed panes of the key, and sets a timer for the window. packed.Timer
+// handles that second timer, and emits the merged panes.
 type fixed struct {
 	store
 	grid *grid
@@ -29,9 +31,10 @@ type fixed struct {
 	buf    []byte
 }
 
-// The tag of a timer is the number of a window (record.AppendTime) and the kind. The tag of a pane's
-// timer ends with the number of the pane's further windows (uvarint). A window's timer thus fires
-// after those of its panes, and before those of later panes.
+// These are the kinds of timer. Each timer has a tag, and timers of the same time fire in the order
+// of their tags. The tag is the number of a window (record.AppendTime) and the kind. For a pane,
+// Last - First follows (uvarint). A window's timer thus fires after those of its panes, and before
+// those of later panes.
 const (
 	paneTimer byte = iota
 	windowTimer
@@ -71,8 +74,8 @@ func (h *fixed) Record(c *keyed.Call, r *record.Record) error {
 // may be late, and those that have provisional rows.
 func (h *fixed) addToOpen(c *keyed.Call, r *record.Record, s *span) error {
 	first, last := s.first, s.last
-	// The cursor is the window at which updateEach has paused. Lateness was reported in the first
-	// call.
+	// c.Cursor is set if updateEach has paused because the output was full, and this call resumes it.
+	// It has the next window. The first call for the record has reported any lateness.
 	if c.Cursor != nil {
 		first = record.ReadTime(c.Cursor)
 	} else if c.Time >= s.closes {
@@ -190,9 +193,12 @@ func (h *fixed) setWindowTimer(c *keyed.Call, window int64) error {
 }
 
 // mergeTree merges the panes in the tree of the key, and drops those that end with the window. It
-// reports whether any is left. If h.blocks has cached merges of the key's later panes, called
-// blocks, the scan stops where they begin, and the blocks replace the rest. Otherwise the cache may
-// build them for the next window.
+// reports whether any is left.
+//
+// Merging all panes again for each window is slow if a key has many. So h.blocks may cache blocks,
+// which are runs of the key's later panes that are already merged. The scan then stops where the
+// blocks begin, and merges them in place of the remaining panes. If the key has no blocks, build
+// creates them for the next window, provided that enough panes remain.
 func (h *fixed) mergeTree(c *keyed.Call, window int64) (more bool, err error) {
 	p, tree, dropped := &h.pane, h.sealed.SelectKey(c.Group, c.Key, nil), false
 	p.Group, p.Key = c.Group, c.Key

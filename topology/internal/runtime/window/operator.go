@@ -20,7 +20,8 @@ type Pane struct {
 	First, Last int64
 }
 
-// AppendName appends First (varint) and Last - First (uvarint). No name is the beginning of another.
+// AppendName appends the bytes that identify the pane among those of its key: First (varint) and
+// Last - First (uvarint). The name of one pane is never a prefix of another's.
 func (p *Pane) AppendName(dst []byte) []byte {
 	return binary.AppendUvarint(binary.AppendVarint(dst, p.First), uint64(p.Last-p.First))
 }
@@ -54,6 +55,7 @@ type Contents interface {
 }
 
 // RowEmitter is a Contents whose windows have several results. Its Result only prepares them.
+// store.emit tests for this interface, and otherwise emits the one row that Result returns.
 type RowEmitter interface {
 	// EmitRows emits those results with the event time at.
 	EmitRows(c *keyed.Call, at int64) error
@@ -69,8 +71,8 @@ type Options struct {
 // Merges reports whether a result is made of several panes.
 func (o *Options) Merges() bool { return o.Hopping() && !o.Provisional }
 
-// Form returns the version of the stored bytes. It is 2 for the windows that keep their panes in
-// packs; see pack.go.
+// Form returns the version of the stored bytes. It is 2 for hopping windows that merge panes,
+// because they store the panes of a key together in one entry, called a pack; see pack.go.
 func (o *Options) Form() int {
 	if o.Merges() {
 		return 2
@@ -114,9 +116,9 @@ type store struct {
 	emptySize int
 	// gap is that of sessions, and otherwise 0.
 	gap int64
-	// longestWait serves windows whose records name their end (until.go), and which thus have no known
-	// start. It is the longest time so far from a record to its end, and stands in for their length
-	// when admit decides whether to report a window as partial.
+	// longestWait is used only with the option until (until.go). Each record then computes the end of
+	// its window, and the window has no known start. longestWait is the longest time so far from a
+	// record to that end. admit takes it as the window's length, to decide whether it is partial.
 	longestWait int64
 	// pane is the current pane, and key is its key in cells.
 	pane Pane

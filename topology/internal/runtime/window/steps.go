@@ -2,9 +2,12 @@ package window
 
 import "github.com/weirstream/weir/topology/verb"
 
-// Cumulative windows with the same start form a period, which is a tumbling window of Size. The
-// number of a window is that of its period, followed by stepBits bits that count its steps from 1.
-// Periods differ in length, so some numbers are unused. The bits suffice for a day of 48 hours.
+// With {size: 1d, step: 1h}, the cumulative windows of a day all start at midnight, and end at 1:00,
+// 2:00 and so on. Windows with the same start form a period, here the day. The number of a window
+// is that of its period, followed by stepBits bits that count its steps from 1.
+//
+// A period normally has at most maxOverlap steps, but a change of the time zone's offset can make a
+// day longer. stepBits leaves room for a day of twice the normal length. Most numbers are unused.
 const stepBits = 15
 
 // longestMonth is in milliseconds.
@@ -12,15 +15,16 @@ const longestMonth = 31 * day
 
 func periodOf(window int64) int64 { return window >> stepBits }
 
-// stepZero returns the number before the first window of the same period. Its end is its start.
+// stepZero returns the number before the first window of the same period. That number stands for an
+// empty window, which ends at the start of the period.
 func stepZero(window int64) int64 { return periodOf(window) << stepBits }
 
 // Cumulative reports whether the windows grow in steps from a common start.
 func (s *Spec) Cumulative() bool { return s.Step > 0 }
 
-// compileStep reads and checks the key step, which makes the windows cumulative. A step must divide
-// the size. If the size is in months and the step is not, the step must divide a day, and the limit
-// on the number of steps assumes months of 31 days.
+// compileStep reads and checks the YAML key "step", which makes the windows cumulative. A step must
+// divide the size. If the size is in months and the step is not, the step must divide a day, and the
+// limit on the number of steps assumes months of 31 days.
 func (s *Spec) compileStep(c *verb.Compiler, arg verb.Arg) {
 	a, size := arg.Get("step"), arg.Get("size").Text
 	if !a.Given() {
@@ -51,6 +55,9 @@ func (s *Spec) compileStep(c *verb.Compiler, arg verb.Arg) {
 
 // stepEnd returns the end of a cumulative window. Steps of whole days follow the calendar. Other
 // steps are elapsed time, and the end of the period may cut the last one short.
+//
+// g.wall turns a distance from the start of window 0 into a local time, g.instant turns a local
+// time into epoch milliseconds, and g.at does both.
 func (g *grid) stepEnd(window int64) int64 {
 	start, length := periodOf(window)*g.Size, (window-stepZero(window))*g.Step
 	switch {

@@ -27,15 +27,17 @@ type operator struct {
 // record.Beginning+1, which precede all event times, and record.EndOfTime.
 func (o *operator) Advance(w record.Watermark, b *record.Batch) (verb.Progress, error) {
 	p, err := o.Operator.Advance(w, b)
-	if p.Watermark.Time >= record.MinTime { // otherwise, rows of a backfill may still wait
+	// While the output watermark is before all event times, rows of a backfill may still wait in the
+	// queue, so no window counts as closed yet.
+	if p.Watermark.Time >= record.MinTime {
 		h := o.handler
 		h.progress.reached = max(h.progress.reached, min(w.Time, record.MaxTime)-h.Wait)
 	}
 	if t := p.Watermark.Time; t > record.Beginning+1 && t < record.EndOfTime {
 		p.Watermark.Time -= o.handler.Wait
 	}
-	// The front tells how far Kafka has been read (record.Front). It must not pass the open
-	// windows.
+	// The front (record.Front) accompanies the watermark, and steps with a TTL use it to tell how far
+	// time has got. Tell them that the open windows may still emit results at the lowered watermark.
 	p.Watermark.Front = p.Watermark.Front.Pending(p.Watermark.Time)
 	return p, err
 }
@@ -48,9 +50,10 @@ func (o *operator) Barrier(n record.CheckpointID, b *record.Batch) (more bool, e
 	return o.Operator.Barrier(n, b)
 }
 
-// CatchesUpAtStop reports true, so that a stopping job first emits the windows that are due. An
-// edit that refills the operator needs a checkpoint in which no window is closing; see
-// State.Emptying.
+// CatchesUpAtStop is an optional method that the subtask tests for (task/settle.go). It makes a
+// stopping job first emit the windows that are due. Without it, the last checkpoint could catch a
+// window with only some of its rows emitted. An edit after which the operator starts empty would
+// then be refused; see State.Emptying.
 func (*operator) CatchesUpAtStop() bool { return true }
 
 // handler applies the changes of the table to the stored rows, and emits the rows of each window
@@ -232,9 +235,12 @@ func (h *handler) Timer(c *keyed.Call, _ []byte) error {
 	return step.Fatal(h.windows.leave(c, w))
 }
 
-// emit emits the rows of w, each as often as it has copies. If the output is full, emit stores a
-// cursor with c.Resume and reports paused, so that a barrier can pass before the next call. The
-// cursor has the number of copies of the next row that are already emitted, and the ID of that row.
+// emit emits the rows of w. Equal rows share one entry with a count, and are emitted that many
+// times. The key of an entry, called the row's ID, is its time followed by a digest (rows.go).
+//
+// If the output is full, emit stores a cursor with c.Resume and reports paused, so that a barrier
+// can pass before the next call. The cursor has the number of copies of the next row that are
+// already emitted, and the ID of that row.
 func (h *handler) emit(c *keyed.Call, w window.Bounds) (paused bool, err error) {
 	var done uint64
 	var from []byte
@@ -256,6 +262,7 @@ func (h *handler) emit(c *keyed.Call, w window.Bounds) (paused bool, err error) 
 				paused = true
 				return false, nil
 			}
+			// A window is not written if the source has started within it, and so skipped records.
 			if !h.Window.Admit(h.ctx, c, w) {
 				continue
 			}

@@ -13,8 +13,7 @@ import (
 // Each row must then enter only the windows that had not closed, or those would be emitted twice.
 // The operator therefore stores how far its windows have closed, and the edit keeps only that.
 
-// progressTable has two times for each key group. The windows that end by the first have closed or are
-// closing. Those that end by the second had closed before the last edit, and take no row.
+// progressTable has a value of the type progress for each key group.
 const progressTable = "progress"
 
 // later merges the values of two key groups in progressTable. The encoded times sort as bytes, so
@@ -26,8 +25,9 @@ func later(a, b []byte) []byte {
 	return b
 }
 
-// progress is a value of progressTable. reached is the first of its two times, and sealed the
-// second.
+// progress tells how far the windows have closed. Those that end at or before reached have closed,
+// or are emitting their rows. Those that end at or before sealed had closed before the last edit,
+// so no row may enter them any more.
 type progress struct{ reached, sealed int64 }
 
 var noProgress = progress{record.NoTime, record.NoTime}
@@ -100,7 +100,7 @@ func (p *progressStore) store() error {
 }
 
 // Refills reports whether the operator may start empty after an edit, and get its rows from a
-// backfill. s is the stored state, and the parameter now describes the state after the edit. Both
+// backfill. s describes the state before the edit, and the parameter now the state after it. Both
 // must have the same windows, and those must not be sessions: the bounds of a session also depend
 // on rows that the table has since deleted.
 func (s *State) Refills(now verb.State) bool {
@@ -112,8 +112,8 @@ func (s *State) Refills(now verb.State) bool {
 // closed.
 //
 // A checkpoint may have caught a window while it was closing: the input has passed its end, but its
-// rows are not all emitted. Dropping the rows would lose those results. The migration then fails
-// with the error closing, unless that is nil.
+// rows are not all emitted. Dropping the rows would lose those results. The migration then fails,
+// and returns the parameter closing as its error. A nil closing turns that check off.
 func (s *State) Emptying(closing error) verb.Migration {
 	m := &emptying{State: s, closing: closing, progress: noProgress, first: record.EndOfTime, last: record.NoTime}
 	return verb.Migration{Value: m.read, Finish: m.finish}
@@ -142,7 +142,8 @@ func (m *emptying) read(e verb.Entry) (value []byte, keep bool, err error) {
 	}
 
 	return nil, false, keyed.Pending(e, func(due int64, r *record.Record) {
-		// A preloaded or backfilled row is due before all event times, and so closes no window.
+		// A row from the table's initial content or from a backfill is due before all event times,
+		// and so closes no window.
 		if due <= record.Beginning {
 			return
 		}

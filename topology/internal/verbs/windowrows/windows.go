@@ -8,13 +8,14 @@ import (
 // windows opens and closes the windows of a key. It has two implementations: fixed, below, and
 // sessions. The handler stores and emits the rows for both.
 type windows interface {
-	// missed reports whether a window of the time t has closed.
+	// missed reports whether any window that contains the time t has closed.
 	missed(c *keyed.Call, t int64) (bool, error)
 	// enter sets the timer for a new row of the time t, and reports whether any window of that row
-	// is open. If the row would take a session over its limit, enter changes nothing and returns an
-	// error for on_error. The parameter missed is what the method missed has returned for t.
+	// is open. If the row would make a session exceed its configured limit (window.SessionLimit),
+	// enter changes nothing and returns an error for on_error. The parameter missed is what the
+	// method missed has returned for t.
 	enter(c *keyed.Call, t int64, row []byte, missed bool) (open bool, err error)
-	// release notes that a stored row was taken back.
+	// release notes that a stored row was removed, because the table has updated or deleted it.
 	release(c *keyed.Call, t int64, row []byte) error
 	// closing returns the window that the timer of c closes, if there is one.
 	closing(c *keyed.Call) (w window.Bounds, found bool, err error)
@@ -40,6 +41,7 @@ func (f fixed) enter(c *keyed.Call, t int64, _ []byte, _ bool) (bool, error) {
 		return false, nil
 	}
 
+	// Count the row in a notice if w will not be written, because the source has started within w.
 	f.Window.NoteCut(f.ctx, w.Start)
 	return true, f.closeAfter(c, w.End-1)
 }

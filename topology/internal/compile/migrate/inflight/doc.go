@@ -6,15 +6,17 @@
 // in the state of a step and have no place in the new state, by making them in-flight records.
 //
 // A checkpoint has in-flight records if its barrier has overtaken them, or if they were waiting for
-// a service. It files them under a destination, such as "operator total by shop (price int)"; see
-// physical/destination.go. A physical.Passage takes records through the stateless steps of a plan
-// before the job runs, up to the next exchange between subtasks.
+// a service. The checkpoint stores each record with a destination. That is a text which describes
+// the receiver, such as "operator total by shop (price int)"; see physical/destination.go. A
+// physical.Passage takes records through the stateless steps of a plan before the job runs, up to
+// the next exchange between subtasks.
 //
 // # Terms
 //
 // These terms recur here. Package compile (../../doc.go) explains further ones.
 //
-//	blueprint    The description of a pipeline that a checkpoint stores, also called a plan.
+//	blueprint    The description of a pipeline that a checkpoint stores, also called the stored
+//	             plan. "The plan" alone is the physical.Plan of the edited pipeline.
 //	transition   What an edit does to one step (package decision). The step continues if it keeps
 //	             its state. From is its stored name, and To its new one.
 //	owner        The operator or source that a step belongs to: total for total.rows.
@@ -23,11 +25,11 @@
 //	reader       An operator or a sink that takes the results of a source or an operator.
 //	side         The left or the right input of a join. Other verbs have only the left side.
 //	entry        One key and value in the stored state of a step.
-//	backfill     A recomputation: the job scans stored tables, which is to send their rows again, to
-//	             compute new or changed readers (package recompute).
+//	backfill     A recomputation: the job sends the rows of stored tables through the pipeline
+//	             again, to compute new or changed readers (package recompute). That is called a scan.
 //	top          The verb that keeps the first N rows of each key. SQL's ROW_NUMBER becomes a top.
 //	shortcut     An optimization that changes what an operator stores (package shortcut). A plan
-//	             offers shortcuts, and a job takes some of them.
+//	             lists the possible shortcuts, and a job may use only some of them.
 //	star         A shortcut by which several foreign-key joins of one table store its rows only
 //	             once.
 //	sorted copy  A second run of a step, with its own state, for the readers that need the order of

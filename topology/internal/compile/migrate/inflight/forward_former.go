@@ -15,19 +15,22 @@ import (
 
 // A savepoint may hold rows that wait for an upsert topic which the new pipeline no longer writes.
 // The old job may have run on after that savepoint, and written newer rows. Writing the waiting row
-// (7, open) now would overwrite its (7, paid). So this file sorts the waiting rows together with
-// the topic's later records by key, and drops the outdated ones.
+// (7, open) now would overwrite its (7, paid). The "later records" are those that the topic has
+// got since the savepoint. This file sorts them by key together with the waiting rows, and drops
+// the waiting rows that are outdated.
 
-// laterRecord and waitingRow follow the key in a sort key, so the later records of a key come
-// first.
+// laterRecord and waitingRow are the two kinds of sorted items. Items are sorted by the record's
+// key and then by kind, so the later records of a key come before its waiting rows.
 const laterRecord, waitingRow byte = 0, 1
 
 // withoutReplaced drains waiting, and returns the rows that no later record of their key replaces.
-// f may be nil.
+// f.Later reads the later records. If f or f.Later is nil, there is nothing to compare with, and
+// waiting is returned untouched.
 //
-// A later record normally replaces the waiting rows with timestamps up to upTo, a time that f.Later
-// gives with the record. But suppose that the rows A, B and C of one key wait, and the topic ends
-// with B. Another run from the same state has then written A and B and stopped, so C stays.
+// With each later record, f.Later passes a timestamp upTo. The record normally replaces all waiting
+// rows of its key whose timestamps are at most upTo. But suppose that the rows A, B and C of one
+// key wait, and the topic ends with B. Another run from the same state has then written A and B and
+// stopped before C. So C must still be written, even if its timestamp is at most upTo.
 func withoutReplaced(f *action.FormerRows, waiting *spill.Sorter, dir string, sources []string) (*spill.Sorter, error) {
 	if f == nil || f.Later == nil {
 		return waiting, nil
@@ -43,8 +46,8 @@ func withoutReplaced(f *action.FormerRows, waiting *spill.Sorter, dir string, so
 	var laterKey, laterContent []byte
 	var upTo int64
 	return kept, byKey.Drain(func(item spill.Item) error {
-		// sortByKey describes the item. place begins with the kind, and its counter restores the
-		// order.
+		// sortByKey describes the layout. place is the kind followed by the counter. As the sort key
+		// in kept, it puts the rows back into the order that they had in waiting.
 		key, place, _ := sized.Cut(item.Key)
 		// at is the upTo of a later record, or the timestamp of a waiting row.
 		at, n := binary.Varint(item.Value)
@@ -92,8 +95,8 @@ func sortByKey(f *action.FormerRows, waiting *spill.Sorter, dir string, sources 
 		if err != nil {
 			return err
 		}
-		// The value of a waiting row is the finished record for the topic. Its key group is
-		// irrelevant here, so one group will do.
+		// The value of a waiting row is the finished record for the topic. UnwrapEncoded asks for
+		// the number of key groups, to compute the record's group. That is not used here, so pass 1.
 		if err := stage.UnwrapEncoded(&r, 1); err != nil {
 			return err
 		}

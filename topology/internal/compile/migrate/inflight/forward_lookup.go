@@ -21,20 +21,23 @@ import (
 
 // If an edit changes a lookup from ON shop = code to ON branch = code, the records that wait in it
 // have the wrong keys. This file takes them out, and passes them through the lookup's new key step.
-// If no backfill can provide the table, its rows take the same way first.
+// The lookup's stored table has the wrong keys too. If no backfill can provide the table again
+// (Reenter.WithTable), its stored rows are taken out and get new keys as well, before the stream.
 //
 // The checkpoint has a record in the lookup's state, in flight at the receiver, or in flight at the
 // sender. The age of a record is a sort key that puts those three in this order, oldest first. It
 // normally restores the order of the stream.
 //
-// That fails if the stream is Scattered, which means that it was routed by the lookup key. Two
-// records of one customer may then wait under different shops. So source, partition and offset
-// decide, and the age only breaks ties.
+// The age is not enough if the stream was routed by the lookup key and not by the records' own keys
+// (Reenter.Scattered). Two records of one customer may then wait under different shops, and their
+// ages do not tell which came first. So such a stream is sorted by source, partition and offset,
+// and the age only breaks ties.
 //
-// ../../doc.go defines "backfill" and "sorted copy".
+// doc.go defines "backfill", "sorted copy" and "lane".
 
-// Walk visits the stored in-flight records of the channels that wanted selects. Their sources are
-// those of the plan. received is false for a record that its sender has stored.
+// Walk visits the stored in-flight records of the channels that wanted selects. Record.Source is
+// an index into the sources of the new plan. received is true if the receiving subtask has stored
+// the record, and false if the sending one has.
 type Walk = func(wanted func(record.Channel) bool, visit func(r record.Record, received bool) error) error
 
 // The first byte of the age of a record tells where it was stored. Older records sort first.
@@ -69,8 +72,9 @@ func reenter(
 		Reenter: action.Get[*action.Reenter](t.Actions), stream: forwarding{step: t.From}, sources: physical.SourceNames(p),
 		sorted: [2]*spill.Sorter{spill.NewSorter(dir), spill.NewSorter(dir)},
 	}
-	// TakesInFlight is false if an obstacle keeps all records from continuing. The walk then only
-	// checks that none waits, and Redirect deals with those in flight.
+	// Reenter.Obstacle, if set, is a reason why no stored record can continue after this edit.
+	// TakesInFlight is false then. The walk only checks that no record waits in the state, and
+	// Redirect deals with those in flight.
 	if err := walk(t.From, e.addEntry); err != nil || !e.TakesInFlight() {
 		return 0, err
 	}
@@ -85,7 +89,8 @@ func reenter(
 	passage := physical.NewPassage(p, now, e.stream.reject, emit)
 	steps := sideSteps(p, t.To)
 	table := forwarding{step: t.From}
-	// The rows of the table enter through the last side step. The stream follows through the first.
+	// steps has the step that computes the key for each input: the stream's first, the table's last.
+	// The table enters before the stream, so that the stream's records find its rows.
 	err = table.drain(rows, e.sources, func(b []record.Record) error { return passage.Pass(steps[len(steps)-1:], b) })
 	if err != nil {
 		return 0, err
@@ -125,7 +130,8 @@ func (e *reentering) wants(c record.Channel) bool {
 func (e *reentering) addEntry(entry verb.Entry) error {
 	held, err := keyed.QueuedIn(entry, e.sources)
 	for _, q := range held {
-		// The origin breaks ties in a later sort, so the record takes it along.
+		// The queue has stored the origin outside the record. Put it back, because steps that sort
+		// by time need it to order records with the same due time.
 		if origin := q.HeldOrigin(); origin != "" {
 			q.Stamp = &record.Stamp{Due: q.Due(), Origin: origin}
 		}
@@ -167,7 +173,7 @@ func (e *reentering) addInFlight(r record.Record, received bool) error {
 }
 
 // addRecord adds a record of the stream, under the sort key that the top of this file describes. It
-// fails if there is an Obstacle.
+// fails if e.Obstacle says that no record can continue.
 func (e *reentering) addRecord(r record.Record, age []byte) error {
 	if e.Obstacle != "" {
 		return e.stream.refusal(e.Obstacle)

@@ -13,7 +13,7 @@ import (
 // The stored plan tells whether that is safe, but a record can outlive the plan that has made it:
 //
 //	1. An UNNEST makes three records of offset 40. Two are done, and one waits for a service.
-//	2. An edit removes the UNNEST. The waiting record still fits, and goes on waiting.
+//	2. An edit removes the UNNEST. The call can still take the waiting record, so it goes on waiting.
 //	3. A second edit sees no UNNEST. It would read offset 40 again, and repeat finished work.
 //
 // So the first edit stores a floor: the offset of a partition below which no record may be read
@@ -21,13 +21,15 @@ import (
 
 var errEarlierEdit = errors.New("an earlier edit has changed their path or their topic while they waited")
 
-// KeepFloors gives the plan the stored floors. It raises those of a source to its offsets in
-// positions if the next edit could wrongly read its waiting records again.
+// KeepFloors copies the floors of the stored plan to the new plan. If the next edit could wrongly
+// read the waiting records of a source again, KeepFloors also raises the floors of that source to
+// the offsets in positions, which the job had reached at the checkpoint.
 //
-// kept has the destinations whose records stay in flight. Without any, no floor is needed. skips is
-// true if the job may continue on a Kafka log that was replaced. The offsets of the waiting records
-// then belong to other records, as they do after a change of the source's topic, so the floors are
-// raised in both cases.
+// kept lists the destinations whose records stay in flight. If it is empty, no floor is needed.
+//
+// The floors are also raised if the offsets of the waiting records may now point to other records
+// in Kafka. That is so if the source reads another topic now, or if skips is true. The caller sets
+// skips after --seek or --accept-loss, which let the job continue in a recreated topic, for example.
 func (r *Rereading) KeepFloors(kept []string, positions []record.Position, skips bool) {
 	if len(kept) == 0 {
 		return
@@ -58,8 +60,9 @@ func (r *Rereading) KeepFloors(kept []string, positions []record.Position, skips
 	}
 }
 
-// allows reports whether the paths permit reading the records of at again. at names a stored
-// destination and a source. The floors do not count here.
+// allows reports whether a comparison of the stored pipeline with the edited one shows that it is
+// safe to read the input again. It judges the records that came from at.source and wait for
+// at.destination. It ignores the floors, which isBelowFloor checks.
 func (r *Rereading) allows(at waitingAt) bool {
 	_, obstacle := r.address(at)
 	return obstacle == nil

@@ -8,10 +8,11 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// An edit can change where the times of a source come from, so that they jump. What that does
-// depends on the step. A plain count does not care. A TTL would expire all keys, unless it can
-// start again. A window would get records for a time that it has closed. These functions tell which
-// kind a step is.
+// An edit can change where the times of a source come from, for example from a field to the Kafka
+// timestamp. The times then jump forward or back, and the harm depends on the step. A plain count
+// is not affected. A TTL could expire all keys at once, unless the restore restarts it by marking
+// each stored key as just used. A window could get records for a time that it has already closed.
+// These functions tell which of those cases applies to a step.
 //
 // ../../doc.go defines "top".
 
@@ -28,18 +29,21 @@ func HasTTL(now *blueprint.Blueprint, o *blueprint.OperatorBlueprint) bool {
 	return ok && expiring.HasTTL()
 }
 
-// KeysExpire reports whether o has a TTL, and is an aggregate over a stream or a top with output:
-// rows. Only such an aggregate has o.State, and Life is its TTL.
+// KeysExpire reports whether o has a TTL and is one of two kinds of operator: an aggregate over a
+// stream, or a top with the option "output: rows". o.State is set only for the first kind, and
+// o.State.Life is then its TTL.
 func KeysExpire(o *blueprint.OperatorBlueprint) bool {
 	ranking := TopOf(o)
 	return o.State != nil && o.State.Life != nil || ranking != nil && ranking.HasTTL()
 }
 
-// TTLRestarter is a verb.State whose TTL can start again for all stored keys.
+// TTLRestarter is a verb.State that can restart the TTL of all its stored keys. When an edit changes
+// the clock of a source, the comparison uses it so that the keys do not expire by the jump in time.
+// It is optional; CanRestartTTL reports false for a state without it.
 type TTLRestarter interface {
 	// RestartTTL returns a migration after which each key counts as used at the given time or later.
-	// Its Value is nil if there is no TTL, or if the results depend on the stored times in another
-	// way.
+	// It returns a migration without a Value function if no restart is possible: there is no TTL, or
+	// the stored times also affect the results in some other way than by expiry.
 	RestartTTL(at time.Time) verb.Migration
 }
 
@@ -74,10 +78,10 @@ func ContinuesFromKafkaTime(now *blueprint.Blueprint, source string) bool {
 }
 
 // CarriesEventTimes reports whether the records of the named streams have event times as their
-// timestamps. A stream can have them without being marked as Timed: the results of a join on
-// arrival are in no order of time, but keep the event times of their input. So the search goes
-// upstream past each operator whose results lack that mark, and fails only at a source without
-// event time.
+// timestamps. Out.Timed, the compiler's flag for results with event time, is not enough to tell.
+// The results of a join on arrival lack the flag because they are in no order of time, but they keep
+// the event times of their input. So the search goes upstream past each operator without the flag,
+// and reports false only if it reaches a source without event time.
 func CarriesEventTimes(now *blueprint.Blueprint, streams []string) bool {
 	g := blueprint.GraphOf(now)
 	if g == nil {

@@ -11,17 +11,18 @@ import (
 	"github.com/weirstream/weir/topology/internal/runtime/stage"
 )
 
-// Records that wait in a step were made by the old pipeline, so an edit must take care of them.
-// These functions tell from a blueprint which steps can have any. A stage Order comes in three
-// kinds:
+// A step can hold records in its state until the watermark reaches them. After an edit, those
+// records still have the columns and keys of the old pipeline, and may need a migration. These
+// functions tell from a blueprint which steps can hold any. A stage Order comes in three kinds:
 //
 //	it sorts by time           it nearly always holds records
 //	it passes them on arrival  it holds records only in a backlog, or just after an edit
-//	it sorts only for a sink   it holds encoded results, which fit any edit
+//	it sorts only for a sink   it holds encoded results, which no edit needs to convert
 //
 // ../../doc.go defines "stage" and "blueprint".
 
-// waiter is a verb.State that tells whether records wait in it.
+// waiter is a verb.State that tells whether records wait in it. WaitingIn assumes that none wait in
+// a state without this method.
 type waiter interface {
 	Waiting() ordering.Waiting
 }
@@ -31,7 +32,7 @@ type waiter interface {
 // that the option order: arrival would release them. r has the verbs.
 func WaitingIn(r *dag.Registry, b *blueprint.Blueprint, name string) ordering.Waiting {
 	o, owner := b.Operator(name), b.Operator(stepname.Owner(name))
-	state, _ := blueprint.StateOf(r, o) // the operator would not continue after an error
+	state, _ := blueprint.StateOf(r, o) // after an error, Compare reports the step's state as lost
 	w, ok := state.(waiter)
 	switch {
 	// The state has no waiting records, or the step is a stage of a source. Such a stage counts as
@@ -70,9 +71,10 @@ func IsArrivalStage(o *blueprint.OperatorBlueprint) bool {
 	return o != nil && o.StateKind == stage.Order && o.Step.Arrival && !o.Copied
 }
 
-// DrainsAtOnce reports whether a step is a running aggregate that never queues records, because it
-// has no TTL (Life) in event time. If an edit leaves records in its queue, it processes them before
-// any new one.
+// DrainsAtOnce reports whether a step is a running aggregate without a TTL (Life) in event time.
+// Such an aggregate does not queue records itself. But a restore after an edit may put records that
+// were waiting in the old pipeline into its queue. It then processes them all at the start, before
+// any new record.
 func DrainsAtOnce(o *blueprint.OperatorBlueprint) bool {
 	return o.State != nil && (o.State.Life == nil || o.State.Life.By != aggregate.EventTime)
 }

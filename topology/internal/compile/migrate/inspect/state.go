@@ -28,7 +28,7 @@ func OwnsEntries(b *blueprint.Blueprint, o *blueprint.OperatorBlueprint) bool {
 }
 
 // OverKind is the kind of state of the verb over (SQL's OVER), which emits each input record with
-// further aggregate columns.
+// aggregate columns added.
 const OverKind = "over"
 
 // Accumulates reports whether o is an aggregate or an over.
@@ -36,15 +36,17 @@ func Accumulates(o *blueprint.OperatorBlueprint) bool {
 	return blueprint.Aggregates(o) || o.StateKind == OverKind
 }
 
-// recordStorer is a verb.State that tells whether it contains input records.
+// recordStorer is a verb.State that tells whether it contains input records. For a state without
+// this method, the function StoresRecords infers the answer.
 type recordStorer interface {
 	StoresRecords() bool
 }
 
-// StoresRecords reports whether the state of o may contain input records. If the state does not
-// tell, the blueprint does: it describes the input under dag.InputArg if the verb may use whole
-// values, and not only the results of its expressions. Each stage stores records except Sequence,
-// which has only times.
+// StoresRecords reports whether the state of o may contain input records. It asks the state if that
+// implements recordStorer. Otherwise it assumes that two kinds of steps store records. One is a verb
+// that may use the whole value of a record, and not only the results of its expressions; the
+// blueprint marks it with dag.InputArg in StateArgs. The other is any stage except Sequence, which
+// keeps the results of a key in order and stores only their times.
 func StoresRecords(r *dag.Registry, o *blueprint.OperatorBlueprint) bool {
 	if state, err := blueprint.StateOf(r, o); err == nil {
 		if s, ok := state.(recordStorer); ok {

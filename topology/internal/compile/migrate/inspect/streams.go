@@ -21,7 +21,8 @@ func SourcesOf(b *blueprint.Blueprint, operator string) []string {
 	return blueprint.Skipping(b, []string{operator}, func(*blueprint.OperatorBlueprint) bool { return true })
 }
 
-// Readers returns the operators and the sinks that read a stream. It omits the stages.
+// Readers returns the operators and the sinks that read a stream. It omits steps that are stages,
+// such as total.order.
 func Readers(b *blueprint.Blueprint, stream string) (
 	operators []*blueprint.OperatorBlueprint, sinks []*blueprint.SinkBlueprint,
 ) {
@@ -68,7 +69,8 @@ func SinksOfSameTopic(b *blueprint.Blueprint, name string) (list []*dag.SinkNode
 }
 
 // OnlySelects reports whether o only passes or drops records, as a filter does. If o is a branch,
-// which is a named output of a verb such as route, the operator of that verb decides.
+// which is a named output of a verb such as route, the answer is that of the operator which the
+// branch belongs to.
 func OnlySelects(b *blueprint.Blueprint, o *blueprint.OperatorBlueprint) bool {
 	owner := b.Operator(stepname.Owner(o.Name))
 	return owner != nil && owner.Step.OnlySelects()
@@ -143,9 +145,9 @@ func CopiedInputs(b *blueprint.Blueprint, o *blueprint.OperatorBlueprint) (steps
 	return steps
 }
 
-// OnlySorted reports whether a step runs once, and gets its changes in the order of time. It asks
-// the graph if there is one, because a blueprint sets step.OnlySorted only if some step has a
-// sorted copy.
+// OnlySorted reports whether a step itself gets its changes in the order of time, as opposed to
+// running on arrival with or without a sorted copy. It asks the graph if there is one, because a
+// blueprint sets step.OnlySorted only if some step has a sorted copy.
 func OnlySorted(b *blueprint.Blueprint, step *blueprint.OperatorBlueprint) bool {
 	if g := blueprint.GraphOf(b); g != nil {
 		return g.OnlySorted(stepname.Owner(step.Name))
