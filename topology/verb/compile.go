@@ -87,8 +87,9 @@ type Compiler struct {
 	// Meaning describes an expression in terms of the sources' fields, for [Origin.Means].
 	Meaning func(e Expression) string
 	// Compares declares that the state sorts the values of e, or tests them for equality. That
-	// would go wrong if the same time could arrive in several spellings, so Compares then reports
-	// an error at the argument a. e may be nil.
+	// would go wrong if the same time could arrive in several spellings, so Compares then warns at
+	// the argument a. It reports an error instead if a source declares the field as a time. e may be
+	// nil.
 	Compares func(a Arg, e Expression)
 	// Errorf reports a validation error at a. Only the first error of each value is shown.
 	Errorf func(a Arg, format string, args ...any)

@@ -121,8 +121,8 @@ func (c *Conn) Cut() { c.sock.cut() }
 
 // Conn returns the connection to a broker for one purpose, opening it where there is none. It does
 // not wait for the connection to be established; the first request does. Once a connection has
-// timed out, other connections that have had no response since may be dead too, so Conn replaces
-// them; see history.go.
+// timed out, other connections without a recent response may be dead too, so Conn replaces them;
+// see history.go.
 func (c *Cluster) Conn(p Purpose, addr string) (*Conn, error) {
 	cs, key := &c.conns, connKey{p, addr}
 	cs.mu.Lock()

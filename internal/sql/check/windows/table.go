@@ -122,9 +122,9 @@ func followsWatermark(r *relation.Relation) bool {
 	return r.Recognize != nil || r.WindowRows != nil
 }
 
-// tableWait returns how many milliseconds after its end a window over table still takes changes. A
-// window is open until the watermark reaches its end. The watermark trails the newest change by
-// watermarkDelay, so changes up to that long after the end arrive while the window is open. The
+// tableWait returns how many milliseconds after its end a window over table still takes changes. The
+// window closes when the watermark reaches its end plus that wait. By default, the wait is the delay
+// of the watermark, because Flink would still count a change that comes that long after the end. The
 // script can set another wait (Session.WindowWait).
 //
 // The window's time column can be earlier than the event time of its change, by at most Lag.Upper.
