@@ -12,8 +12,8 @@ import (
 
 const (
 	handoverPath = "/api/v1/handover"
-	// maxHandoverWaiters bounds the requests that wait on the open route. They hold connections,
-	// and the probes need some of maxConnections.
+	// maxHandoverWaiters bounds the requests that wait on the open route. Each holds a connection.
+	// Without a bound they could use up maxConnections, and lock out the health probes.
 	maxHandoverWaiters = 16
 )
 
@@ -42,9 +42,11 @@ type HandedOver struct {
 // Undrained is the Reason of a handover that has ended without a final checkpoint.
 const Undrained Reason = "undrained"
 
-// handoverGrace is how long a GET waits for a handover to begin. Kubernetes runs the preStop hooks
-// of a pod at the same time, so the service's GET can arrive before the sidecar's POST. When only
-// the service restarts, no POST follows, and the restart is late by this time.
+// handoverGrace is how long a GET waits for a handover to begin. Weir may run as a sidecar in the
+// pod of a service that its operators call. Weir's preStop hook then sends the POST, and that of
+// the service sends a GET to wait for the handover. Kubernetes runs both hooks at the same time, so
+// the GET can arrive first. If only the service restarts, no POST follows, and that restart is
+// delayed by handoverGrace.
 const handoverGrace = 3 * time.Second
 
 // leaving reports whether the instance has begun to leave its job, and whether that is known.
@@ -116,9 +118,9 @@ func (s *Server) awaitHandover(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// HandOver asks the instance at address, see Fetch, to give away its subtasks and leadership, and
-// waits until it has. If the instance has left without a final checkpoint, the error is a
-// *ChangeError with the reason Undrained.
+// HandOver asks the instance at address (host:port or a URL) to give away its subtasks and
+// leadership, and waits until it has. If the instance has left without a final checkpoint, the
+// error is a *ChangeError with the reason Undrained.
 func HandOver(ctx context.Context, client *http.Client, address string) (HandedOver, error) {
 	var done HandedOver
 	_, err := ask(ctx, client, http.MethodPost, address, handoverPath, &done)

@@ -28,7 +28,8 @@ type Savepoint struct {
 	Scheduled bool `json:"scheduled"`
 	// Automatic is true if the job has kept the savepoint before an edit or a rebuild.
 	Automatic bool `json:"automatic,omitempty"`
-	// Damaged says why the savepoint cannot be read. Only the name and the kind are set beside it.
+	// Damaged says why the savepoint cannot be read. If it is set, the only other fields with a
+	// value are Name, Scheduled and Automatic.
 	Damaged string `json:"damaged,omitempty"`
 }
 

@@ -34,7 +34,8 @@ const (
 	idleTimeout       = 2 * time.Minute
 	shutdownTimeout   = 3 * time.Second
 	maxHeaderBytes    = 16 << 10
-	// maxConnections limits the file descriptors that clients can consume. Views add to it.
+	// maxConnections limits the file descriptors that clients can consume. The connections that
+	// streams and waiting reads of views may hold come on top of it; see heldByViews.
 	maxConnections = 256
 )
 
@@ -60,7 +61,7 @@ type Options struct {
 	// Stop starts a graceful shutdown of the job. It is nil if this instance cannot stop the whole
 	// job.
 	Stop func()
-	// Handover is nil while there is no job to hand over.
+	// Handover serves the handover routes. If it is nil, they respond that the job has not started.
 	Handover Handover
 	// Metrics holds the timed events that the job reports. It must not be nil.
 	Metrics *Metrics
@@ -79,7 +80,7 @@ type Options struct {
 	TLS *tls.Config
 	// Logger may be nil.
 	Logger *slog.Logger
-	// Network is nil except in Weir's own tests.
+	// Network replaces the system's TCP network in Weir's own tests. It is nil otherwise.
 	Network tcp.Network
 }
 
@@ -174,7 +175,9 @@ func (s *Server) Run(ctx context.Context) error {
 	return err
 }
 
-// handler returns the handler of all routes. Each protected route checks the access itself.
+// handler returns the handler of all routes. Each protected route checks the access itself. A
+// connection is closed after its response, unless that check has passed and the route keeps it
+// alive.
 func (s *Server) handler() http.Handler {
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /healthz", s.probe(jobstatus.Alive))
@@ -197,9 +200,10 @@ func (s *Server) handler() http.Handler {
 	return closeByDefault(s.withViews(mux))
 }
 
-// verdict returns the handler of a probe. It responds with 200 if the given function accepts the
-// status, and otherwise with 503 and the error. Both texts also warn of input that retention has
-// deleted or soon will, and the text of a 200 tells if this instance is excluded.
+// verdict returns the handler of a health probe, such as /readyz. It responds with 200 if the given
+// function accepts the status, and otherwise with 503 and the error. Both texts also warn of input
+// that retention has deleted or soon will, and the text of a 200 tells if this instance is
+// excluded.
 func (s *Server) verdict(of func(*Status) error) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		st := s.statusFor(r)

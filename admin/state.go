@@ -18,7 +18,8 @@ const statePath = "/api/v1/state/"
 
 // Limits of lookups.
 const (
-	// lookupsAtOnce bounds the memory of replies. Another request waits for up to lookupWait.
+	// lookupsAtOnce limits the concurrent lookups, and thus the memory that their replies take. A
+	// further request waits for up to lookupWait.
 	lookupsAtOnce = 32
 	lookupWait    = time.Second
 	lookupTimeout = 10 * time.Second
@@ -124,7 +125,8 @@ func newLookups(m *Metrics) *lookups {
 	return &lookups{running: make(chan struct{}, lookupsAtOnce), count: m.lookups}
 }
 
-// stateRoutes adds the routes that read keyed state.
+// stateRoutes adds the routes that read keyed state. The POST route, which reads several keys,
+// exists only if Options.State is also a KeysReader.
 func (s *Server) stateRoutes(mux *http.ServeMux) {
 	l := newLookups(s.opts.Metrics)
 	mux.HandleFunc("GET "+statePath+"{operator}/{key...}", s.lookup(l, func(r *http.Request) (read, error) {

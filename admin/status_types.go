@@ -18,7 +18,8 @@ type Backfill = jobstatus.Backfill
 // Bounded is the progress of a bounded run, as of its last committed checkpoint.
 type Bounded = jobstatus.Bounded
 
-// ChannelSum counts the channels behind a Channel entry that adds up several of them.
+// ChannelSum is for a Channel entry that is the sum of several channels. It tells how many they
+// are, and how many of them are full.
 type ChannelSum = jobstatus.ChannelSum
 
 // Credentials are the certificates and the secret files of one instance.
@@ -72,7 +73,8 @@ type ViewState = jobstatus.ViewState
 // notices of the last five minutes.
 type Recent = jobstatus.Recent
 
-// RecordCount counts the recent records of one node that have the same cause, such as a Notice.
+// RecordCount counts the recent records of one node that have the same cause, such as the cause of
+// a Notice.
 type RecordCount = jobstatus.RecordCount
 
 // Stall is an operator whose watermark does not advance although its input does.
@@ -168,8 +170,8 @@ const (
 // again. It describes the partition with the least time left.
 type InputRisk = jobstatus.InputRisk
 
-// Notice counts the records of a source, a step or a sink that were late, dropped, unmatched or
-// cut, or that show a likely mistake.
+// Notice counts the records of a source, a step or a sink that were late, dropped, unmatched or cut
+// off by a limit, or that show a likely mistake.
 type Notice = jobstatus.Notice
 
 // Operator is one step of the plan, over all its subtasks.
@@ -178,7 +180,7 @@ type Operator = jobstatus.Operator
 // SourceClock describes a source with event time, or a table.
 type SourceClock = jobstatus.SourceClock
 
-// SourceTime holds the settings below the key time of a source.
+// SourceTime holds the settings in the section "time" of a source.
 type SourceTime = jobstatus.SourceTime
 
 // PartitionClock describes the event time of one partition.
@@ -207,7 +209,8 @@ const (
 	CallFailed        = jobstatus.CallFailed
 )
 
-// Service describes the calls of an operator with call, or of a sink with deliver.
+// Service describes the calls to an external service, by an operator with the verb "call" or by a
+// sink with the option "deliver".
 type Service = jobstatus.Service
 
 // BatchSizes counts calls by their number of events.

@@ -15,8 +15,9 @@ type Begin struct{}
 type IntervalElapsed struct{}
 
 // TransactionOpened is the response to OpenTransaction. Writers may use Identity, which no earlier
-// transaction had. The driver must obtain it on the condition that the slot's previous identity is
-// still current, so that a superseded attempt detects that it is fenced.
+// transaction had. The driver must send the slot's previous producer ID and epoch with its
+// InitProducerId request. Kafka then refuses the request if a newer attempt has fenced this one,
+// whereas an unconditional request would fence the newer attempt.
 type TransactionOpened struct {
 	Slot     int
 	Identity record.Identity
@@ -95,7 +96,8 @@ type Commit struct{ Permit Permit }
 // NotifyCommitted announces a committed checkpoint to the subtasks and to checkpoint retention.
 type NotifyCommitted struct{ Checkpoint record.CheckpointID }
 
-// ReleaseSlot asks for proof that the markers of the committed transaction Identity are in all its partitions.
+// ReleaseSlot asks the driver to verify that the markers of the committed transaction Identity are in
+// all its partitions. Only then is the slot used for another transaction.
 type ReleaseSlot struct {
 	Slot     int
 	Identity record.Identity

@@ -14,7 +14,8 @@ import (
 // A store can lose a file that checkpoints still refer to. This file finds such files, and stores
 // them again from a copy that the caller has.
 
-// Missing returns those files of Upload or Put that the store no longer has. It checks no content.
+// Missing returns those of blobs that the store no longer has. The blobs must be results of
+// Catalog.Upload or Catalog.Put. It checks no content.
 func (c *Catalog) Missing(ctx context.Context, blobs []record.Blob) ([]record.Blob, error) {
 	if len(blobs) == 0 {
 		return nil, nil
@@ -44,7 +45,8 @@ func (c *Catalog) Replace(ctx context.Context, blob record.Blob, content []byte)
 }
 
 // ReplaceFrom stores a missing file again, from the local file at path, which must never change
-// again. That repairs all checkpoints that refer to it.
+// again, because the store may hard-link it. This repairs all checkpoints that refer to the missing
+// file.
 func (c *Catalog) ReplaceFrom(ctx context.Context, blob record.Blob, path string) error {
 	f, err := os.Open(path)
 	if err != nil {

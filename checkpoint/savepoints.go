@@ -139,7 +139,8 @@ func (s *Saved) Delete(ctx context.Context) error {
 	return nil
 }
 
-// DiscardSavepoint removes a savepoint of the job that cannot be read any more. The next sweep takes its files.
+// DiscardSavepoint removes a savepoint of the job that cannot be read any more. Its list of files
+// is unknown, so only savepoint.json is removed here, and the next sweep removes the other files.
 func (c *Catalog) DiscardSavepoint(ctx context.Context, name string) error {
 	if !contract.ValidElement(name) {
 		return fmt.Errorf("%q is no name of a savepoint of job %s", name, c.job)
@@ -231,8 +232,9 @@ func (c *Catalog) WriteSavepoint(ctx context.Context, name string, pin *Pin) (*S
 	return &SavepointWriter{catalog: c, pin: pin, name: name}, nil
 }
 
-// Add stores a file under a name that is unique in the savepoint. The file never changes again. The
-// pin has to be kept meanwhile.
+// Add stores the local file at the path from, under a name that is unique in the savepoint. The
+// local file must never change again, because the store may hard-link it. The caller must keep the
+// pin alive meanwhile, or a sweep may remove the stored file.
 func (w *SavepointWriter) Add(ctx context.Context, name, from string) (record.Blob, error) {
 	folder := w.catalog.savepointsFolder() + "/" + w.name + "/"
 	name = w.pin.token + "/" + name
@@ -338,7 +340,7 @@ func (c *Catalog) savedFiles(ctx context.Context, names []string) (needed, unkno
 	for _, name := range names {
 		s, err := c.ownSavepoint(ctx, name)
 		switch corrupt := (*CorruptError)(nil); {
-		case errors.Is(err, ErrNotFound): // deleted just now
+		case errors.Is(err, ErrNotFound): // deleted or not yet published, so it needs no file
 			continue
 		case errors.As(err, &corrupt), errors.Is(err, ErrVersion), errors.Is(err, ErrName):
 			// ErrName means that the directory is not a savepoint.

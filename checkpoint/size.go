@@ -6,8 +6,8 @@ import (
 	"fmt"
 )
 
-// maxManifest bounds a manifest in bytes, for writing and for reading. A manifest contains the state
-// of the backend memory.
+// maxManifest bounds a manifest in bytes, for writing and for reading. The limit is high because,
+// with state.backend: memory, the manifest contains the state itself.
 const maxManifest = 1 << 30
 
 // ErrTooLarge means that a manifest was not written, because no job could restore it.

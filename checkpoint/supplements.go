@@ -32,6 +32,7 @@ func (m *Manifest) appendSupplements(states []record.StateHandle) []record.State
 	if m.Written.History != nil {
 		states = append(states, supplement(historyOperator, m.Written.History))
 	}
+	// If m itself is the settled checkpoint, the positions are left out, because m has them anyway.
 	if settled := m.Written.Settled; settled.Checkpoint == m.Checkpoint {
 		states = append(states, supplement(settledOperator, Settled{Checkpoint: m.Checkpoint}))
 	} else if settled.Checkpoint > 0 {

@@ -11,7 +11,8 @@ import (
 type Fault struct {
 	// Place is the file, the environment variable or the flag.
 	Place string `json:"place"`
-	// Line and Column count from 1; both are 0 outside of a file, and Column where the line says enough.
+	// Line and Column count from 1. Both are 0 if Place is not a file. Column is also 0 if the line
+	// alone locates the fault.
 	Line   int `json:"line,omitempty"`
 	Column int `json:"column,omitempty"`
 	// Key is the key concerned, from the top of the file.

@@ -65,7 +65,8 @@ type TLS struct {
 	StorePasswords
 }
 
-// Secure reports whether connections to the brokers use TLS.
+// Secure reports whether connections to the brokers use TLS. An explicit enable: false needs no
+// test here, because loading then clears the whole section.
 func (t TLS) Secure() bool {
 	return t.Enable || t.CA != "" || t.Cert != "" || t.Key != "" || t.ServerName != ""
 }
@@ -96,7 +97,8 @@ type SASL struct {
 	Extensions []string `key:"extensions" doc:"SASL extensions of OAUTHBEARER, each NAME=VALUE. Confluent Cloud needs logicalCluster=lkc-… and identityPoolId=pool-…."`
 	AWS        AWS      `key:"aws"`
 
-	// PasswordFile follows password_file, and is nil without it.
+	// PasswordFile reads the current password from the file that password_file names. It is nil
+	// without that key.
 	PasswordFile *secret.Text
 }
 
@@ -110,7 +112,8 @@ type AWS struct {
 	SecretKey    string `key:"secret_key" secret:"true" doc:"Secret access key that belongs to access_key."`
 	SessionToken string `key:"session_token" secret:"true" doc:"Session token, if the keys are temporary."`
 
-	// These follow the keys that end in _file, and are nil without them.
+	// These read the current values from the files that access_key_file, secret_key_file and
+	// session_token_file name. Each is nil without its key.
 	AccessKeyFile, SecretKeyFile, SessionTokenFile *secret.Text
 }
 

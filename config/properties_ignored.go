@@ -9,12 +9,13 @@ import (
 	"github.com/weirstream/weir/internal/sql/connector"
 )
 
-// Client properties are often copied from a Java program. This file accepts the values that are harmless
-// there, although Weir's own keys would refuse them.
+// Client properties are often copied from a Java program. Some of their values work there, but
+// would be errors for the Weir settings to which they translate. This file finds those, so that they
+// are ignored with a warning, and do not prevent the start.
 
-// whyIgnored returns the reason why a property has no effect, or "". text is its converted value.
-// There are two cases: a well-formed number outside the bounds of the Weir key, and a SASL
-// mechanism beside a security.protocol without SASL.
+// whyIgnored returns the reason why a property has no effect, or "". text is its value,
+// converted to the notation of the Weir key. There are two cases: a well-formed number outside the
+// bounds of that key, and a SASL mechanism beside a security.protocol without SASL.
 func (l *layers) whyIgnored(p kafkaProperty, text string) string {
 	switch key := l.key(p.keys[0]); {
 	case key.Min != "" && isCount(strings.TrimSuffix(text, "ms")):

@@ -67,12 +67,13 @@ func (c *Config) CloseSchemas() {
 	}
 }
 
-// RegistryUnavailable reports whether an error of LoadSchemas or RegisterSchemas may pass, so that
-// the call is worth repeating.
+// RegistryUnavailable reports whether an error of LoadSchemas or RegisterSchemas is temporary, so
+// that the call is worth repeating.
 func RegistryUnavailable(err error) bool { return registry.Unavailable(err) }
 
-// schemaKeys returns those keys of a source or a sink that are listed in keys. In a section such as
-// schema, it makes a relative file start at the directory of the pipeline file.
+// schemaKeys returns those keys of a source or a sink that are listed in keys. If such a key is
+// a section with a relative path under "file", as schema may be, it resolves that path against the
+// directory of the pipeline file.
 func (d *document) schemaKeys(it verb.Arg, keys []property) (given []verb.Arg) {
 	for _, a := range it.Items {
 		i := slices.IndexFunc(keys, func(p property) bool { return p.Name == a.Name })

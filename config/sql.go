@@ -33,7 +33,8 @@ type script struct {
 	text     syntax.Source
 	pipeline *lower.Pipeline
 	warnings []Fault
-	// advice has those of the warnings that show no mistake; see Config.IsAdvice.
+	// advice repeats the warnings that only describe a default or an option without effect; see
+	// Config.IsAdvice.
 	advice []Fault
 	// linesBefore and indent are added to a line and a column of the script to get those of the
 	// pipeline file. Both are 0 unless the script is a literal block in that file.
@@ -99,8 +100,9 @@ func (c *Config) ScriptUpserts() []string {
 }
 
 // ScriptBound returns where the job's input ends, in the syntax of weir run --until, or "" if the
-// pipeline sets no end. If every source reads a file or a topic that the job fills once, the job
-// ends with that input. Otherwise the result is what 'scan.bounded.mode' says in a script.
+// pipeline sets no end. A source is finite if it reads a file, or has the key fill, with which the
+// job itself writes fixed rows to the topic. If every source is finite, the job ends with that
+// input. Otherwise the result is what 'scan.bounded.mode' says in a script.
 func (c *Config) ScriptBound() string {
 	isEndless := func(s topology.SourceNode) bool { return c.Graph.Fills()[s.Topic] == nil && s.File == nil }
 	if c.Graph != nil && !slices.ContainsFunc(c.Graph.Sources, isEndless) {
@@ -180,7 +182,8 @@ func (d *document) includeScript(root *yaml.Node) *yaml.Node {
 	return root
 }
 
-// readScript returns the script that the value of the key sql holds or names, unless it reports an error.
+// readScript returns the script that the value of the key sql holds or names. After an error, which
+// it adds to d.faults, the result must not be used.
 func (d *document) readScript(value *yaml.Node) *script {
 	if value.Style&yaml.LiteralStyle != 0 && strings.Contains(value.Value, "\n") {
 		return &script{name: d.name, text: syntax.Source(value.Value), linesBefore: value.Line, indent: d.indentOf(value)}
@@ -227,7 +230,7 @@ func (d *document) mergeScript(file, lowered *yaml.Node, path string) {
 		switch {
 		case i < 0:
 			file.Content = append(file.Content, pair...)
-		case lower.IsPipeline(path):
+		case lower.IsPipeline(path): // inside sources, operators or sinks
 			d.lines[at] = file.Content[i].Line
 			d.fault(file.Content[i], at, "the script has that name too, at %s; rename one of them, "+
 				"or connect them through a table with 'connector' = 'pipeline'", d.script.places()[pair[0].Value])

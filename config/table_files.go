@@ -7,10 +7,12 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// This file handles the sources that read a table from a local file, with the key file.
+// This file handles the sources that read a table from a local file, which their "file" setting
+// names.
 
 // CheckFiles reads the files of the sources that have one. Its error is an *InvalidError. Load reads
-// none of them, because a job with a checkpoint continues without its files.
+// none of them, because a job keeps copies of the files in its checkpoint store, and must be able
+// to restart when the originals are gone.
 func (c *Config) CheckFiles() error {
 	var faults []Fault
 	for _, f := range c.Graph.Files() {

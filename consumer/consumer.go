@@ -39,7 +39,7 @@ type Consumer struct {
 	errors errorCounts
 	// sites are the clusters that the sources are in. The map is constant after New.
 	sites map[*kafka.Cluster]*site
-	// failure is why Run ends.
+	// failure receives the error that ends Run.
 	failure chan error
 	// noLeader and outOfRange rate-limit recurring warnings of the manager and the fetchers.
 	noLeader, outOfRange seldom.Log
@@ -74,7 +74,7 @@ type partition struct {
 	// start is the position at which this attempt began to read the partition.
 	start record.Position
 	bound bound
-	// skipped has the offsets of the records to leave out.
+	// skipped has the offsets of the records that the job must not process; see Options.Skipped.
 	skipped []int64
 	// progress and flow are shared between the holder and the subtask.
 	progress progress
@@ -127,8 +127,9 @@ type partitionStats struct {
 	due atomic.Pointer[time.Time]
 }
 
-// New finds out where each partition starts. It fails with a *RecreatedError, *RenamedError or
-// *RenamedSourceError where positions do not belong to the topics, unless that is accepted.
+// New returns a consumer, and finds out where each partition starts. If a stored position does not
+// belong to the topic that its source reads now, New fails with a *RecreatedError, *RenamedError or
+// *RenamedSourceError. With Source.AcceptLoss, it discards that position instead.
 func New(ctx context.Context, cluster *kafka.Cluster, o Options) (*Consumer, error) {
 	o.setDefaults()
 	c := &Consumer{cluster: cluster, opts: o, failure: make(chan error, 1)}
@@ -146,7 +147,7 @@ func New(ctx context.Context, cluster *kafka.Cluster, o Options) (*Consumer, err
 	if err := Renamed(o.Sources, o.Positions); err != nil {
 		return nil, err
 	}
-	c.leaveBehind()
+	c.leaveBehind() // warns of the positions of removed sources
 	for i := range o.Sources {
 		if err := c.addSource(ctx, int32(i)); err != nil {
 			return nil, err
@@ -170,7 +171,7 @@ func twice(names []string) map[string]bool {
 // Lane returns the queue of one subtask.
 func (c *Consumer) Lane(subtask int) *Lane { return c.lanes[subtask] }
 
-// Positions returns where each partition starts, by subtask.
+// Positions returns where each partition of the given subtask starts.
 func (c *Consumer) Positions(subtask int) map[record.SourcePartition]record.Position {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -208,7 +209,9 @@ func (c *Consumer) addSource(ctx context.Context, source int32) error {
 			missing = append(missing, int32(p))
 		}
 	}
-	if at == StartEarliest { // partitions without a leader can start at their earliest offset later
+	// A partition that starts at its earliest offset misses no record by starting later. So if it has
+	// no leader now, it is left to the manager, and does not hold up the start.
+	if at == StartEarliest {
 		missing = c.led(s, missing)
 	}
 	starts, err := c.starts(ctx, s, missing, at)
@@ -295,8 +298,9 @@ func (c *Consumer) add(source int32, start record.Position) *partition {
 type PartitionStatus struct {
 	Source, Topic string
 	Partition     int32
-	// Fetched is the offset up to which records were fetched; LastStable and HighWatermark are from the last answer.
-	// With Options.Ends, HighWatermark is that end.
+	// Fetched is the offset up to which records were fetched. LastStable and HighWatermark are from
+	// the last fetch response. If the partition has a fixed end in Options.Ends, HighWatermark is
+	// that end instead.
 	Fetched, LastStable, HighWatermark int64
 	// Records counts the records passed to the subtask since the start. Bytes counts the bytes
 	// decoded for them.
@@ -372,7 +376,9 @@ func (c *Consumer) gap(ctx context.Context, p *partition) (kafka.Class, error) {
 		return kafka.Stop, fmt.Errorf("offset %d of %v is out of range; asking for the range: %w", p.next, tp, err)
 	}
 	log := extents[tp]
-	if log.First <= p.next && p.next <= log.End { // also if segments in tiered storage are missing
+	// The log claims to have the offset. Besides a leader change, missing segments in tiered storage
+	// can cause that.
+	if log.First <= p.next && p.next <= log.End {
 		c.outOfRange.Warn(c.opts.Logger, "a broker does not find an offset that its log has, trying again; "+
 			"its own log may say why", "partition", tp.String(),
 			"offset", p.next, "first", log.First, "end", log.End)

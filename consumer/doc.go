@@ -25,17 +25,25 @@
 //
 // # Event time
 //
-// A Lane implements task.ClockedSource. The holder publishes the value for End before it pushes a
-// response into the lane, and the values for CaughtUp and Seen afterward (progress.go). Pause sets
-// fetched records aside up to a limit. Beyond the limit the subtask discards them and asks the holder
-// to rewind the partition, that is, to fetch them again (pause.go).
+// A Lane implements task.ClockedSource, from which a subtask derives watermarks. The holder updates
+// the result of Lane.End before it pushes a response into the lane. It updates those of Lane.CaughtUp
+// and Lane.Seen afterward, so that a partition does not look quiet while records are on their way
+// to the lane (progress.go).
+//
+// Lane.Pause sets fetched records aside up to a limit. Beyond the limit the subtask discards them
+// and asks the holder to rewind the partition, that is, to fetch them again (pause.go).
 //
 // # Lookups
 //
-// A Lane keeps the fetches of a lookup's stream unread until its subtask releases them (hold.go). They
-// have a limit of their own, which equals that of the lane. One goroutine asks the leaders how far the
-// tables must be read before that (table_ends.go). The fetchers mark the records whose Kafka timestamps
-// a lookup may trust (dating.go).
+// A lookup joins each record of a stream with the current row of a table. The record must see all
+// changes that the table had when the record was written. So a Lane holds the fetches of such a
+// stream back until its subtask has read the tables to their ends (hold.go). The held fetches have
+// their own byte limit, as large as that of the lane, so that the tables can still be fetched. One
+// goroutine asks the leaders where the tables end (table_ends.go).
+//
+// A lookup also compares the Kafka timestamps of the two topics, but a producer can set any
+// timestamp. So the fetchers mark the records whose timestamps agree with the time at which they
+// became readable (dating.go).
 //
 // # Bounds
 //

@@ -33,7 +33,7 @@ type fetcher struct {
 	// the broker cannot read.
 	fails  seldom.Log
 	unread seldom.Log
-	// The following belong to the fetcher's goroutine.
+	// decompressor belongs to the fetcher's goroutine. mu guards the list of held partitions.
 	decompressor wire.Decompressor
 	mu           struct {
 		sync.Mutex
@@ -98,6 +98,7 @@ func (f *fetcher) run(ctx context.Context) error {
 			}
 			continue
 		}
+		// After a leader change, prove holds a partition back until it is checked for log truncation.
 		asked := len(parts)
 		parts, err := f.prove(ctx, parts)
 		if err != nil {
@@ -135,8 +136,8 @@ func (f *fetcher) resume() {
 	}
 }
 
-// leaveDeposed gives up the partitions that another broker leads now, and those whose time at a
-// follower is over.
+// leaveDeposed gives up the partitions that another broker leads now, and those that this broker
+// has served as a follower for a whole lease; see readReplica.
 func (f *fetcher) leaveDeposed() {
 	left := map[*partition]bool{}
 	for _, p := range f.holding() {
@@ -213,7 +214,9 @@ func (f *fetcher) fetch(ctx context.Context, parts []*partition, maxWait time.Du
 	}
 	took := time.Since(sent)
 	f.fails.Over(f.consumer.opts.Logger, "fetching again", "broker", f.addr)
-	for _, p := range parts { // before any subtask wakes, so that one round of lookups covers the whole response
+	// Store the end offsets of all partitions before queuing records wakes a subtask. A subtask with
+	// lookups then needs only one round (hold.go) for the whole response.
+	for _, p := range parts {
 		p.noteEnd(resp.Partition(f.bare(p), p.at.Partition))
 	}
 	left := map[*partition]bool{}
@@ -261,10 +264,10 @@ func (f *fetcher) fetch(ctx context.Context, parts []*partition, maxWait time.Du
 // differ in size.
 const batchSlack = 16
 
-// fitLimits raises the next limit of all partitions of a topic that has returned a record batch
-// above FetchBytes. A broker exceeds the limit only for the first partition of a response, so each
-// such batch would take a round trip. A partition keeps its limit if the batch is larger than its
-// whole lane.
+// fitLimits raises the byte limit of the next fetch for all partitions of a topic that has returned
+// a record batch larger than FetchBytes. A broker exceeds the limit only for the first partition of
+// a response, so otherwise each such batch would need its own round trip. A partition keeps its
+// limit if the batch is larger than its whole lane.
 func (f *fetcher) fitLimits(parts []*partition) {
 	largest := map[string]int{}
 	for _, p := range parts {
@@ -372,7 +375,10 @@ func (f *fetcher) take(ctx context.Context, p *partition, got *wire.Fetched) (ka
 		}
 		return kafka.Classify(kafka.FetchBatch, err), err
 	}
-	if len(got.Records) > 0 || got.HighWatermark <= p.next { // else the answer had no room for it
+	// While p.first is set, a partition that starts at its earliest offset may still follow retention
+	// to a later start. That ends once it returns records or is at its end. An empty response below
+	// the end does not count, because the response may just have had no room for this partition.
+	if len(got.Records) > 0 || got.HighWatermark <= p.next {
 		p.first = false
 	}
 	p.stats.highWatermark.Store(got.HighWatermark)

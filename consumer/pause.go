@@ -55,7 +55,9 @@ func (l *Lane) Pause(at record.SourcePartition, paused bool) {
 		return
 	}
 	for _, f := range p.flow.aside {
-		f.rewound = p.flow.requested // f comes before any fetch that was discarded
+		// f precedes all discarded records, so it is still valid after a rewind. Give it the current
+		// number, or admit would discard it.
+		f.rewound = p.flow.requested
 		l.asideBytes -= f.bytes
 		l.bytes.Add(f.bytes)
 		l.resumed.Push(f)
@@ -111,7 +113,8 @@ func (l *Lane) admit(f *fetched) bool {
 // between two fetches. The loop repeats if the subtask has requested another rewind meanwhile.
 func (p *partition) applyRewind() {
 	for to := p.flow.rewind.Load(); to != nil; to = p.flow.rewind.Load() {
-		// The discarded fetches may have skipped a truncation, so check for one again (truncation.go).
+		// The rewind goes back to records of another leader epoch. The last check for log truncation
+		// does not cover that position, so it must be repeated (truncation.go).
 		if to.epoch != p.epoch {
 			p.proved = unproved
 		}
@@ -119,7 +122,9 @@ func (p *partition) applyRewind() {
 		p.stats.fetched.Store(p.next)
 		p.flow.rewound = to.number
 		p.progress.blocked.Store(nil)
-		p.progress.caughtUp.Store(nil) // before the rewind is reset, which lets CaughtUp read it
+		// Lane.CaughtUp ignores caughtUp only while a rewind is pending. So the outdated value must be
+		// cleared before the rewind is.
+		p.progress.caughtUp.Store(nil)
 		p.flow.rewind.CompareAndSwap(to, nil)
 	}
 }

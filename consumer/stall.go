@@ -76,7 +76,8 @@ func (p *partition) stall() Stall {
 	switch {
 	case s == nil, p.bound.excludes(p.stats.fetched.Load()):
 		return Stall{}
-	case s.Err == nil && p.flow.stopped(), s.Unserved && p.lane.Full(): // the job does not ask
+	// The job itself is not fetching the partition, because it is paused or its lane is full.
+	case s.Err == nil && p.flow.stopped(), s.Unserved && p.lane.Full():
 		return Stall{}
 	}
 	return *s

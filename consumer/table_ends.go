@@ -16,7 +16,8 @@ import (
 // where the tables end. That offset is the goal of a partition.
 
 // tableEnds finds the offsets to which a round must read the tables of lookups. One request serves all
-// lanes. The end in the last fetch response would not do, because it may be older than the stream's record.
+// lanes. The end offset in a table's last fetch response is not enough: that response may predate
+// the stream's record, and so miss a change that the record must see.
 type tableEnds struct {
 	// sources is true at the index of each source that is a table of a lookup. HoldStreams sets it.
 	sources atomic.Pointer[[]bool]
@@ -79,7 +80,7 @@ func (c *Consumer) findTableEnds(ctx context.Context) error {
 
 // setGoals asks the leaders for the ends of the tables, and reports whether all have answered. It
 // stores each end as the goal of its partition. If a goal is not fetched yet, it tells the holder
-// to fetch without lingering.
+// to skip the delay before its next fetch.
 func (c *Consumer) setGoals(ctx context.Context) bool {
 	isTable := *c.tables.sources.Load()
 	parts := c.partitionsWhere(func(p *partition) bool {

@@ -33,7 +33,9 @@ func (f *fetcher) prove(ctx context.Context, parts []*partition) ([]*partition, 
 			})
 			continue
 		}
-		p.proved = p.leaderEpoch // nothing was read, or that leader has answered
+		// No check is needed: the epoch of the last record is unknown, as before the first read, or
+		// the log of this leader has passed the check already.
+		p.proved = p.leaderEpoch
 		proved = append(proved, p)
 	}
 	if len(asked) == 0 {
@@ -41,7 +43,9 @@ func (f *fetcher) prove(ctx context.Context, parts []*partition) ([]*partition, 
 	}
 	ends, err := kafka.CallConn(ctx, f.cluster, kafka.Fetch, f.addr,
 		func(c *kafka.Conn) ([]wire.EpochEnd, error) { return c.Epochs(&q) })
-	if kafka.Unsupported(err) { // the job has warned at its start
+	// The preflight check at the job's start has already warned that such a broker cannot detect
+	// truncation.
+	if kafka.Unsupported(err) {
 		for _, p := range asked {
 			p.proved = p.leaderEpoch
 		}
@@ -79,8 +83,9 @@ func (f *fetcher) prove(ctx context.Context, parts []*partition) ([]*partition, 
 
 // compare checks the OffsetForLeaderEpoch response for one partition, and returns its error class.
 // If the last epoch that was read ends below the fetch offset in the leader's log, records that the
-// job has read were truncated. That stops the consumer unless the loss is accepted. A negative end
-// means that the leader does not know the epoch, and passes the check.
+// job has read were truncated. That stops the consumer, unless the user has accepted the loss
+// (Source.AcceptLoss). A negative end means that the leader does not know the epoch, and passes the
+// check.
 func (f *fetcher) compare(p *partition, e wire.EpochEnd) (kafka.Class, error) {
 	if code := sarama.KError(e.Code); code != sarama.ErrNoError {
 		err := &kafka.Error{Op: "ask where the records of earlier leaders end", Code: code}

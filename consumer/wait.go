@@ -16,14 +16,14 @@ import (
 
 // An idle job skips checkpoints, so a barrier that is overdue by idleAfter shows that the job is
 // idle. A broker may then hold an empty fetch for idleWait, and still answers as soon as a record
-// arrives. idleWait is below sight.Jitter, so the longer wait is not mistaken for an outage.
+// arrives. idleWait is below sight.Jitter, the delay from which a late response counts as an outage.
 const (
 	idleAfter = time.Second
 	idleWait  = 250 * time.Millisecond
 )
 
-// maxWait returns how long the broker may wait for records. Only the default grows while the job is
-// idle. Any other value of Options.MaxWait is used as it is.
+// maxWait returns how long the broker may wait for records. That is Options.MaxWait. If that option
+// has its default value, it is replaced by idleWait while the job is idle.
 func (c *Consumer) maxWait(now time.Time) time.Duration {
 	if c.opts.MaxWait != DefaultMaxWait {
 		return c.opts.MaxWait
@@ -57,9 +57,9 @@ func (p *partition) mayLag() bool {
 	return p.flow.stopped() || p.flow.rewind.Load() != nil || p.lacksRoom() || p.next < p.progress.end.Load()
 }
 
-// linger returns the delay before the next fetch, after a response of the given size. Only small
-// responses cause a delay. For an empty one the broker has already waited, and half of FetchBytes
-// does not count as small.
+// linger returns the delay before the next fetch, after a response of the given size. Only a small
+// response causes a delay: one below littleBytes and below half of FetchBytes. An empty response
+// causes none, because the broker has already waited.
 //
 // The delay is shortened so that it ends at least Options.Linger before the next barrier is due;
 // see ExpectBarrier.
@@ -69,7 +69,8 @@ func (c *Consumer) linger(bytes int) time.Duration {
 		return 0
 	}
 	if due := c.barrier.Load(); due != nil {
-		if left := time.Until(*due); left > -o.Linger { // a barrier that is more overdue is unpredictable
+		// A barrier that is overdue by Linger or more may come at any time, so it is ignored.
+		if left := time.Until(*due); left > -o.Linger {
 			return min(max(left-o.Linger, 0), o.Linger)
 		}
 	}

@@ -15,7 +15,7 @@ type Command interface {
 	check() error
 }
 
-// SetCluster names the cluster. The Node applies it itself.
+// SetCluster stores the ID of the cluster. Only the Node issues this command, not its callers.
 type SetCluster struct {
 	Cluster string `json:"cluster"`
 }
@@ -31,8 +31,8 @@ type RemoveMember struct {
 }
 
 // NewAttempt begins an attempt. Its number must exceed all earlier ones. The coordinator chooses
-// it, because the ledger may record a later attempt than the State. Prepared checkpoints remain
-// until Restored.
+// it, because the ledger may record a later attempt than the State. The prepared checkpoints of
+// earlier attempts stay in the State until the command Restored clears them.
 type NewAttempt struct {
 	Attempt record.Attempt `json:"attempt"`
 	// Leader is the instance that coordinates it, Members are those that run it.
@@ -80,7 +80,7 @@ const (
 
 var errInvalid = errors.New("invalid command")
 
-// text reports the first of some names that is empty or too long.
+// text returns an error for the first of values that is empty or longer than maxText.
 func text(values ...string) error {
 	for _, v := range values {
 		if v == "" || len(v) > maxText {

@@ -56,7 +56,8 @@ func lockDir(dir string) (*os.File, error) {
 type watchedLog struct {
 	logStore
 	failed func(error)
-	// begun is called once there is an entry or a vote.
+	// begun is called when the first log entry or vote has been stored. It sets identity.Begun, by
+	// which a later start detects a lost log. Storing only a term does not count.
 	begun func() error
 	first sync.Once
 	mu    struct {

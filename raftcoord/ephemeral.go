@@ -10,8 +10,9 @@ import (
 	"sync"
 )
 
-// runEphemeral is Run for an instance with Options.Group. It marks the log for deletion if the
-// server has left its cluster at a stop, or has given it up with ErrRejoin.
+// runEphemeral is Run for an instance with Options.Group. It marks the Raft log for deletion in two
+// cases: the server has left its cluster during a graceful stop, or it has abandoned its cluster to
+// join again as a new server (ErrRejoin).
 func (n *Node) runEphemeral(ctx context.Context, lead func(context.Context) error) error {
 	quit := n.joinGroup(ctx)
 	defer quit()
@@ -46,7 +47,8 @@ func (n *Node) joinGroup(ctx context.Context) (quit func()) {
 }
 
 // departAtEnd leaves the cluster and reports whether the log is obsolete. A server that could not
-// leave keeps its log, because its vote may restore the quorum after a restart.
+// leave keeps its log, because its vote may restore the quorum after a restart. The last server
+// of a cluster (errLast) has nobody to vote with, so its log is obsolete too.
 func (n *Node) departAtEnd(ctx context.Context) bool {
 	done := make(chan struct{})
 	defer close(done)

@@ -34,8 +34,10 @@ const (
 // it, requests promotion while it is a non-voter, and keeps its address current. It returns only
 // errors that need an administrator.
 func (n *Node) form(ctx context.Context) error {
-	// led is when this server last knew a leader or was no member.
-	var led time.Time // zero, so discovery starts at once: all members may have restarted at new addresses
+	// led is the time from which lonelyAfter counts: the last round in which this server knew a
+	// leader, or was not a member yet. It starts at zero, so that a member without a leader asks its
+	// peers at once after a start. All members may have restarted at new addresses.
+	var led time.Time
 	for ctx.Err() == nil {
 		wait := spareEvery
 		server, member := n.membership()
@@ -124,7 +126,8 @@ func (n *Node) joinAt(ctx context.Context, leader string) error {
 	}
 	r, err := n.ask(ctx, leader, q)
 	switch {
-	case err != nil && n.stops.hasAddress(leader): // the next round asks its successor
+	// The leader has announced that it stops, so no warning is needed. A later round asks the new one.
+	case err != nil && n.stops.hasAddress(leader):
 	case err != nil:
 		n.asking.Warn(n.log, "the leader did not answer", "leader", leader, "error", err)
 	case r.Refused != "":
@@ -214,9 +217,13 @@ func (n *Node) peers(ctx context.Context) ([]string, error) {
 	return addresses, nil
 }
 
-// bootstrap creates a cluster if Expect instances without one are present and this server has the
-// lowest ID among them. Only that server bootstraps, so that only one cluster results. The others
-// find it in their next discovery round.
+// bootstrap creates a cluster if Options.Expect instances without a cluster are present, and this
+// server has the lowest ID among them. Only that server bootstraps, so that only one cluster
+// results. The others find it in their next discovery round.
+//
+// Two servers may see different peers, and both believe that they have the lowest ID. So each future
+// member, this server included, must first promise to take part in no other bootstrap for
+// promiseTime; see type promises.
 func (n *Node) bootstrap(ctx context.Context, replies []reply) error {
 	own := reply{Server: string(n.self().server()), Address: n.opts.Peer.Addr()}
 	all := append(slices.Clone(replies), own)

@@ -20,7 +20,8 @@ type HandOverError struct {
 	// To is the ID of an instance.
 	To    string
 	Cause error
-	// Planned is true if nothing has failed, as when a roll has brought another revision.
+	// Planned is true if nothing has failed, as when a rolling restart moves the leadership to an
+	// instance with another version of the pipeline. Run then logs the handover without a warning.
 	Planned bool
 }
 
@@ -41,6 +42,7 @@ func (n *Node) transfer(ctx context.Context, successors []raft.Server) error {
 	if n.raft.State() != raft.Leader {
 		return ErrNotLeader
 	}
+	// A transfer makes Raft report replication errors. Node.expects recognizes those by this time.
 	n.transferred.Store(new(time.Now()))
 	failed := []error{ErrHandOver}
 	for _, s := range successors {
@@ -89,8 +91,9 @@ func (n *Node) successorsAfter(cause error) []raft.Server {
 	return slices.Concat(servers[i:i+1], servers[:i], servers[i+1:])
 }
 
-// resign hands the leadership over after lead has returned cause. It returns when ctx, which is the
-// term's, has ended.
+// resign hands the leadership over after lead has returned cause. ctx is the context of lead, which
+// ends with the leadership. resign waits up to askTimeout for that, and otherwise returns
+// ErrHandOver.
 func (n *Node) resign(ctx context.Context, cause error) error {
 	if err := n.transfer(ctx, n.successorsAfter(cause)); err != nil && !errors.Is(err, ErrNotLeader) {
 		return err

@@ -24,13 +24,15 @@ type identity struct {
 	Instance string `json:"instance"`
 	// Incarnation is a random ID, generated when the disk was empty.
 	Incarnation string `json:"incarnation"`
-	// Cluster is the one that the instance belongs to; empty before it has formed or found one.
+	// Cluster is the ID of the instance's cluster. It is empty until the instance has formed or found
+	// one.
 	Cluster string `json:"cluster,omitempty"`
 	// Begun is true once Raft has written to its log. An empty log then means that the log and the
 	// votes were lost.
 	Begun bool `json:"begun,omitempty"`
-	// New is true until this server sees itself in a committed configuration. It may have a log
-	// before that, from a leader that was deposed before the join was committed.
+	// New is true until this server sees itself in a committed configuration. A non-empty log does
+	// not prove membership, because the entries may come from a leader that was deposed before the
+	// join was committed.
 	New bool `json:"new,omitempty"`
 }
 

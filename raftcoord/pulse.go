@@ -10,10 +10,13 @@ import (
 )
 
 // beatsPerLease is the number of heartbeats that a follower gets within the leader's lease.
+// The lease is how long a leader stays in office without contact to a majority.
 const beatsPerLease = 4
 
-// pulse moves the heartbeats for all followers to common ticks. Raft sends five to ten in each heartbeat
-// timeout, at random times, and the wake-ups for them are a large part of the cost of an idle cluster.
+// pulse delays the leader's heartbeats, so that each follower gets at most one in each period, and
+// the delayed ones leave together when the next period begins. Raft alone sends five to ten in each
+// heartbeat timeout, at random times. Waking up for them is a large part of the cost of an idle
+// cluster.
 type pulse struct {
 	period time.Duration
 	mu     struct {

@@ -12,16 +12,17 @@ import (
 )
 
 // An edit may add a reader, such as a sink, to a table that already has rows. That reader needs the
-// stored rows as well as the later changes. In a backfill, the table scans its state bit by bit
-// while the job runs. This file takes the scanned rows to the new readers only, along routes that
-// the plan lists for them.
+// stored rows as well as the later changes. In a backfill (the documentation says recomputation),
+// the table scans its state bit by bit while the job runs. This file takes the scanned rows to the
+// new readers only. A route is the path of steps to such a reader, and the plan lists the routes.
 
 // scannable is the operator of a table that can give its stored rows to new readers.
 type scannable interface {
 	// StartBackfill makes later calls of the operator append scanned rows to out, each row once.
-	// recomputed is true if the rows of the table are themselves being computed.
+	// recomputed is true if the rows of the table are themselves still being recomputed.
 	StartBackfill(recomputed bool, out *record.Batch) error
-	// WatchNotations makes the started scan add the keys of rows to s.
+	// WatchNotations makes the started scan record in s how the keys of its rows are written,
+	// such as 7 or "7". mayDelete needs that.
 	WatchNotations(s *notation.Set)
 	// BackfillProgress returns the number of keys that are left, and whether the scan is done.
 	BackfillProgress() (keys int64, done bool)
@@ -71,7 +72,9 @@ func (t *tableScan) publish() {
 	}
 }
 
-// flush delivers the rows that the last call of the table has scanned.
+// flush delivers the rows that the last call of the table has scanned. It sets
+// chain.scanning meanwhile, which keeps them out of the replay queue: later changes of the same rows
+// follow at once, and would overtake them.
 func (t *tableScan) flush() error {
 	t.publish()
 	if len(t.rows.Records) == 0 {
@@ -87,7 +90,8 @@ func (t *tableScan) flush() error {
 	return err
 }
 
-// follow sends a copy of b along each route, apart from those that begin at a muted step.
+// follow sends a copy of b along each route, apart from those that begin at a muted step. Such a
+// step gets no records, because a rebuild keeps its former state (Options.Muted).
 func (t *tableScan) follow(routes []backfill.Route, b *record.Batch) error {
 	for _, route := range routes {
 		if t.subtask.opts.Muted[topology.Target{Kind: topology.ToStep, Index: route.Step}] {
@@ -104,7 +108,8 @@ func (t *tableScan) follow(routes []backfill.Route, b *record.Batch) error {
 
 // take gives b to the step of a route. If the route ends there, the results go on like any others.
 // Otherwise they go only along the rest of the route, because the other targets of the step have
-// these rows already.
+// these rows already. route.Repeats makes the step ignore errors to which it has applied on_error
+// before.
 func (t *tableScan) take(route backfill.Route, b *record.Batch) error {
 	if len(route.Next) == 0 {
 		t.settleDeletions(b, route)

@@ -6,8 +6,10 @@ import (
 )
 
 // Driver runs a subtask in the caller's goroutine, one turn at a time, in place of Run. With a virtual
-// clock in Options.Now, the results depend only on the order of the calls. The sink must call Written
-// from its Barrier. A timeout of the Alignment must be too long to end by itself; see Expire.
+// clock in Options.Now, the results depend only on the order of the calls. For that, the sink must
+// acknowledge each checkpoint synchronously, by calling Subtask.Written inside Sink.Barrier. And
+// because the alignment timeout runs on a real timer, the caller must set one so long that it never
+// fires, and call Expire instead.
 type Driver struct{ s *Subtask }
 
 // Drive returns the driver of s.
@@ -57,12 +59,15 @@ func (d Driver) Waiting() bool {
 	return d.s.paused > 0 || d.s.gate.holds() || slices.ContainsFunc(d.s.chains, (*chain).asyncBusy)
 }
 
-// AwaitsBarrier reports whether the watermark of a topic that the job writes needs a further checkpoint.
+// AwaitsBarrier reports whether a watermark cannot advance without a further checkpoint. That
+// happens if the job reads a topic that it also writes: the topic's watermark waits until the job's
+// own results are committed (sourceclock/relay.go).
 func (d Driver) AwaitsBarrier() bool {
 	return d.s.stats.clock != nil && d.s.stats.clock.AwaitsBarrier()
 }
 
-// HoldsErrors reports whether the error of a row waits for a checkpoint.
+// HoldsErrors reports whether a step has failed on a table's row and has not applied on_error yet.
+// It waits for a settled checkpoint, since a later change of the row cancels the error (failing.go).
 func (d Driver) HoldsErrors() bool { return holdsErrors(d.s) }
 
 // Expire ends the alignment timeout of the barriers that the subtask has seen.

@@ -30,10 +30,13 @@ func (s *Subtask) write(chain, output int, records []record.Record) (err error) 
 	return s.send(chain, output, records, func(int, *record.Record) {})
 }
 
-// send passes records to the sink. One that the output's topic refuses goes to note and to
-// on_error, and the others keep their order. A spare key is one that is written only if the topic
-// requires keys (topology.SpareKeySide). The records go without those, until the topic refuses one
-// for its missing key.
+// send passes records to the sink. If the output's topic refuses a record, send calls note with it,
+// which a repair uses to learn of the refusal, and then applies on_error. The other records keep
+// their order.
+//
+// A spare key is a key that is written only if the topic requires keys (topology.SpareKeySide).
+// send first omits spare keys. If the topic then refuses a record for its missing key, send writes
+// that record and the remaining ones with their keys.
 func (s *Subtask) send(chain, output int, records []record.Record, note func(int, *record.Record)) error {
 	omitsKeys := hasSpareKeys(records)
 	for len(records) > 0 {

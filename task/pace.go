@@ -24,8 +24,8 @@ const (
 // backpressure acts only there.
 type pace struct {
 	now func() time.Time
-	// read counts the records that were read recently. It limits the next batch, so that slow
-	// records come in small batches.
+	// read counts the records that were read in about the last half second (lately.Period). The next
+	// batch has at most that many, or firstBatch, so it is small if records take long to process.
 	read lately.Sum
 	// parts counts the full parts that chain 0 has made of the current batch.
 	parts int
@@ -62,7 +62,9 @@ func safeToUnnest(records iter.Seq[*record.Record], most int) (n int) {
 
 	var bytes int64
 	for r := range records {
-		half := int64(len(r.Value) / 2) // one half is an array, and each element repeats the other half
+		// In the worst case, half of the value is an array, and the row made for each element
+		// repeats the other half.
+		half := int64(len(r.Value) / 2)
 		bytes += half / elementBytes * half
 		if n == most || bytes > mostUnnested {
 			break
@@ -72,14 +74,15 @@ func safeToUnnest(records iter.Seq[*record.Record], most int) (n int) {
 	return n
 }
 
-// begin precedes the processing of a batch. Its records count as read from now on. If the batch
-// takes longer than twice lately.Period, they no longer count at its end, and the next batch is small.
+// begin is called before a batch is processed. Its records count as read from now on. If the batch
+// takes longer than twice lately.Period, they no longer count at its end, and the next batch is
+// small.
 func (p *pace) begin(records int) {
 	p.parts = 0
 	p.read.Add(p.now(), int64(records))
 }
 
-// end follows the processing of a batch. If its results needed several parts, the next batch is
+// end is called after a batch was processed. If its results needed several parts, the next batch is
 // scaled to need about batchParts. Otherwise the next batch may be twice as large.
 func (p *pace) end(records int) {
 	if p.parts > 0 {

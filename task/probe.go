@@ -31,8 +31,8 @@ const (
 	Reading = -1
 )
 
-// Probe shows what a subtask is doing, so that another goroutine can sample it. The subtask reads
-// no clock for this. A subtask that has not started is Sleeping.
+// Probe shows what a subtask is doing, so that another goroutine can sample it. Sampling spares the
+// subtask the cost of timing its own work. A subtask that has not started is Sleeping.
 type Probe struct {
 	// activity is the result of Activity minus Sleeping, so that its zero value means Sleeping.
 	activity  atomic.Int32
@@ -62,6 +62,8 @@ func (p *Probe) noteObstacles(s *Subtask) {
 	p.obstructed = false
 	for i, c := range s.chains {
 		o := c.obstacle()
+		// Chain 0 reads the sources, which can wait for further reasons. A later chain counts as
+		// obstructed if the sources wait because its queue of calls to a service is full.
 		if i == 0 && o == NoObstacle {
 			o = sourceObstacle(s)
 		} else if o == NoObstacle && s.intake.waitsFor(c) {
@@ -91,8 +93,9 @@ func (c *chain) obstacle() Obstacle {
 }
 
 // sourceObstacle covers the cases in which the sources wait although their own channels have room:
-// a step waits for a retry, a later chain cannot take records, a state is at its dirty limit,
-// results are due, or a service is behind. All are shown as FullChannel.
+// a step waits for a retry, a later chain cannot take records, a state is at its dirty limit, an
+// operator has yet to emit results that the watermark has released, or the queue of calls to a
+// service is full. All are shown as FullChannel.
 func sourceObstacle(s *Subtask) Obstacle {
 	if s.paused > 0 || s.wouldQueue() || s.keyed.full() || s.time.behind() || s.intake.waitsFor(nil) {
 		return FullChannel

@@ -47,8 +47,8 @@ func (r *reporter) noteWritten(n record.CheckpointID) {
 	}
 }
 
-// run persists and reports checkpoints in order, and forwards the subtask's other notices to the
-// coordinator.
+// run persists and reports checkpoints in order, and forwards the signals from urges, awoke and
+// replayed to the coordinator.
 func (r *reporter) run(ctx context.Context) error {
 	for {
 		if more, err := r.next(ctx); !more || err != nil {
@@ -57,7 +57,7 @@ func (r *reporter) run(ctx context.Context) error {
 	}
 }
 
-// next waits for one checkpoint or notice and handles it. It returns false once handoff is closed.
+// next waits for one checkpoint or signal and handles it. It returns false once handoff is closed.
 func (r *reporter) next(ctx context.Context) (more bool, err error) {
 	notice := Report{Attempt: r.opts.Attempt, Subtask: r.opts.Index}
 	select {
@@ -117,8 +117,8 @@ func (r *reporter) save(ctx context.Context, cp *checkpoint) error {
 const smallAtOnce = 16
 
 // persist stores the snapshots of a checkpoint, and returns their handles in the same order. Small
-// ones overlap, so that the latency of the store does not add up over the operators. The others
-// come one at a time, which bounds their memory.
+// snapshots are written concurrently, so that the latency of the store does not add up over the
+// operators. The others are written one at a time, which bounds their memory.
 func (r *reporter) persist(ctx context.Context, cp *checkpoint) ([]record.StateHandle, error) {
 	if len(cp.snapshots) == 0 {
 		return nil, nil

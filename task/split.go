@@ -8,12 +8,13 @@ import (
 )
 
 // An output that waits for settled barriers should show all results of an input record together.
-// Records that wait to be sorted for a TTL can split those results over several checkpoints. This
-// file counts that as a notice.
+// But a step with a TTL must process the records of a backlog in the order of their times, so it
+// buffers them until the watermark passes. One result of an input record may then wait in that
+// buffer while another is committed. This file counts such cases as a notice.
 
 // noteWaitingForTTL counts the records that a barrier leaves in step i because of a TTL, for each
 // output downstream that waits for settled barriers. Those records may need further input, so no
-// output can wait for them.
+// output can wait for them. If c.settles is false, chain c leads to no such output.
 func noteWaitingForTTL(s *Subtask, c *chain, i int) {
 	waiting := s.stats.Steps[i].WaitingForTTL.Load()
 	if waiting == 0 || !c.settles {

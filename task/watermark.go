@@ -14,8 +14,12 @@ import (
 )
 
 // This file carries watermarks from the sources through the steps and edges of a subtask, and lets
-// the timed steps do the work that becomes due. A watermark also carries the round of the lookups
-// (lookups.go).
+// the timed steps do the work that becomes due. A pass gives each step and edge of one chain its
+// current watermark. A chain in which nothing has changed rests, which means that it skips its
+// passes (rest.go).
+//
+// The stream of a lookup waits until the table has been read to its current end. Each such wait is a
+// numbered round, and a watermark also carries that number (lookups.go).
 
 // ClockedSource is what a Source must also implement in a plan with event time or tables.
 type ClockedSource = sourceclock.Input
@@ -46,7 +50,8 @@ const (
 // watermarks follows the watermarks through the chains of a subtask. Each stream has its own, so a
 // source holds back only the operators that it feeds. Only streams that lead to a timed step count.
 type watermarks struct {
-	// clock is nil if no source has one. Every source then has the last watermark.
+	// clock is nil if no source has one. Every source then has an infinite watermark
+	// (record.LastWatermark), which holds nothing back.
 	clock *sourceclock.Clock
 	// sources holds the watermark of each source in this subtask.
 	sources []record.Watermark
@@ -62,8 +67,10 @@ type watermarks struct {
 	alarm time.Time
 	// now is the start of the turn, and tick is when the clock needs its next update.
 	now, tick time.Time
-	flushes   flushes
-	// hasCut is true with Options.Cut.
+	// flushes finds the barriers that have pushed all earlier results into Kafka (flushes.go).
+	flushes flushes
+	// hasCut is true in a repair, which replays the input only up to fixed positions, called the
+	// cut (Options.Cut).
 	hasCut bool
 	// started is true once sources has the watermarks of the clock.
 	started bool
@@ -103,7 +110,8 @@ type watermarkNode struct {
 	buffersFor []*sourceclock.Reader
 }
 
-// input returns the minimum of n.in, with its round apart. Operators do not see the rounds of lookups.
+// input returns the minimum of n.in. It removes the lookup round from that watermark and returns it
+// separately, because operators do not see rounds.
 func (n *watermarkNode) input() (w record.Watermark, round int64) {
 	if len(n.in) == 0 {
 		return record.LastWatermark(), allRounds
@@ -154,11 +162,13 @@ func buildWatermarks(s *Subtask) (*watermarks, error) {
 		w.clock.ReplayTo(s.opts.ReplayEnds)
 	}
 	w.connect(s)
+	// A chain that reads sources or uses the source clock may not rest, because its watermarks can
+	// change without a message on its inputs.
 	for i, c := range s.chains {
 		c.rest.forbidden = i == 0 || slices.ContainsFunc(w.chains[i].nodes, (*watermarkNode).usesClock)
 	}
-	// With files as input, the operators must learn before the first record that it is live and no
-	// backlog. Setting more keeps the sources waiting until the first watermark pass.
+	// With files as input, the operators must learn before the first record that the input is
+	// live, not a backlog. Setting more keeps the sources waiting until the first watermark pass.
 	w.chains[0].more = s.opts.Feed == FeedFiles
 	return w, nil
 }
@@ -308,7 +318,9 @@ func (w *watermarks) advance(s *Subtask, c *chain) (worked bool, err error) {
 		return false, nil
 	}
 	pass := &w.chains[c.index]
-	if pass.more && s.keyed.full() { // like the sources, a fan-out can fill the state of a later chain
+	// Due work with many results can also fill the state of a later chain, so it waits for that
+	// state as the sources do.
+	if pass.more && s.keyed.full() {
 		return false, nil
 	}
 	if c.index == 0 {
@@ -388,17 +400,18 @@ func fire(s *Subtask, i int, w record.Watermark) (p verb.Progress, err error) {
 	}
 	s.stats.Steps[i].Buffered.Store(p.Buffered)
 	s.stats.Steps[i].WaitingForTTL.Store(p.WaitingForTTL)
-	// The input has ended if the watermark is infinite and no table is still loading. In a repair
-	// the watermark stops at the cut, so any watermark counts here, and appliedAtCut checks that it
-	// is the last one. Records that wait for a TTL then still count as work, unless
-	// Options.ActiveAtCut lets them wait.
+	// A step has no work left (st.settled) once it has done all that its last watermark allows.
+	// Normally that watermark is the infinite one, with no table still loading. In a repair the
+	// watermark stops at the cut, so any watermark is accepted here, and appliedAtCut checks that it
+	// is the last one. Records that wait for a TTL then still count as work, unless some partitions
+	// are active at the cut (Options.ActiveAtCut): the records may go on waiting for those.
 	isLast := w.Time > record.MaxTime && !w.Loading || s.time.hasCut && (p.WaitingForTTL == 0 || s.opts.ActiveAtCut != nil)
 	st.settled = isLast && !p.More
 	st.advanced = true
 	st.firedBytes = payloadBytes(st.owed.Records)
 	st.awaitsTTL, st.awaitsLoad = p.WaitingForTTL > 0, w.Loading && p.Buffered > 0
 	if s.commands.sealed.Load() != nil {
-		p.Alarm = time.Time{} // the operator's clock never reaches it
+		p.Alarm = time.Time{} // Seal has stopped the operator's clock, so no alarm can become due
 	}
 	if p.Fired > 0 || len(st.owed.Records) > 0 {
 		s.activity.read(s.seen) // the results and the changed state need a checkpoint
@@ -409,7 +422,8 @@ func fire(s *Subtask, i int, w record.Watermark) (p verb.Progress, err error) {
 }
 
 // delay makes records that an operator emits at a barrier due no earlier than its watermark. The
-// infinite watermark at the end of the input is no valid due time, and delays nothing.
+// steps downstream have been given that watermark already, and expect no earlier due time. The
+// infinite watermark at the end of the input is not a valid due time, and delays nothing.
 func delay(records []record.Record, watermark int64) {
 	for i := range records {
 		if r := &records[i]; r.Due() < watermark && watermark <= record.MaxTime {

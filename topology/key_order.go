@@ -7,15 +7,18 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/migrate/inspect"
 )
 
-// A lookup join sends each record to the subtask that has its row, so two records with the same
-// Kafka key can overtake each other. If the script declares that key, the compiler makes a second
-// graph whose lookups keep the order. This file chooses between the two.
+// A lookup join sends each record to the subtask that stores the table row which the record looks
+// up. Two records with the same Kafka key can thus go to different subtasks, and overtake each
+// other. If the SQL script declares the key of that stream, the compiler makes a second graph whose
+// lookups keep the order, because they broadcast the table and leave the records where they are.
+// This file chooses between the two.
 //
 // A new job runs the second graph. A job that has stored the lookups of the first one changes only
 // on request, because their tables are then recomputed and take more memory.
 
-// KeyOrderNotes returns a warning for each lookup that loses such an order. g is the graph that the
-// job runs.
+// KeyOrderNotes returns a warning for each lookup that can reorder the records of a declared key. g
+// is the graph that the job runs. There is no warning if the script accepts the order of arrival
+// (Declined).
 func KeyOrderNotes(g *Graph) (notes []Change) {
 	if g.compiled == nil || g.compiled.InKeyOrder == nil || g.compiled.InKeyOrder.Declined {
 		return nil
@@ -38,8 +41,9 @@ func inKeyOrder(g *Graph) *Graph {
 
 // withKeyOrderOf chooses between g and its second graph, given the stored plan. The settings decide
 // first: Declined rules the second graph out, and Preferred asks for it even in a running job.
-// Otherwise g stays only if the job has stored some of the lookups that differ, and none of them
-// was a broadcast lookup, which is the kind that the second graph has.
+// Otherwise the job keeps the kind of lookup that it has stored, so that no table is recomputed.
+// Only the lookups that differ between the graphs count. If one of them was stored as a broadcast
+// lookup, or none was stored at all, the result is the second graph. Otherwise it is g.
 func withKeyOrderOf(g *Graph, stored []byte) *Graph {
 	ordered := inKeyOrder(g)
 	if ordered == g || ordered.compiled.Declined {

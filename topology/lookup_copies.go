@@ -11,9 +11,9 @@ import (
 // LookupCopies restores the lookups that store their whole table once in each subtask. Unlike other
 // state, such a table does not follow its key groups when a job is rescaled.
 //
-// Each copy is stored under a fixed key, called a lane, that belongs to one subtask. If a job grows
-// from two subtasks to four, it needs four copies under other lanes. The restore then writes each
-// stored row to all of those.
+// Each copy is stored under a fixed key, called a lane, that belongs to one subtask. (These are
+// unrelated to the lanes of calls to a service.) If a job grows from two subtasks to four, it needs
+// four copies under other lanes. The restore then writes each stored row to all of those.
 type LookupCopies struct {
 	// stored is the blueprint of the checkpoint.
 	stored *Blueprint
@@ -32,8 +32,9 @@ func NewLookupCopies(p *Plan, stored *Blueprint) *LookupCopies {
 // pass through Place, even if the edit does not rewrite them.
 func (c *LookupCopies) Move(t *Transition) bool { return HasEntries(t, c.hadOtherLanes) }
 
-// hadOtherLanes reports whether a stored step kept copies of a table in lanes, and the new plan uses
-// other lanes, as after a change of the parallelism.
+// hadOtherLanes reports whether a stored step kept copies of a table in lanes, and the new plan
+// uses other lanes, as after a change of the parallelism. A stored lookup records that it kept such
+// copies in Skips, with InLanes.
 func (c *LookupCopies) hadOtherLanes(step string) bool {
 	was := c.stored.Operator(step)
 	inLanes := func(rows skip.Rows) bool { return rows.InLanes }

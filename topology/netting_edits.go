@@ -12,16 +12,17 @@ import (
 // key in a checkpoint. A consumer that relied on every update must learn of that, so this file
 // finds those sinks.
 
-// firstNettingVersion is the first plan version in which a sink can write net changes without
-// asking for them. Only the plans of later versions list the topics that get net changes.
+// firstNettingVersion is the first plan version in which a sink can write net changes by default. A
+// plan of this version does not yet list the topics that get net changes; only those of later
+// versions do.
 const firstNettingVersion = 2
 
 // NewlyNettedText tells what NewlyNetted means for a sink. It is for Weir's own packages.
 const NewlyNettedText = "Only the last record of each key in a checkpoint is written. " +
 	"If a consumer needs every update, set emit ('weir.emit' in SQL) to every_update."
 
-// NewlyNetted names the sinks of g that write net changes to a topic which got every update from a
-// stored plan. It is for Weir's own packages.
+// NewlyNetted names the sinks of g that write net changes to a topic that received every update
+// under the stored plan. It is for Weir's own packages.
 //
 // An old plan does not tell which topics got net changes, so two cases are assumed to be no change.
 // One is a sink that asks for net changes itself. The other is a plan of firstNettingVersion in

@@ -7,7 +7,7 @@ import (
 )
 
 // Some steps store no entries of their own, because the state of another step has the same data.
-// This file lets a reader of a checkpoint derive the missing entries. There are two cases:
+// This file lets code that reads a checkpoint derive the missing entries. There are two cases:
 //
 //   - A top, the verb that keeps the first N rows of each key, can pack those rows into one entry,
 //     called a list. The table of its results then stores nothing. See Unpacker.
@@ -17,7 +17,8 @@ import (
 // Unpacker makes the entries of one table of a step from the packed lists of a top. One goroutine
 // uses it.
 type Unpacker interface {
-	// Tables returns the operator's table with the lists, and the step's table that Rows makes of it.
+	// Tables returns the names of two state tables: that of the top, which has the lists, and that
+	// of the step, whose entries Rows derives from them.
 	Tables() (lists, rows string)
 	// ListOf returns the key of the list from which the entries of a record key are made.
 	ListOf(key []byte) []byte
@@ -25,8 +26,9 @@ type Unpacker interface {
 	Rows(list verb.Entry, visit func(verb.Entry) error) error
 }
 
-// UnpackerOf returns the Unpacker of a step in a checkpoint with the given number of key groups, and the
-// operator that has the lists. It returns nil if the entries of the step need none.
+// UnpackerOf returns the Unpacker of a step in a checkpoint with the given number of key groups,
+// and the operator that has the lists. The Unpacker is nil if the entries of the step can be read
+// directly.
 func UnpackerOf(stored *Blueprint, step string, groups int) (_ Unpacker, operator string, err error) {
 	unpacker, operator, err := released.Unpacker(stored, step, groups)
 	if unpacker == nil {
@@ -38,8 +40,9 @@ func UnpackerOf(stored *Blueprint, step string, groups int) (_ Unpacker, operato
 // Unfolder visits the entries of a step, which it makes from those of another step with the same keys.
 type Unfolder func(stored verb.Scan, visit func(verb.Entry) error) error
 
-// UnfolderOf returns the Unfolder of a stage that a star join has not stored, and the step whose entries
-// it needs. It returns nil for any other step. It is for Weir's own packages.
+// UnfolderOf returns the Unfolder of a stage that a star join has not stored, and home, the step
+// that stores the facts, whose entries the Unfolder needs. It returns nil for any other step. It is
+// for Weir's own packages.
 func UnfolderOf(stored *Blueprint, step string) (_ Unfolder, home string) {
 	l := blueprint.StarOf(stored, step)
 	if !l.Omits(step) {

@@ -34,9 +34,11 @@ type GroupHistory interface {
 
 // movedHistory is an optional method of a GroupHistory. With --seek, an administrator can move a
 // job to the offsets that its consumer group has. The job may then overwrite those offsets,
-// although they lack its mark.
+// although they lack its mark. Transactions.movedTo tests for the method. Without it, such offsets
+// are judged like any other unmarked ones.
 type movedHistory interface {
-	// MovedTo reports whether this attempt has taken its position in a partition from that offset.
+	// MovedTo reports whether --seek has made this attempt start at offset, which is one of the
+	// group's committed offsets.
 	MovedTo(offset record.Position) bool
 }
 
@@ -53,7 +55,7 @@ func offsetMark(offset int64) string { return "weir:" + strconv.FormatInt(offset
 // foreignGroupError is the evidence that another application uses the group.
 type foreignGroupError string
 
-// Error returns the evidence as a predicate of the group.
+// Error returns the evidence as words that can follow "consumer group NAME" in a sentence.
 func (e foreignGroupError) Error() string { return string(e) }
 
 const (
@@ -139,11 +141,12 @@ func (t *Transactions) checkGroup(ctx context.Context) (adopted []record.Positio
 }
 
 // checkJoined judges an empty group that has had members and has only marked offsets, if any. The
-// protocol type alone does not make a group with Weir's offsets foreign, because a compatible
-// broker may report one for every group.
+// only sign of former members is that the group has a protocol type (state.joined). Another
+// implementation of the Kafka protocol may report one for every group. So a group with Weir's
+// offsets counts as foreign only if the job has seen another application in it before.
 func (t *Transactions) checkJoined(ctx context.Context, state groupState) error {
-	// Members were here, and Weir has no offset here. After a passed check, this attempt's own
-	// first commit may just not be visible yet.
+	// A group that has had members and has no offset of Weir's is foreign. That does not hold once
+	// a check has passed, because this attempt's first commit may just not be visible yet.
 	if state.marked == 0 && !t.ownership.mu.checked {
 		return errGroupHadMembers
 	}
@@ -218,7 +221,8 @@ func (t *Transactions) checkpointed(ctx context.Context, offsets []record.Positi
 }
 
 // recentPositions returns the positions of the witnesses in the last ledgerStep offsets of the
-// ledger. That covers the second between two offset commits at the shortest checkpoint interval.
+// ledger. With a short checkpoint interval, the group's offsets are committed only once a second,
+// and that range holds a second's worth of witnesses even at the shortest interval.
 func (t *Transactions) recentPositions(ctx context.Context) (recent [][]record.Position, err error) {
 	tp := t.ledgerPartition()
 	starts, err := t.cluster.ListOffsets(ctx, []kafka.TopicPartition{tp}, kafka.Earliest, sarama.ReadUncommitted)

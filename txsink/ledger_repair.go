@@ -16,8 +16,9 @@ import (
 // committed. This file takes the answer from the markers in the output topics, and writes the
 // missing marker. If an interrupted repair has aborted a witness, it writes that witness again.
 
-// repairLedger writes the missing marker of each transaction from before the fence that is still
-// open in the ledger. The witness of such a transaction is hidden, so the outputs decide.
+// repairLedger writes the missing marker of each transaction that began before this recovery fenced
+// the job's transactional IDs, and is still open in the ledger. The witness of such a transaction
+// is invisible, so the markers in the output topics decide between commit and abort.
 func (r *recovery) repairLedger(ctx context.Context) error {
 	open, err := r.openProducers(ctx, r.ledgerPartition())
 	if err != nil {
@@ -30,6 +31,8 @@ func (r *recovery) repairLedger(ctx context.Context) error {
 			continue // another producer, or a later recovery
 		}
 		id.TransactionalID = s.id
+		// If a broker accepts writes after their transaction has ended, the witness may be such a
+		// write, and may follow newer witnesses in the ledger. It is then not safe to repair.
 		if r.acceptsLateWrites(ctx) {
 			return &LedgerError{r.opts.Ledger, fmt.Errorf("%w: %v", errUnverifiedWrite, id)}
 		}
@@ -62,7 +65,9 @@ func (r *recovery) wasCommitted(ctx context.Context, id record.Identity) (bool, 
 	return r.committedInOutputs(ctx, id)
 }
 
-// restorable returns the doubtful witnesses that are newer than the last one, the newest first.
+// restorable returns the doubtful witnesses that are newer than the last committed witness, the
+// newest first. A witness is doubtful if it is aborted in the ledger, but an interrupted repair may
+// have caused that abort although the checkpoint was committed.
 func (v *ledgerView) restorable() []Witness {
 	newer := slices.DeleteFunc(slices.Clone(v.doubtful), func(w Witness) bool {
 		return v.last != nil && w.Checkpoint <= v.last.Checkpoint
@@ -73,9 +78,10 @@ func (v *ledgerView) restorable() []Witness {
 	return newer
 }
 
-// restoreWitness writes the newest doubtful witness again whose transaction was committed, and adds
-// it to v. That witness proves the earlier ones. Writing one of those first would hide the newest
-// from the next recovery, if this one is killed in between.
+// restoreWitness finds the newest doubtful witness whose transaction was committed, writes it
+// again, and adds it to v. That witness proves that the earlier checkpoints of its attempt were
+// committed too. Writing one of those first would hide the newest from the next recovery, if this
+// one is killed in between.
 func (r *recovery) restoreWitness(ctx context.Context, v *ledgerView) error {
 	for _, w := range v.restorable() {
 		committed, err := r.wasCommitted(ctx, w.Identity)
@@ -102,7 +108,8 @@ func (r *recovery) restoreWitness(ctx context.Context, v *ledgerView) error {
 }
 
 // rewriteWitness commits w in a transaction of its own, which a later recovery fences like any
-// other. The transaction includes no output, so that it decides no records that lack a marker.
+// other. The transaction includes no output partition. Its marker there would also commit any
+// records of the same producer ID that still lack their own marker.
 func (r *recovery) rewriteWitness(ctx context.Context, w Witness) error {
 	r.opts.Logger.Warn("an interrupted repair has aborted the witness of a committed checkpoint; writing it again",
 		"checkpoint", w.Checkpoint)
@@ -111,6 +118,7 @@ func (r *recovery) rewriteWitness(ctx context.Context, w Witness) error {
 		s = &r.slots[0]
 	}
 
+	// This transaction uses up the slot's current identity, so the next one needs a new epoch.
 	s.fresh = false
 	id := s.last
 	if err := r.addPartitions(ctx, s, []kafka.TopicPartition{r.ledgerPartition()}); err != nil {

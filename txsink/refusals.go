@@ -16,7 +16,9 @@ import (
 // the topic's known limits beforehand, and learns further limits from each refusal.
 
 // screen checks one record against the limits of its topic. It reports whether the record must be
-// sent in a batch of its own. The error is a *record.RefusedError if the topic does not take it.
+// sent in a batch of its own. That is so if it was in a refused batch whose bad record is not known
+// yet: a refusal of the record alone identifies it. If the topic does not accept r, the error is a
+// *record.RefusedError with index, the position of r in the caller's batch.
 func (l *Lane) screen(limits *topiclimits.Limits, r *record.Record, index int) (alone bool, err error) {
 	alone, refusal := limits.Check(r)
 	// The upper bound of the record's size exceeds the limit, so its real size has to decide.
@@ -75,7 +77,8 @@ func refusalReason(err error) (reason record.RefusalReason, ok bool) {
 }
 
 // ending returns the error that ends the attempt after a fatal response to b. If the broker has
-// refused the content of b and the limits outlive the attempt, the next attempt can do better.
+// refused the content of b, ending records that in WriterOptions.Limits, which outlives the
+// attempt. The next attempt then does not send the same batch again.
 func (w *Writer) ending(p *partition, b *batch, o outcome) error {
 	reason, refused := refusalReason(o.err)
 	if !refused || w.opts.Limits == nil {

@@ -27,8 +27,8 @@ import (
 // partition (partition.go), and the sender for the partition's leader takes it from there
 // (sender.go).
 //
-// This file has what they share, and the manager: the goroutine that finds the leaders and starts
-// the senders. A period is the writes of one lane to one transaction.
+// This file has the state that lanes and senders share, and the manager: the goroutine that finds
+// the leaders and starts the senders. A period is the writes of one lane to one transaction.
 
 // Output is a topic to write.
 type Output struct {
@@ -40,7 +40,8 @@ type Output struct {
 type WriterOptions struct {
 	// Outputs are those of the plan, in its order.
 	Outputs []Output
-	// Subtasks is the number of lanes; Wake wakes the subtask of one.
+	// Subtasks is the number of subtasks, each of which gets a lane. The writer calls Wake when a
+	// waiting subtask can write or flush again.
 	Subtasks int
 	Wake     func(subtask int)
 	// Acked is called once all writes of a lane for checkpoint n are acknowledged and none is in
@@ -55,22 +56,23 @@ type WriterOptions struct {
 	// Buffer limits the unacknowledged bytes of one lane. The results of one input batch may exceed
 	// it.
 	Buffer int64
-	// Linger is how long an open batch of an idle subtask waits for more records. It does not delay
-	// transactional results: they are invisible until the commit, and a barrier flushes all
-	// batches.
+	// Linger is how long an open batch of an idle subtask waits for more records. With
+	// transactions, this wait adds no latency: results are invisible until the commit anyway, and
+	// the barrier before that commit flushes all batches.
 	Linger time.Duration
-	// BatchRecords and BatchBytes bound a record batch. The room of a request lowers BatchBytes, and
-	// Limits may do so for a topic.
+	// BatchRecords and BatchBytes bound a record batch. BatchBytes is lowered to what fits into one
+	// produce request, and Limits may lower it further for a topic.
 	BatchRecords, BatchBytes int
 	Codec                    wire.Codec
 	// RequestTimeout is how long a leader may wait for its replicas.
 	RequestTimeout time.Duration
 	Logger         *slog.Logger
-	// Limits, if not nil, says what the topics take, and learns from what they refuse. Without it a
-	// refusal ends Run with *TooLargeError or *InvalidError.
+	// Limits, if not nil, knows which records each topic accepts, and learns more from each batch
+	// that a broker refuses (see refusals.go). Without it, such a refusal ends Run with
+	// *TooLargeError or *InvalidError.
 	Limits *topiclimits.Registry
-	// Warn, if not nil, takes the warnings about topics in place of Logger. It gets a text again every
-	// minute while its cause lasts.
+	// Warn, if not nil, takes the warnings about topics in place of Logger. It receives a warning
+	// again every minute while its cause lasts.
 	Warn func(string)
 }
 
@@ -150,7 +152,8 @@ type partition struct {
 	lane *Lane
 	// sender is the sender for the partition's leader, or nil while the leader is unknown.
 	sender *sender
-	// late is true if the lane keeps its batch open until the queue is empty.
+	// late is true if the lane has put off sealing its open batch because the queue was not empty.
+	// Its subtask must be woken when the queue becomes empty; see keepsUp.
 	late bool
 	// last holds the offset of the last acknowledged record of each transaction, until LastOffsets
 	// collects it.
@@ -176,13 +179,17 @@ func NewWriter(cluster *kafka.Cluster, o WriterOptions) *Writer {
 	registry := cmp.Or(o.Limits, new(topiclimits.Registry))
 	for i, out := range o.Outputs {
 		w.limits[i].topic = registry.Topic(out.Topic)
+		// If the user has set the request limit, a record that exceeds it is refused. Otherwise
+		// such a record is sent in a request of its own.
 		if isStrict {
 			w.limits[i].topic.FitRequests(room)
 		}
 		for p := range out.Partitions {
 			window := maxUnacknowledged
 			if !o.Transactional {
-				window = 1 // without a producer ID (see Identify), a second batch could overtake a failed first one
+				// Allow only one batch in flight. Identify may fail to get a producer ID, and
+				// without one a second batch could overtake a failed first one.
+				window = 1
 			}
 			w.parts = append(w.parts, &partition{
 				tp: kafka.TopicPartition{Topic: out.Topic, Partition: p}, output: i, queue: queue{window: window},
@@ -216,6 +223,7 @@ func (w *Writer) newLane(subtask int) *Lane {
 func (w *Writer) Identify(ctx context.Context) error {
 	req := &sarama.InitProducerIDRequest{Version: 4, TransactionTimeout: time.Minute, ProducerID: -1, ProducerEpoch: -1}
 	var resp *sarama.InitProducerIDResponse
+	// The last argument selects the errors to retry: the classes below kafka.Fenced are transient.
 	err := kafka.Repeat(ctx, "get a producer id", func() (err error) {
 		resp, err = kafka.AnyBroker(ctx, w.cluster,
 			func(b *sarama.Broker) (*sarama.InitProducerIDResponse, error) { return b.InitProducerID(req) })
@@ -238,7 +246,8 @@ func (w *Writer) Identify(ctx context.Context) error {
 // Lane returns the lane of a subtask.
 func (w *Writer) Lane(subtask int) *Lane { return w.lanes[subtask] }
 
-// Run sends until ctx ends or the attempt must end, with the cause: ErrFenced, or what Kafka refused.
+// Run sends batches until ctx ends or an error ends the attempt. It returns the cause, such as
+// ErrFenced or a broker's refusal.
 func (w *Writer) Run(ctx context.Context) error {
 	g, ctx := errgroup.WithContext(ctx)
 	g.Go(func() error {
@@ -387,16 +396,19 @@ func (w *Writer) keepsUp(p *partition) bool {
 	return !p.late
 }
 
-// The backoff after a failure. A broker verifies the first writes of an identity one at a time, so
-// many get NOT_ENOUGH_REPLICAS (19) at once.
+// The backoff after a failure is pauseMin plus a random part of pauseSpread. Failures are routine
+// at the start of a transaction: a broker verifies the first write to each partition with the
+// transaction coordinator (KIP-890). It does so for one request of an identity at a time, and
+// rejects the others with NOT_ENOUGH_REPLICAS (19).
 const (
 	pauseMin    = 5 * time.Millisecond
 	pauseSpread = 15 * time.Millisecond
 )
 
 // retryTime returns when a partition that has failed now may send again. Partitions that fail
-// together get the same time and so stay in one request. A broker verifies one request at a time, so
-// a pause of their own would multiply the rounds. The writer's lock is held.
+// together get the same time and so stay in one request. With separate times they would retry in
+// separate requests. The broker verifies only one of those at a time, so the others would fail
+// again. The writer's lock is held.
 func (w *Writer) retryTime(now time.Time) time.Time {
 	if w.retryAt.Sub(now) < pauseMin {
 		w.retryAt = now.Add(pauseMin + rand.N(pauseSpread))
@@ -404,7 +416,8 @@ func (w *Writer) retryTime(now time.Time) time.Time {
 	return w.retryAt
 }
 
-// outcome is what came of sending one batch: the offset of its first record, or an error.
+// outcome is what came of sending one batch: the offset of its first record, or an error and the
+// offset -1.
 type outcome struct {
 	offset int64
 	err    error
@@ -414,9 +427,9 @@ type outcome struct {
 	messages map[int]string
 }
 
-// answered takes the outcome of one batch, and acts on the verdict of the partition's queue. A
-// written batch is freed and may complete a period. A retriable failure pauses the partition, and
-// may make the manager look for its leader. A fatal one ends Run.
+// answered takes the outcome of one batch, and acts on the verdict that the partition's queue
+// returns (see partition.go). A written batch is freed and may complete a period. A retriable
+// failure pauses the partition, and may make the manager look for its leader. A fatal one ends Run.
 func (w *Writer) answered(p *partition, b *batch, o outcome) {
 	w.mu.Lock()
 	v, acked := p.queue.answer(b, o.err)

@@ -46,7 +46,8 @@ type Open struct {
 type Transaction struct {
 	Identity record.Identity
 	Since    time.Time
-	// Idle is the part of its age in which the job skipped checkpoints.
+	// Idle is how much of the time after Since the job spent skipping checkpoints, because it had
+	// nothing to commit. The transaction stays open meanwhile.
 	Idle time.Duration
 }
 

@@ -30,7 +30,8 @@ type OperatorError struct {
 
 // Error suggests the nearest name, or else lists the operators with state.
 func (e *OperatorError) Error() string {
-	// The view has state, but in no step that a lookup reads.
+	// The name is among the SQL views with state, and still the lookup by key found no operator for
+	// it. Its only state is then a buffer of records, which only a dump reads.
 	if slices.Contains(e.views, e.Operator) {
 		return e.Operator + " keeps only records that wait for the watermark; weir state dump shows them"
 	}

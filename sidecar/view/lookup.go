@@ -34,7 +34,9 @@ func (v *View) finder(ctx context.Context, operator string) (*finder, error) {
 		return nil, err
 	}
 	f := &finder{own: own}
-	// If the names differ, the operator has no state but its stage Rows, which own already reads.
+	// own.row.Operator is the step that own reads. It differs from operator if the name stands for
+	// another step, such as the stage Rows of an operator without other state. own is then
+	// sufficient.
 	if own.row.Operator != operator || !v.hasState(operator+stepname.Rows) {
 		return f, nil
 	}
@@ -42,6 +44,7 @@ func (v *View) finder(ctx context.Context, operator string) (*finder, error) {
 		f.close()
 		return nil, err
 	}
+	// Only the table with one entry for each key holds the results.
 	f.results.shown = slices.DeleteFunc(f.results.shown, func(t verb.TableSpec) bool { return t.Keys != verb.RecordKeys })
 	return f, nil
 }
@@ -70,7 +73,8 @@ func (f *finder) find(ctx context.Context, key string) (*Row, error) {
 	switch {
 	case isKeyError(err):
 		return own, ownErr
-	// There is no result, and the text does not fit the columns of the results' key either.
+	// The text does not fit the columns of the results' key, so a KeyError in ownErr still applies.
+	// In the next case, the text does fit or reading has failed, and err replaces ownErr.
 	case err == nil && result == nil && f.results.columns.parse(key) == nil:
 		return own, ownErr
 	case err != nil || result == nil:
@@ -87,7 +91,8 @@ func (f *finder) find(ctx context.Context, key string) (*Row, error) {
 
 func isKeyError(err error) bool { return errors.As(err, new(*KeyError)) }
 
-// keyReader is a reader with access to single keys.
+// keyReader adds the lookup of single keys to a reader (reader.go), which turns stored entries into
+// rows.
 type keyReader struct {
 	*reader
 	entries keyed
@@ -123,6 +128,7 @@ func (r *keyReader) getText(ctx context.Context, key string) (*Row, error) {
 		return r.getAny(ctx, keys)
 	}
 
+	// For a SQL job, the error describes the key by its columns. OneKey means that it has none.
 	refusal := &KeyError{Operator: r.row.Operator, KeyedBy: r.keyedBy, Cause: misfit}
 	if item := r.view.names().Of(r.row.Operator); item.OneKey && r.columns.columns == nil {
 		refusal.view = item.View
@@ -198,7 +204,8 @@ func (l *keyLookup) find(ctx context.Context, t *verb.TableSpec) ([]byte, error)
 		}
 		return l.render(t, verb.Entry{Table: t.Name, Group: l.group, Key: l.key, Value: value}, l.values)
 	}
-	// A key group without the marker has nothing to show, which spares the scan.
+	// t.Marker is a key that exists in each key group in which the table has something to show. If
+	// it is absent, the scan is not needed.
 	if t.Marker != nil {
 		if _, found, err := l.read(ctx, t.Name, t.Marker); !found || err != nil {
 			return nil, err

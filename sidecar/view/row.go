@@ -16,11 +16,14 @@ import (
 // A savepoint has its name under savepoint as well. A key that is no text is under key_base64
 // instead. last_record is the time of the last record of the key, where the operator keeps that.
 //
-// If an operator shows several tables, or one with composite or mixed keys, Value is an object with
-// a member for each table. The member of such a table is a list of entries. A row of [View.Get] has
-// all entries of the key, and a row of [View.Dump] has one. If the results of an operator with state
-// are a table, a row of [View.Get] has the key's row in that table under row. The value also has
-// the members of the table with verb.TableSpec.Main.
+// Value depends on the state tables that the view shows for the operator. If there are several, or
+// one with composite or mixed keys, Value is an object with a member for each table. If one of the
+// tables is marked verb.TableSpec.Main, the members of its entry also appear directly in that
+// object. For a table with composite or mixed keys, the member is a list of entries. In a Row from
+// [View.Get] that list has all entries of the key, and in one from [View.Dump] it has one.
+//
+// If an operator has state and its results form a table, a Row from [View.Get] also has the key's
+// current result, in the JSON member "row".
 type Row struct {
 	Origin
 	Operator string
@@ -28,7 +31,7 @@ type Row struct {
 	Key, Value []byte
 	LastRecord time.Time
 
-	result []byte // the member row, or nil
+	result []byte // the JSON member "row", or nil
 	shown  []byte // the key as JSON, or nil if the key is not text
 }
 

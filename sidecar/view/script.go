@@ -22,7 +22,9 @@ func (v *View) stepsOf(name string) []string {
 	return slices.DeleteFunc(v.Operators(), func(o string) bool { return v.names().View(o) != name })
 }
 
-// resolve returns the operator for the name of a view, which is its last one with state. Other names stay.
+// resolve translates the name of a SQL view to the last of its operators that has state, either of
+// its own or in its Rows stage. Other stages, such as a sorting buffer, do not count. Any other name
+// is returned unchanged.
 func (v *View) resolve(name string) string {
 	if v.hasState(name) {
 		return name
@@ -72,5 +74,6 @@ func (v *View) views() (views []string) {
 	return views
 }
 
-// columnKeyOf returns the key of a step, which has no columns outside a script.
+// columnKeyOf returns the SQL columns that form the key of a step. In a job without a script, the
+// result has no columns.
 func (v *View) columnKeyOf(step string) columnKey { return columnKey{columns: v.names().Key(step)} }

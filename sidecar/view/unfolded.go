@@ -13,9 +13,9 @@ import (
 )
 
 // A star join runs a chain of foreign-key joins as a unit, and stores only the results of the last;
-// see package topology/internal/runtime/star. The step with those entries is its home, and each
-// entry describes one row of the leftmost table, a fact. To unfold means to compute from those
-// entries what a stage of the chain would have stored.
+// see package topology/internal/runtime/star. The step that stores them is called the home of the
+// star. Each of its entries describes one row of the leftmost table, which is called a fact. To
+// unfold means to compute from those entries what another step of the chain would have stored.
 
 // unfoldedState shows a star join as if each of its joins had stored its own results.
 type unfoldedState struct {
@@ -55,7 +55,7 @@ func (s unfoldedState) scans(ctx context.Context, step, dir string, each func(sc
 	})
 }
 
-// unfoldAll returns the entries of one table.
+// unfoldAll unfolds all stored entries of the home, and returns the results that belong to table.
 func unfoldAll(unfold topology.Unfolder, stored verb.Scan, table string) iter.Seq2[statestore.Entry, error] {
 	return func(yield func(statestore.Entry, error) bool) {
 		err := unfold(stored, func(e verb.Entry) error {

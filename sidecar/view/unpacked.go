@@ -12,12 +12,13 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// The operator top can store all rows of a key in one entry, a packed list. The table of its
-// results may then not be stored at all, because the lists have the same rows. This file computes
-// such entries from the lists. The keeper is the operator that stores the lists.
+// A top operator, which keeps the first N rows of each key, can store all rows of a key in one
+// entry, a packed list. The table of its results may then not be stored at all, because the lists
+// have the same rows. This file computes the entry of each row from the lists. The keeper is the
+// operator that stores the lists.
 
-// unpackedState shows a top with packed lists, and the table of its results, as if both had stored
-// their rows.
+// unpackedState shows a top operator with packed lists, and the table of its results, as if both
+// had stored each row on its own.
 type unpackedState struct {
 	state
 	view *View
@@ -94,7 +95,8 @@ type unpackedKeys struct {
 	stored   keyed
 	unpacker topology.Unpacker
 	groups   int
-	// isKeeper is false for the latter step, which has nothing but its rows.
+	// isKeeper is true if the step is the keeper itself. Only then does it have tables besides the
+	// unpacked rows.
 	isKeeper bool
 }
 

@@ -60,7 +60,7 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// Table is the keyed state that the operator needs; topology.Table tells the contract.
+// Table is the keyed state that the operator needs. topology.Table documents the methods.
 type Table interface {
 	Upsert(group record.KeyGroup, key []byte, size int) (value []byte, found bool, err error)
 	Get(group record.KeyGroup, key []byte) (value []byte, found bool, err error)
@@ -101,7 +101,7 @@ type Options struct {
 	Columns []Column
 	// Schema describes the result rows; see the function Schema. Columns marked Unread are pruned.
 	Schema row.Schema
-	// Frame runs the arguments.
+	// Frame is the environment in which the Argument of each column is evaluated.
 	Frame *expression.Frame
 	// OnCheckpoint emits the last row of each key at a checkpoint, instead of a row for every record.
 	OnCheckpoint bool
@@ -116,7 +116,8 @@ type Options struct {
 	Lifetime *Lifetime
 	Owns     func(record.KeyGroup) bool
 	Now      func() time.Time
-	// Timed is true if the input has event time, so that no record is due before the watermark.
+	// Timed is true if the input has event time, and thus a real watermark. Otherwise a TTL by
+	// event time uses a watermark that is estimated from Kafka timestamps; see expiring.go.
 	Timed bool
 	// Reject applies the on_error policy.
 	Reject step.Reject
@@ -156,7 +157,8 @@ func (withoutDelete) Delete(record.KeyGroup, []byte) error {
 type Operator struct {
 	*step.Each
 	fold *fold
-	// expiring takes the place of Each if keys expire by event time.
+	// expiring is set if keys expire by event time. It then processes the records, and the embedded
+	// step.Each is not used for them.
 	expiring *expiring
 }
 
@@ -180,7 +182,7 @@ func New(o Options) (*Operator, error) {
 }
 
 // newOperator returns the operator that passes each record to f. A single count() takes the faster
-// path of counter, unless it has a TTL or puts its results off.
+// path of counter, unless it has a TTL or may hold rows back (f.held; see merging.go).
 func newOperator(f *fold) *Operator {
 	var apply step.Func = f
 	if f.onlyCounts && f.layout.Life == nil && f.held == nil {

@@ -15,8 +15,9 @@ import (
 // barrier's output ends. A key group is never split.
 const emitted, emittedBytes = 2048, 1 << 20
 
-// emitChanged implements emit: on_checkpoint. It appends the rows of keys that have changed since
-// the last barrier, and reports whether there may be more of them.
+// emitChanged appends the rows of keys that have changed since the last barrier, and reports
+// whether there may be more of them. The next call resumes at the key group f.emitting. It does
+// nothing without emit: on_checkpoint, the option that layout.Time stands for.
 func (f *fold) emitChanged(b *record.Batch) (more bool, err error) {
 	if !f.layout.Time {
 		return false, nil
@@ -38,9 +39,11 @@ func (f *fold) emitChanged(b *record.Batch) (more bool, err error) {
 	return false, nil
 }
 
-// emitGroup appends the rows of the changed keys of one key group to b. If entries note that their
-// row is pending, it clears that note afterwards, so that a later expiry does not emit the row
-// again.
+// emitGroup appends the rows of the changed keys of one key group to b.
+//
+// A key that expires by event time before the barrier must emit its pending row first, so with such
+// a TTL each entry has a flag that marks its row as pending (tracksPending). emitGroup clears that
+// flag, so that a later expiry does not emit the row again.
 func (f *fold) emitGroup(group record.KeyGroup, b *record.Batch) error {
 	var pending [][]byte
 	err := f.table.Changed(group, func(key, entry []byte) error {

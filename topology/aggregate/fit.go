@@ -26,7 +26,9 @@ const (
 //
 // Decimals (fitsDecimal) and functions such as percentile (fitsSummary) have rules of their own.
 // Otherwise, a count or an avg has the same accumulator for every type. The remaining functions
-// always fit a type that has all values of the stored one: any, or float after int.
+// always fit if the new type is wider: if it is any, or if int becomes float. If the stored type is
+// any and the new one is narrower, the restore must check the values. The exception is
+// count_distinct, which always fits if either type is any.
 func (f Field) Fits(now Field) Fit {
 	function, known := Parse(f.Function)
 	if !known || f.Function != now.Function {
@@ -59,8 +61,9 @@ func (f Field) Fits(now Field) Fit {
 }
 
 // fitsDecimal tells whether the stored field f can be kept if its type changes to decimal or from
-// decimal. A decimal does not convert back, because digits would be lost. count_distinct converts
-// only ints: it would count the string "1.5" again as the decimal 1.5.
+// decimal. A decimal does not convert to another type, because digits would be lost, and a bool is
+// no number. count_distinct can continue only from ints. If it had stored the string "1.5", it
+// would count the decimal 1.5 as a further value.
 func (f Field) fitsDecimal(function Function) Fit {
 	switch was, _ := row.ParseType(f.Type); {
 	case was == row.Decimal, was == row.Bool:
@@ -74,9 +77,10 @@ func (f Field) fitsDecimal(function Function) Fit {
 }
 
 // fitsSummary is Fits for a function whose accumulator has its own format (isSummary), such as
-// percentile. approx_distinct has the rules of count_distinct. Three changes rule the others out: a
-// deviation or a variance changes to or from decimals, a function that collects values gets another
-// limit, or one that compares its values gets another type.
+// percentile. approx_distinct has the rules of count_distinct. Any other such function fits, except
+// after one of three changes: a deviation or a variance changes to or from decimals, a function
+// that collects values gets another limit, or a function that sorts or deduplicates its values gets
+// another type.
 func (f Field) fitsSummary(function Function, now Field) Fit {
 	switch shared := accumulate.Function(function); {
 	case function == ApproxDistinct:

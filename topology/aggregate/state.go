@@ -14,12 +14,13 @@ import (
 // tells whether stored state can continue after an edit.
 
 // queue describes the table of timers and waiting records. Only an aggregate with a TTL by event
-// time or with final_at stores any. Another one can get records there from a restore; see
-// draining.go.
+// time or with final_at writes to it. Any other aggregate can still find records there after an
+// edit has removed such a TTL; see draining.go.
 var queue = keyed.QueueTable()
 
 // Tables implements verb.State. The state has the entries of the keys, the values that distinct
-// fields have seen, the mark of each key group if keys expire, and the queue.
+// fields have seen, the mark of each key group if keys expire, and the queue. Unchecked saves the
+// test, at each write, that a key belongs to its key group.
 func (l *Layout) Tables() []verb.TableSpec {
 	tables := []verb.TableSpec{{Name: valuesTable, Render: l.render, Unchecked: true}}
 	for _, field := range l.distinctFields() {
@@ -32,8 +33,9 @@ func (l *Layout) Tables() []verb.TableSpec {
 		tables = append(tables, verb.TableSpec{Name: l.Life.table(), Keys: verb.GroupKey, Merge: Earlier, Unchecked: true})
 	}
 
-	// "weir state" shows the queue only with a TTL by event time or with final_at. Even then, the
-	// queue is usually empty (Occasional) unless each key has a timer.
+	// "weir state" shows the queue only with a TTL by event time or with final_at. If rows become
+	// final (l.Final), the queue has a timer for each key. Otherwise it is usually empty
+	// (Occasional).
 	waiting := queue
 	waiting.Hidden, waiting.Occasional = !l.Life.counts(EventTime), !l.Final
 	return append(tables, waiting)
@@ -58,6 +60,8 @@ func (l *Layout) Compare(stored verb.State) verb.Comparison {
 	if !ok || !was.hasKnownForm() {
 		return verb.Comparison{Refusal: verb.UnknownFormat}
 	}
+	// The option final_at gives each key a fixed end, its deadline. An edit of that option may not
+	// fit the timers that the stored keys have.
 	if refusal := l.DeadlineRefusal(was.DeadlineState, was.Life != nil); refusal != "" {
 		return verb.Comparison{Refusal: refusal}
 	}
@@ -70,6 +74,8 @@ func (l *Layout) Compare(stored verb.State) verb.Comparison {
 		c.Migrate = func(stored, now time.Time) verb.Migration { return NewMigration(was, l).start(stored, now) }
 		c.MayRefuse = slices.ContainsFunc(c.Fields, func(f verb.FieldChange) bool { return f.Fate == verb.Migrated })
 	}
+	// Closes is true with final_at. That option is stored as a TTL of one millisecond, so the note
+	// about a changed TTL would mislead.
 	if l.Closes() && !was.Closes() {
 		c.Notes = []string{"keys now become final; a stored key stays unless it gets another record in time"}
 	} else if note := lifetimeChange(was.Life, l.Life); note != "" {
@@ -81,8 +87,8 @@ func (l *Layout) Compare(stored verb.State) verb.Comparison {
 	return c
 }
 
-// start returns m as the callbacks that a restore runs. stored is when the state was stored, and the
-// second argument is the current time; see Since.
+// start returns m as the callbacks that a restore runs. stored is when the state was stored, and
+// now is the current time. A new TTL counts from one of the two; see Since.
 func (m *Migration) start(stored, now time.Time) verb.Migration {
 	m.Since(stored, now)
 	started := verb.Migration{

@@ -10,13 +10,14 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
-// The library expr parses every JSON number as a float, which rounds IDs. It also cannot encode its
-// own maps with keys of any type.
+// The library expr parses every JSON number as a float, which rounds IDs. Its toJSON also fails for
+// the maps that expr itself builds with keys of type any. This file corrects both.
 
 const readName, namedName, listName = "$read", "$named", "$list"
 
-// exactJSON patches a syntax tree. It replaces fromJSON by the function read, passes the argument
-// of toJSON through named, and the result of concat through list.
+// exactJSON patches a syntax tree to call the functions read, named and list of this file:
+// fromJSON(x) becomes $read(x), toJSON(x) becomes toJSON($named(x)), and concat(a, b) becomes
+// $list(concat(a, b)).
 type exactJSON struct{}
 
 // Visit implements ast.Visitor.
@@ -25,7 +26,9 @@ func (exactJSON) Visit(node *ast.Node) {
 	switch {
 	case ok && n.Name == "fromJSON":
 		ast.Patch(node, call(readName, n.Arguments...))
-	case ok && n.Name == "toJSON" && len(n.Arguments) > 0: // expr does not check the arguments of an unknown method
+	// A call without arguments can get here, because expr does not check a call that is itself an
+	// argument of an unknown method.
+	case ok && n.Name == "toJSON" && len(n.Arguments) > 0:
 		n.Arguments[0] = call(namedName, n.Arguments[0])
 	case ok && n.Name == "concat":
 		ast.Patch(node, call(listName, n))
@@ -53,7 +56,7 @@ func read(x any, box func(row.Value) (any, error)) (any, error) {
 	if !ok {
 		return nil, fmt.Errorf("fromJSON expects a string, not %T", x)
 	}
-	var checked any // validate first: the lazy reader would turn a malformed or oversized part into null
+	var checked any // validate first: package lazyjson would turn a malformed or oversized part into null
 	if err := json.Unmarshal([]byte(text), &checked); err != nil {
 		return nil, fmt.Errorf("fromJSON: %w", err)
 	}

@@ -9,7 +9,8 @@ import (
 // tokens: the arguments of a call, and the names that are read from the record.
 // The exported names of this file are for Weir's compiler.
 
-// lexBytes returns the tokens of source, located in bytes. It returns nil for an invalid token.
+// lexBytes returns the tokens of source, with their positions as byte offsets. The lexer itself
+// counts runes. It returns nil if source has an invalid token.
 func lexBytes(source string) []lexer.Token {
 	tokens, err := lexer.Lex(file.NewSource(source))
 	if err != nil {
@@ -27,8 +28,8 @@ func lexBytes(source string) []lexer.Token {
 	return tokens
 }
 
-// Split returns the start and the end of each argument in source. A call without arguments has one
-// that is blank.
+// Split returns the start and the end of each argument in source. For a call without arguments, it
+// returns one range, which is empty or has only white space.
 func (c CallSite) Split(source string) (arguments [][2]int) {
 	depth, start := 0, c.Open+1
 	for _, t := range lexBytes(c.Arguments(source)) {
@@ -47,7 +48,7 @@ func (c CallSite) Split(source string) (arguments [][2]int) {
 // FindReads returns the start and the end of each name that source reads from the record, together
 // with the members after it, as in order.total.
 func FindReads(source string) (reads [][2]int) {
-	// The empty tokens allow looking at the neighbours of any other.
+	// Pad the list with empty tokens, so that the loop can look one token back and three ahead.
 	tokens := append(append([]lexer.Token{{}}, lexBytes(source)...), make([]lexer.Token, 3)...)
 	known := map[string]bool{"true": true, "false": true, "nil": true}
 	for i, t := range tokens {

@@ -55,7 +55,8 @@ func unnestArguments(e *expr.Expr) map[string]*expr.Expr {
 	return args
 }
 
-// UnnestColumns is the function of that name for the expression of p. It is for Weir's compiler.
+// UnnestColumns returns the columns of the rows that p gives, or nil unless p is a SQL call of
+// UNNEST_ROWS. It is for Weir's compiler.
 func (p *Program) UnnestColumns() []row.Column { return UnnestColumns(p.checked) }
 
 // UnnestColumns returns the fields in the results of a call of UNNEST_ROWS as columns. It returns nil for
@@ -68,6 +69,8 @@ func UnnestColumns(e *expr.Expr) (columns []row.Column) {
 		columns = append(columns, row.Column{Name: pair[0].Name, Type: sqleval.Storage(pair[1].Type)})
 	}
 
+	// The element's column gets a type only if its values need no conversion when SQL reads them,
+	// as for integers, strings and booleans.
 	element := row.Column{Name: expr.ElementField}
 	if t := e.Args[0].Type; t.Kind == types.Array && sqleval.KeepsValues(t.Element()) {
 		element.Type = sqleval.Storage(t.Element())

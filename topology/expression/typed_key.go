@@ -7,14 +7,16 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
-// As returns a program that converts the results of p to a number or a bool. It accepts the text of
-// such a value too, as keys do. It is for Weir's compiler, which implements key: NAME as TYPE with it.
+// As returns a program that converts the results of p to a number or a bool. It also parses a
+// string such as "7" or "true", because a record's key holds such values as text. It is for Weir's
+// compiler, which implements key: NAME as TYPE with it.
 func (p *Program) As(t row.Type) *Program {
 	typed := *p
 	typed.source, typed.result = p.source+" as "+t.String(), t
 	typed.tree = scalar.Call{Fn: "as " + t.String(), Args: []scalar.Node{p.tree}}
-	// The result has no legacy version. It also loses the shortcuts of p, which would skip the
-	// conversion: the copied member and the fast path.
+	// The new program has no variant for the legacy rules. It also must not use the two faster ways
+	// to evaluate p, which would skip the conversion: returning a JSON member that p only copies
+	// (member), and the fast path (code).
 	typed.member, typed.legacy, typed.sameAsLegacy = -1, nil, true
 	typed.code, typed.number = nil, 0
 	typed.general = func(f *Frame) (row.Value, error) {

@@ -15,7 +15,7 @@ type Codec interface {
 	Name() string
 	// Type is the type of a decoded value in expressions.
 	Type() row.Type
-	// Decode decodes a value that is not a tombstone. The result may be a view into value.
+	// Decode decodes a value that is not a tombstone. The result may share the memory of value.
 	Decode(value []byte) (row.Value, error)
 	// Append appends the encoding of v, which is not null.
 	Append(dst []byte, v row.Value) ([]byte, error)
@@ -25,7 +25,8 @@ type Codec interface {
 	encoder(e *Encoder) (convert, error)
 }
 
-// convert returns a value in another format. The result may be a view into Encoder.buf or value.
+// convert returns a value in another format. The result may share the memory of Encoder.buf or
+// value.
 type convert func(value []byte) ([]byte, error)
 
 // codecs has the codec of each format that a topic may have.
@@ -40,7 +41,8 @@ var codecs = [...]Codec{
 // Codec returns the codec of f. It returns nil for Row, whose values are read with a row.Schema.
 func (f Format) Codec() Codec { return codecs[f] }
 
-// textCodec is the codec of Raw and String, which differ only in the conversion of other formats.
+// textCodec is the codec of Raw and String, which decode alike. They differ in encoder: an int64
+// keeps its eight bytes as Raw, but becomes digits as String.
 type textCodec struct{ format Format }
 
 func (c textCodec) Name() string {
@@ -120,7 +122,8 @@ func (jsonCodec) Name() string                                   { return "json"
 func (jsonCodec) Type() row.Type                                 { return row.Any }
 func (jsonCodec) Append(dst []byte, v row.Value) ([]byte, error) { return v.AppendJSON(dst) }
 
-// Decode validates the value. Expressions bypass it, to find their fields in the validating scan.
+// Decode checks that the value is valid JSON, and returns it. Expressions do not call it: they
+// validate the value and find their fields in a single scan.
 func (jsonCodec) Decode(value []byte) (row.Value, error) {
 	if err := lazyjson.Fields(value, nil, nil); err != nil {
 		return row.Value{}, err

@@ -87,7 +87,8 @@ func (e *Encoder) nameColumns() {
 	}
 }
 
-// Apply encodes the value of r. The on_error policy applies to its errors.
+// Apply replaces the value of r with its encoding. It drops no record, so keep is false only with
+// an error, to which the caller applies the on_error policy.
 func (e *Encoder) Apply(b *record.Batch, r *record.Record) (keep bool, err error) {
 	if r.Value == nil {
 		return true, nil
@@ -97,7 +98,7 @@ func (e *Encoder) Apply(b *record.Batch, r *record.Record) (keep bool, err error
 		return false, err
 	}
 	// A result in e.buf would be overwritten by the next record, so it is copied. Any other result
-	// is empty, or a view into the record's value.
+	// is empty, or a part of the record's value.
 	if len(value) > 0 && len(e.buf) > 0 && &value[0] == &e.buf[0] {
 		value = Copy(b, value)
 	}
@@ -139,8 +140,8 @@ func (e *Encoder) object(value []byte) ([]byte, error) {
 }
 
 // faultyObject writes a row column by column, after the faster AppendObject has failed. Its error
-// names the column that cannot be written. If e is lenient, it writes a string for such a float
-// instead.
+// names the column that cannot be written. If e is lenient, it writes a string for an infinite
+// float or NaN instead of failing.
 func (e *Encoder) faultyObject(value []byte) ([]byte, error) {
 	e.buf = e.buf[:0]
 	for i := range e.names {
@@ -174,7 +175,8 @@ func nonFinite(f float64) string {
 	return `"NaN"`
 }
 
-// AppendValue appends one value that is not null as the value of a record of format f.
+// AppendValue appends one value that is not null as the value of a record of format f. Row has no
+// codec, so for that format v is appended as plain text.
 func AppendValue(dst []byte, v row.Value, f Format) ([]byte, error) {
 	if f == Row {
 		return v.AppendText(dst)

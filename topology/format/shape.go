@@ -56,23 +56,24 @@ type Shape struct {
 	Format Format
 	// Fields are the columns of a row, or the members of JSON values whose type the source declares.
 	Fields row.Schema
-	// Objects describes the columns of a row that hold a JSON object or null, such as the sides of a
-	// join: the members of each, by the name of the column or by a path below it. An object without
-	// members may have any.
+	// Objects describes the columns of a row that hold a JSON object or null, such as the sides of
+	// a join: the members of each, by the name of the column or by a path below it. If a schema
+	// here lists no members, they are unknown, and the object may have any.
 	Objects map[string]row.Schema
 	// Types has the static types, which tell more than Fields and Key: the precision of a decimal, or
 	// that a string is a timestamp. It is for Weir's compiler, and checkpoints do not store it.
 	Types scalar.Record
 	// Key is the field name by which expressions can read the record's key, after a step has keyed
-	// the stream by that field. Key.Name is empty if there is none. With JSON values, the name may
-	// also refer to a member, so the name alone is ambiguous.
+	// the stream by that field. Key.Name is empty if there is none. If the values are JSON, a
+	// member of the value may have the same name, so an expression with that name could mean
+	// either.
 	Key row.Column
 	// By lists the expressions that the records were last keyed by, one for each upstream path. It
 	// is nil if all records have the key of their topic.
 	By []string
 	// Made is the lineage of the names that expressions can read, including "key" and "value". It
-	// defines each name in terms of the sources. A name that is absent means what it does in a
-	// source.
+	// maps each name to the text of its formula in terms of source fields. A name that is absent
+	// still has the value that it had in the source.
 	Made map[string]string
 	// Timed is true if the records have event times and watermarks.
 	Timed bool

@@ -27,9 +27,10 @@ func (v Value) AppendCanonical(dst []byte) ([]byte, error) {
 
 // isSimpleKey reports whether raw is certain to be canonical already, so that it can be copied. It
 // accepts a short list without space, of unsigned ints and of strings that need no escape sequence,
-// such as [17,"de"]. It also accepts an object with one such member. Most composed keys have these
-// forms.
+// such as [17,"de"]. It also accepts an object with a single member of those types, such as
+// {"id":17}. Most keys that consist of several values have these forms.
 func isSimpleKey(raw []byte) bool {
+	// A longer text might contain an int so long that its canonical form has an exponent.
 	if len(raw) > decimal.MaxDigits {
 		return false
 	}

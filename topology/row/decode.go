@@ -10,9 +10,9 @@ import (
 // This file has the conversions of values: from JSON to Go values, from plain text, and from one
 // type to another.
 
-// decode builds the Go value of a JSON text whose structure has been checked, with ints where FromJSON would see them
-// (encoding/json makes every number a float64, which loses large ids).
-// scalar converts the values that are neither objects nor arrays.
+// decode builds the Go value of a JSON text whose structure has been checked. It reads numbers with
+// FromJSON, so an int stays an int. encoding/json would make every number a float64, which rounds
+// large IDs. scalar converts the values that are neither objects nor arrays.
 func decode(raw []byte, scalar func(Value) any) any {
 	switch raw[0] {
 	case '{':
@@ -65,8 +65,8 @@ func ParseText(text []byte, t Type) (Value, error) {
 }
 
 // As returns v as a value of type t. Every number converts to a float and to a decimal, and so does
-// a string to a decimal. A decimal or a float literal converts to an int if it is whole. Null is of
-// every type.
+// a string to a decimal. A decimal or a float literal converts to an int if it is whole. Null stays
+// null for every t.
 func (v Value) As(t Type) (Value, error) {
 	switch {
 	// Nothing has to change. A float literal, which is a float that keeps its source text

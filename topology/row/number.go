@@ -17,9 +17,9 @@ import (
 // give that text back. Copies write the text, and arithmetic uses the float.
 
 // number reads a JSON number whose form the scanner has checked. A number without fraction and
-// exponent becomes an int, or an IsLargeInt if it exceeds 64 bits. Any other becomes a float. A
-// number beyond the range of a float is accepted with its text, so that it can still be copied;
-// Rounded refuses it.
+// exponent becomes an int, or a value of the kind IsLargeInt if it exceeds 64 bits. Any other
+// becomes a float. A number beyond the range of a float is accepted with its text, so that it can
+// still be copied; Rounded refuses it.
 func number(raw []byte) (Value, error) {
 	if n, ok := digits.Parse(raw); ok {
 		return OfInt(n), nil
@@ -71,14 +71,15 @@ func isShort(raw []byte) bool {
 		return false
 	}
 	for _, c := range raw {
-		if c > '9' {
+		if c > '9' { // e or E; signs and the point sort before the digits
 			return false
 		}
 	}
 	return true
 }
 
-// OfDecimal returns the decimal with the given plain digits, such as 19.90, as a view.
+// OfDecimal returns the decimal with the given text, such as 19.90, which has no exponent. The
+// result is a view of digits.
 func OfDecimal(digits []byte) Value { return Value{kind: IsDecimal, view: viewOf(digits)} }
 
 // HasLiteral reports whether v is a float that keeps the text it was read from.
@@ -94,8 +95,8 @@ func (v Value) Inexact() bool {
 	return !ok || order != 0
 }
 
-// Rounded returns v without the source text of a float. It fails for a number beyond the range of
-// a float.
+// Rounded returns v without the source text of a float. An int of more than 64 bits keeps its text.
+// Rounded fails if either is beyond the range of a float.
 func (v Value) Rounded() (Value, error) {
 	switch {
 	// There is nothing to round. The text of a decimal or a string is the value itself.
@@ -120,7 +121,7 @@ func (v Value) appendDigits(dst []byte) []byte {
 	return strconv.AppendFloat(dst, v.Float(), 'g', -1, 64)
 }
 
-// digits returns the exact text of a number, and uses buf if the number has none.
+// digits returns the exact text of a number. If v keeps no text, digits formats it into buf.
 func (v Value) digits(buf []byte) []byte {
 	if v.view != "" {
 		return v.Text()
@@ -167,7 +168,7 @@ func (v Value) asInt() (Value, error) {
 	return Value{}, fmt.Errorf("the value is of type %s, want int: a whole number that fits into 64 bits", v.kind)
 }
 
-// Literal is the Go form of a float that keeps its source text; see Value.Exact.
+// Literal is the Go value that Value.Exact returns for a float that keeps its source text.
 type Literal struct {
 	float float64
 	text  string
@@ -182,7 +183,7 @@ func (l Literal) String() string { return l.text }
 // MarshalJSON returns the source text.
 func (l Literal) MarshalJSON() ([]byte, error) { return []byte(l.text), nil }
 
-// DecimalNumber is the Go form of a decimal.
+// DecimalNumber is a decimal as an ordinary Go value, which holds its digits as a string.
 type DecimalNumber struct{ digits string }
 
 // String returns the digits.

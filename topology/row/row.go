@@ -23,8 +23,8 @@ type Column struct {
 //	  in the tail and how long it is
 //	the tail: strings, the digits of decimals, and the JSON text of columns of type Any
 //
-// so that reading a column needs no walk over the others, and the eight bytes of an int are what Kafka's LongSerializer
-// would write.
+// so that a column can be read without decoding the others. The eight bytes of a column are its
+// slot. Those of an int are what Kafka's LongSerializer would write.
 type Schema struct {
 	Columns []Column
 }
@@ -87,7 +87,8 @@ func (s *Schema) Get(row []byte, i int) (Value, error) {
 	return FromJSON(text)
 }
 
-// Append appends the row of values, one for each column and of its type or null, to dst.
+// Append encodes values as a row, and appends it to dst. values has one element for each column,
+// which must be null or convertible to the type of that column.
 func (s *Schema) Append(dst []byte, values []Value) ([]byte, error) {
 	start, slots := len(dst), len(dst)+rowlayout.FlagsSize(len(s.Columns))
 	dst = append(dst, make([]byte, s.FixedSize())...)
@@ -97,8 +98,8 @@ func (s *Schema) Append(dst []byte, values []Value) ([]byte, error) {
 		if v.kind == Null {
 			continue
 		}
-		// A float is converted even for a float column. As then refuses a literal such as 1e999,
-		// which is beyond the range of a float.
+		// A float is converted even for a float column. That way, Value.As refuses a literal such
+		// as 1e999, which is beyond the range of a float.
 		if t != Any && (v.kind != t.kind() || t == Float) {
 			converted, err := v.As(t)
 			if err != nil {

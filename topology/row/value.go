@@ -110,10 +110,10 @@ func OfInt(n int64) Value { return Value{kind: IsInt, bits: uint64(n)} }
 // OfFloat returns the value f.
 func OfFloat(f float64) Value { return Value{kind: IsFloat, bits: math.Float64bits(f)} }
 
-// OfText returns the string text, as a view.
+// OfText returns a string value that is a view of text.
 func OfText(text []byte) Value { return Value{kind: IsString, view: viewOf(text)} }
 
-// OfString returns the string s, as a view.
+// OfString returns a string value that is a view of s.
 func OfString(s string) Value { return Value{kind: IsString, view: s} }
 
 // Kind tells what v is.
@@ -181,7 +181,7 @@ func (v Value) Order(w Value) int {
 }
 
 // FromJSON reads one JSON value. Numbers without fraction and exponent are ints. A string without
-// escape sequences, an object, an array and a large int are views into raw. nil is null.
+// escape sequences, an object, an array and a large int are views into raw. An empty raw gives null.
 func FromJSON(raw []byte) (Value, error) {
 	if len(raw) == 0 {
 		return Value{}, nil
@@ -389,8 +389,8 @@ func (v Value) AppendText(dst []byte) ([]byte, error) {
 const FixedSize = 9
 
 // inexactTag is the tag that PutFixed writes for a float literal with more digits than its float
-// holds. Any other float literal gets the tag IsJSON. A release that knows no float literals can
-// read such state too, and copies the text to its output unchanged.
+// holds. Any other float literal gets the tag IsJSON, so that an older release, which knows no float
+// literals, can read that state too. It copies the text to its output unchanged.
 const inexactTag = 0x80 | byte(IsFloat)
 
 // PutFixed writes v into the first FixedSize bytes of dst. For a value with text, it writes only
@@ -431,7 +431,7 @@ func Fixed(src, text []byte) Value {
 	case len(text) == 0 || v.kind == IsString || v.kind == IsDecimal:
 		v.view = viewOf(text)
 	default:
-		v, _ = FromJSON(text) // which it was read from
+		v, _ = FromJSON(text) // cannot fail: the value was first read from this text
 	}
 	return v
 }

@@ -15,7 +15,8 @@ import (
 // This file generates the input of SQL tables with the connector datagen, for weir dev and weir
 // playground.
 
-// The limits of a datagen table: in all for weir dev, and in each second for weir playground.
+// These limit the bytes that one datagen table generates: in total for weir dev, and per second for
+// weir playground.
 const maxGeneratedBytes, maxGeneratedBytesPerSecond = 256 << 20, 4 << 20
 
 // datagenTables returns the tables with the connector datagen, by topic.
@@ -29,8 +30,9 @@ func datagenTables(c *config.Config, start time.Time) map[string]*datagen.Table 
 	return tables
 }
 
-// addGenerated adds to files, which is by topic, the rows of each datagen table for which the user
-// has given no file. An endless table is given an end, with a warning to messages.
+// addGenerated generates the rows of each datagen table for which the user has given no input file,
+// and adds them to files under the topic of the table. An endless table is cut off, and a warning
+// about that is written to messages.
 func addGenerated(files map[string]dev.File, c *config.Config, messages io.Writer) error {
 	for topic, table := range datagenTables(c, time.Now()) {
 		if _, given := files[topic]; given {

@@ -36,7 +36,8 @@ func newDLQ() *cobra.Command {
 type dlqCommand struct {
 	// topics is the value of --topic. chooseTopics replaces it by the topics to read.
 	topics []string
-	// sink is the value of --sink; see dlq_rejects.go.
+	// sink is the value of --sink. It names a database sink whose table of rejects, which holds the
+	// records that the database has refused, is to be redriven; see dlq_rejects.go.
 	sink     string
 	output   *string
 	conf     *config.Config
@@ -82,8 +83,8 @@ func (d *dlqCommand) choose(cmd *cobra.Command) error {
 	return d.chooseTopics()
 }
 
-// chooseTopics checks --topic, and sets d.topics to the dead-letter and late topics that it
-// selects. Without the flag, those are all that the pipeline has.
+// chooseTopics checks --topic, and sets d.topics to the dead-letter topics and the topics for late
+// records that it selects. Without the flag, those are all that the pipeline has.
 func (d *dlqCommand) chooseTopics() error {
 	all := dlq.Topics(d.conf.Graph)
 	if sinks := sinksWithRejects(d.conf.Graph); len(all) == 0 && len(sinks) > 0 {
@@ -202,7 +203,8 @@ func checkRedrive(cmd *cobra.Command, c *config.Config, o *dlq.Options) error {
 			return fmt.Errorf("--%s is empty, expected a value", name)
 		}
 	}
-	// Outputs and Inputs include o.To if a topic_pattern matches it.
+	// Graph.Outputs and Graph.Inputs match each topic_pattern against the topics in their argument.
+	// Passing o.To thus reveals whether the job would write or read it through a pattern.
 	written := c.Graph.Outputs([]string{o.To})
 	switch {
 	case o.Batch < 1 || o.Batch > dlq.MaxBatch:

@@ -19,9 +19,10 @@ import (
 // This file is weir rebuild. Package upgrade has the logic.
 //
 // First the command replays the history of the input topics with the new pipeline, beside the
-// running job. It then stores a request in the checkpoint store. If the running pipeline must pause
-// first, the command waits for that. The roll follows. Finally the job takes the new state over,
-// and corrects the rows of its upsert topics that differ.
+// running job. It then stores a request in the checkpoint store. Some rebuilds need the running job
+// to pause its results first, and the command then waits for that pause. Next comes the roll, in
+// which the instances restart with the new pipeline. Finally the job takes the new state over, and
+// corrects the rows of its upsert topics that differ.
 
 // rebuildCommand is one run of weir rebuild. The roll is the restart of the instances with the new
 // pipeline; see rollCommand.
@@ -33,8 +34,8 @@ type rebuildCommand struct {
 	yes, cancel bool
 	// requestOnly leaves the roll to the caller.
 	requestOnly bool
-	// running is the pipeline as weir run would load it, with open schemas. It is nil unless
-	// compile has been called.
+	// running is the pipeline as weir run would load it, still able to look up schemas in the
+	// registry until closeSchemas. It is nil unless compile has been called.
 	running *config.Config
 }
 
@@ -126,7 +127,8 @@ func (c *rebuildCommand) plan(ctx context.Context) (*upgrade.Rebuild, error) {
 
 	c.options.ExceptionsWithout = c.replayExceptions
 	calls := slices.ContainsFunc(c.conf.Graph.Services(), func(s topology.Service) bool { return s.Call })
-	if calls { // a lookup must have its URL
+	// The replay will really call the service, and needs the secrets for that, such as its URL.
+	if calls {
 		requireSecrets(c.cmd)
 	}
 	if calls || c.conf.Graph.UsesSchemas() {
@@ -160,9 +162,10 @@ func (c *rebuildCommand) confirm(ctx context.Context, r *upgrade.Rebuild, questi
 	return confirmByName(ctx, c.cmd.InOrStdin(), c.text, question+" Type the name of the job", r.Job)
 }
 
-// request asks for confirmation, replays the history beside the job, and stores the request, which
-// an interrupted rebuild has done already. It asks again if the job must now do the replay itself,
-// or if the results will pause until the user starts the roll by hand.
+// request asks for confirmation, replays the history beside the job, and stores the request. It does
+// nothing if an earlier, interrupted run of the command has stored the request already (r.Resumed).
+// After the replay, it asks again if the job must now do the replay itself, or if the results will
+// pause until the user starts the roll by hand.
 func (c *rebuildCommand) request(ctx context.Context, r *upgrade.Rebuild) error {
 	if r.Resumed {
 		return nil
@@ -187,7 +190,9 @@ func (c *rebuildCommand) request(ctx context.Context, r *upgrade.Rebuild) error 
 			return err
 		}
 	}
-	return r.Request(ctx, max(minRequestLifetime, 2*c.timeout)) // the pause and the roll each have the timeout
+	// The request must not expire during the waits for the pause and for the roll, each of which may
+	// take c.timeout.
+	return r.Request(ctx, max(minRequestLifetime, 2*c.timeout))
 }
 
 // follow waits for the job's pause, the roll and the corrections. Until the roll is complete, the

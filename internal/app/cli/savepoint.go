@@ -60,7 +60,8 @@ type savepointCommand struct {
 	names   []string
 	catalog *checkpoint.Catalog
 	force   bool
-	// changes is true if the command changes the store through catalog.
+	// changes is true if the command writes to the store through catalog. Otherwise the store is
+	// opened only for reading.
 	changes bool
 }
 
@@ -260,8 +261,8 @@ newest upgrade, edit or rebuild.`,
 }
 
 // remove deletes a savepoint, unless a rollback or an upgrade needs it. An unreadable savepoint can
-// be deleted too, but only by its plain name in this job. Its files are unknown, so the sweep at
-// the end removes them.
+// be deleted too, but only by its plain name in this job. Its files are unknown, so they are left
+// to SweepSavepoints, which removes the files of partly deleted savepoints.
 func (s *savepointCommand) remove(ctx context.Context, name string) error {
 	switch found, err := s.removeAutomatic(ctx, name); {
 	case err != nil:
@@ -289,10 +290,11 @@ func (s *savepointCommand) remove(ctx context.Context, name string) error {
 	return err
 }
 
-// checkDelete fails if a rollback or an upgrade of job needs the savepoint called name. --force
-// overrides that for the savepoint of the newest upgrade (WayBackError), but never for that of a
-// pending rollback. argument is how the user has named the savepoint. If it is a path outside the
-// store, the savepoint is a copy, which nothing needs.
+// checkDelete fails if a rollback or an upgrade of job needs the savepoint called name. The
+// savepoint from before the newest upgrade is the way to undo that upgrade (WayBackError), but
+// --force deletes it anyway. Even --force does not delete the savepoint to which a requested
+// rollback has yet to return. argument is how the user has named the savepoint. If it is a path
+// outside the store, the savepoint is a copy, which nothing needs.
 func (s *savepointCommand) checkDelete(ctx context.Context, job, name, argument string) error {
 	if dir := strings.TrimPrefix(argument, "file://"); strings.HasPrefix(dir, "/") || strings.HasPrefix(dir, ".") {
 		if !sameDirectory(dir, filepath.Join(s.conf.Checkpoint.Dir(), job, "savepoints", name)) {

@@ -23,13 +23,14 @@ type Options struct {
 	// Again also selects the dead letters that count as redriven. A run that is repeated then writes
 	// its records again, so To must be a topic that the job does not read.
 	Again bool
-	// Accept has names from [Risks].
+	// Accept names the risks that the user accepts; see [Risks].
 	Accept []string
 	// DryRun reads everything and writes nothing.
 	DryRun bool
 	// Batch is the most dead letters in one transaction, from 1 to MaxBatch.
 	Batch int
-	// Replayed are the positions up to which a rebuild or a rollback has read the input again.
+	// Replayed are the positions up to which a rebuild or a rollback has read the input again. A
+	// record before them may have succeeded in that replay, so a redrive could duplicate it.
 	Replayed []record.Position
 	// Rebuilding is true while a rebuild is requested. Replayed may not have its positions yet.
 	Rebuilding bool
@@ -93,8 +94,8 @@ type run struct {
 }
 
 // Redrive writes the input records of the selected dead letters, up to the current end of the
-// queue. It writes nothing if the report has [Report.Unaccepted] risks. After an error, the report
-// is nil or counts what is known to be committed.
+// dead-letter topics. It writes nothing if the report has [Report.Unaccepted] risks. After an
+// error, the report is nil or counts what is known to be committed.
 func (q *Queue) Redrive(ctx context.Context, o Options) (*Report, error) {
 	r := &run{
 		Queue: q, Options: o, topics: map[string]*scan.Topic{}, configs: map[string]topicConfig{}, kinds: map[kind]*kind{},
@@ -121,8 +122,9 @@ func (r *run) collect(ctx context.Context) error {
 	for _, t := range s.topics {
 		r.topics[t.Name] = t
 	}
-	// The inputs are described after the queue, so every origin lies below the end offset of its
-	// partition.
+	// The end offsets of the input topics must be fetched after those of the dead-letter topics.
+	// Otherwise the origin of a new dead letter could lie beyond the end of its partition, and
+	// would count as gone.
 	if err := r.describeInputs(ctx); err != nil {
 		return err
 	}
@@ -143,7 +145,8 @@ func (r *run) collect(ctx context.Context) error {
 	return err
 }
 
-// describeInputs finds the input topics, and plans the flow of their records.
+// describeInputs fetches the metadata of the input topics and the target. It also builds r.flow,
+// which follows their records through the pipeline.
 func (r *run) describeInputs(ctx context.Context) (err error) {
 	var existing []string
 	if r.Graph.HasPatterns() || r.Graph.HasSinkPatterns() {
@@ -185,7 +188,8 @@ func (r *run) admit(l *letter, cause string) {
 	p := pending{
 		at: l.at, origin: l.origin, kind: r.kindOf(l, cause), timestamp: l.timestamp.UnixMilli(), hash: contentHash(l.record),
 	}
-	// The topic of the kind is the same name. Using that string saves a copy for each dead letter.
+	// p.kind.topic equals p.origin.Topic. Sharing that one string saves a copy for each dead
+	// letter.
 	p.origin.Topic, p.isCopy = p.kind.topic, p.kind.preserved && !l.altered
 	switch {
 	case !r.retained(p.origin) && !r.mayCopy(&p):

@@ -9,10 +9,14 @@ import (
 // many stands for any number of copies above one.
 const many = 2
 
-// walk follows one input record through a plan, as if every filter let it pass.
+// walk follows one input record through a plan, as if every filter let it pass. It finds out
+// whether the record may have had a lasting effect, which a redrive would repeat: a change of
+// state, a call to a service, or an output record. A node is a step, an edge or an output of the
+// plan.
 type walk struct {
 	*flow
-	// failed has the nodes that rejected the record, with true where that left no trace.
+	// failed has the nodes that rejected the record. The value is true if the node then had no
+	// effect and no result.
 	failed map[topology.Target]bool
 	// closed are the nodes that the record does not enter.
 	closed []topology.Target
@@ -41,8 +45,9 @@ func (f *flow) walk(topic string, failed map[topology.Target]bool, closed []topo
 	return w
 }
 
-// send adds n copies at each target. A node is visited again only if its state changes, which
-// happens at most three times.
+// send adds n copies at each target. A node is visited again only if its entry in copies or changed
+// changes. That happens at most three times: at the first copy, at the second, and when changed
+// becomes true.
 func (w *walk) send(targets []topology.Target, n int, changed bool) {
 	for _, t := range targets {
 		before, wasChanged := w.copies[t], w.changed[t]

@@ -35,11 +35,13 @@ type writer struct {
 	topic string
 	done  *progress
 	// close closes client, and may be called more than once.
-	close      func()
+	close func()
+	// unanswered keeps the error of a produce request without a response, for error messages.
 	unanswered *unanswered
 }
 
-// openWriter fences other runs, and then brings r.done up to date. limits are by target topic.
+// openWriter fences other runs, and then brings r.done up to date. limits has the maximum size of a
+// record batch, in bytes, for each target topic.
 func (r *run) openWriter(ctx context.Context, limits map[string]int) (*writer, error) {
 	t, err := r.progressTopic(ctx)
 	if err != nil {
@@ -67,7 +69,8 @@ func (r *run) openWriter(ctx context.Context, limits map[string]int) (*writer, e
 }
 
 // takeOver fences other runs and reads the entries that they have committed. It reads up to the
-// high watermark, because the marker of a committed transaction may still be in flight.
+// high watermark, not only to the last stable offset. The commit marker of another run's last
+// transaction may not have arrived yet, and missing that entry would repeat its records.
 func (w *writer) takeOver(ctx context.Context, c *scan.Client, t *scan.Topic) error {
 	asking, cancel := context.WithTimeout(ctx, scan.Patience)
 	defer cancel()
@@ -82,8 +85,9 @@ func (w *writer) takeOver(ctx context.Context, c *scan.Client, t *scan.Topic) er
 	return w.done.read(ctx, c, t, ends[partition])
 }
 
-// commit writes records and the entry with marks in one transaction. It is not interrupted when ctx
-// ends, because an open transaction would block the consumers of the target topic.
+// commit writes records and one entry of the progress topic in one transaction. That entry lists
+// marks, the positions that count as redriven from then on. It is not interrupted when ctx ends,
+// because an open transaction would block the consumers of the target topic.
 func (w *writer) commit(ctx context.Context, records []*scan.Record, marks []Position) error {
 	value, err := encodeEntry(marks)
 	if err = errors.Join(err, ctx.Err()); err != nil {

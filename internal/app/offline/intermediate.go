@@ -9,8 +9,9 @@ import (
 
 // intermediates is the state of the topics that the job both writes and reads.
 type intermediates struct {
-	// topics has each topic after those that it depends on. After Job.End, Job.CommitAll ends them
-	// one at a time in this order. ended counts those that have ended.
+	// topics has each topic after those that it depends on. Once the job's input is complete
+	// (Job.End), Job.CommitAll declares these topics complete too, one at a time in this order.
+	// ended counts the topics that are complete.
 	topics []string
 	ended  int
 	// passed counts the records that checkpoints have made readable.
@@ -35,7 +36,8 @@ func (j *Job) passOn(topic string, records []record.Record) error {
 	return nil
 }
 
-// stillOpen returns the topics that may get further records although the input has ended.
+// stillOpen returns the topics that may get further records although the input has ended. It
+// returns nil until Job.End has ended the input.
 func (j *Job) stillOpen() []string {
 	if !j.bounded {
 		return nil
@@ -50,7 +52,8 @@ func (j *Job) uncommitted(topic string) bool {
 }
 
 // awaitsBarrier reports whether the watermark of a topic that the job both writes and reads needs a
-// further checkpoint to advance.
+// further checkpoint to advance. That watermark must not pass results that are still on their way
+// to the topic, and only a checkpoint makes them readable.
 func (j *Job) awaitsBarrier() bool {
 	return slices.ContainsFunc(j.attempt.subtasks, func(s *task.Subtask) bool { return task.Drive(s).AwaitsBarrier() })
 }

@@ -11,7 +11,7 @@ import (
 // Lookup is an operator of a topology.Spec that reads a database table.
 type Lookup struct {
 	Operator, Table string
-	// section points to the operator's key lookup in the Spec, which StandIn changes.
+	// section points to the operator's option "lookup" in the Spec. StandIn changes it.
 	section *verb.Arg
 }
 

@@ -20,7 +20,8 @@ type Saved struct {
 	InFlight []InFlight `json:",omitempty"`
 }
 
-// Save returns the last checkpoint.
+// Save returns the last checkpoint. It fails for a job of StartFinite or StartStreaming (j.finite),
+// whose checkpoints do not copy the state.
 func (j *Job) Save() (Saved, error) {
 	c := j.last
 	if c == nil || j.finite {

@@ -15,10 +15,12 @@ type Streams struct {
 		task.Source
 		task.ClockedSource
 	}
-	// Tables names sources that load as tables do, although only an operator gives their rows a key.
-	// A lookup waits until such a source is read.
+	// Tables names the sources that must be read before any lookup in them, like a source that is
+	// declared as a table. The plan may not mark them as tables itself, because their rows get a key
+	// only from a later operator.
 	Tables []string
-	// Write receives results before their checkpoint. The records are valid only during the call.
+	// Write receives results without waiting for a checkpoint to commit them. The records are valid
+	// only during the call.
 	Write func(topic string, records []record.Record)
 }
 

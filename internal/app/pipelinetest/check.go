@@ -54,8 +54,9 @@ func (f *File) Run(ctx context.Context, o Options) (results []Result, err error)
 // each record gets a checkpoint, so that the results before the failure are committed.
 //
 // Some sinks write only the net change of a key by default, and a test may list either those
-// changes or every update. So the variants from otherForms are tried first, and one that passes is
-// returned.
+// changes or every update. So the test first runs with the other settings of those sinks
+// (otherForms), and a run that passes is returned. Otherwise the result is that of the pipeline as
+// it is.
 func (f *File) first(ctx context.Context, t *test) (*trial, *outcome, error) {
 	timeline, err := newTimeline(ctx, f.pipeline, t)
 	if err != nil {
@@ -87,7 +88,8 @@ func (f *File) check(ctx context.Context, t *test, crash bool, r *Result) error 
 	if netted := topology.NettedByDefault(f.pipeline.graph); len(netted) > 0 && len(r.Failures) > 0 {
 		r.Failures[0] += "\n  only the last record of each key in a step goes to " + printable(strings.Join(netted, ", "))
 	}
-	if out.failure != nil && len(r.Failures) > 0 { // the views would repeat the error
+	// If the job has failed and so has the test, checking the views would only repeat the error.
+	if out.failure != nil && len(r.Failures) > 0 {
 		return nil
 	}
 	ofViews, err := f.checkViews(ctx, t, crash)
@@ -117,7 +119,8 @@ func (t *trial) failures(out *outcome) (list []string) {
 	return list
 }
 
-// checkFailure returns a message unless the job failed, or did not fail, as the test demands.
+// checkFailure compares the job's failure, or its absence, with what the test expects. It returns
+// "" if they agree, and otherwise a message.
 func (t *trial) checkFailure(out *outcome) string {
 	switch {
 	case out.failure == nil && t.fails != "":
@@ -130,10 +133,14 @@ func (t *trial) checkFailure(out *outcome) string {
 	return ""
 }
 
-// checkCrashes compares a run with crashes and rescaling with want, the outcome of the first run. A
-// difference is accepted if it has a cause that the guarantees exclude: the timing of checkpoints,
-// or the order in which subtasks run. In both cases a further run must show that the crashes
-// themselves change nothing, and note tells the user why the difference was accepted.
+// checkCrashes compares a run with crashes and rescaling with want, the outcome of the first run.
+// Weir allows results to depend on the timing of checkpoints and on the order in which subtasks
+// run, so a difference with one of those causes is accepted. In both cases a further run must show
+// that the crashes themselves change nothing, and note tells the user why the difference was
+// accepted.
+//
+// The modes build on each other: checkpointing takes a checkpoint after each record, crashing also
+// crashes and restores, and rescaling also changes the parallelism.
 func (t *trial) checkCrashes(ctx context.Context, want *outcome) (failures []string, note string, err error) {
 	rescaled, err := t.execute(ctx, rescaling)
 	if err != nil || len(t.compareRuns(want, rescaled, false)) == 0 {

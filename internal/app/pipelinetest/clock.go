@@ -14,11 +14,11 @@ import (
 // defaultStart is 2026-01-01T00:00:00Z. It is the start of a test whose records have no times.
 const defaultStart int64 = 1767225600000
 
-// timeline holds the times of a test that the file leaves open. All are in milliseconds since the
-// epoch.
+// timeline holds the times of a test that the test file does not state. All are in milliseconds
+// since the epoch.
 type timeline struct {
 	start int64
-	// eventTimes has the event times that the source's key time.from computes from the content of
+	// eventTimes has the event times that the source's option time.from computes from the content of
 	// the inputs. It covers only the inputs without a timestamp.
 	eventTimes map[*input]int64
 }
@@ -68,7 +68,7 @@ func (t *test) inputs() (all []*input) {
 
 // stamp returns the Kafka timestamp of a record, and the clock at which the job reads the record.
 // now is the clock before the record. The clock moves forward to the time of the record, unless
-// manual is true.
+// manual is true, which a test asks for with clock: manual.
 func (l *timeline) stamp(in *input, now int64, manual bool) (timestamp, clock int64) {
 	timestamp = now
 	// A record without a timestamp is taken to be produced at its event time, or at the current
@@ -86,8 +86,8 @@ func (l *timeline) stamp(in *input, now int64, manual bool) (timestamp, clock in
 
 // readEventTimes fills l.eventTimes for the source s, by running that source alone. The records get
 // the greatest Kafka timestamp, so that no event time lies ahead of it. An event time within half a
-// year of that timestamp must be derived from it and not from the record's content, so it is left
-// out.
+// year of that artificial timestamp can only have been computed from the timestamp, and not from
+// the record's content, so it is left out.
 func (l *timeline) readEventTimes(ctx context.Context, p *pipeline, s topology.SourceSpec, t *test) error {
 	const year = 365 * 24 * 3600 * 1000
 	inputs := slices.DeleteFunc(t.inputs(), func(in *input) bool {
@@ -95,7 +95,9 @@ func (l *timeline) readEventTimes(ctx context.Context, p *pipeline, s topology.S
 	})
 	sink := topology.SinkSpec{Name: s.Name + "_times", Topic: "times", From: []string{s.Name}}
 	s.Topic = cmp.Or(s.Topic, "records") // a source with a pattern has none
-	if s.Topic == sink.Topic {           // the source keeps its topic, which names its subjects
+	// On a collision, rename the sink's topic. The source's topic determines its subjects in the
+	// schema registry.
+	if s.Topic == sink.Topic {
 		sink.Topic += "-out"
 	}
 	alone := topology.SourceSpec{

@@ -47,7 +47,8 @@ func (d *document) appendScalar(dst []byte, n *yaml.Node) []byte {
 		return append(dst, "null"...)
 	case n.Tag == "!!bool":
 		return strconv.AppendBool(dst, strings.EqualFold(n.Value, "true"))
-	case (numeric || n.Style == 0) && jsonNumber.MatchString(n.Value): // YAML takes 1e999 for a string
+	// The YAML parser tags an unquoted 1e999 as a string, although it is a valid JSON number.
+	case (numeric || n.Style == 0) && jsonNumber.MatchString(n.Value):
 		return append(dst, n.Value...)
 	case numeric:
 		d.fault(n.Line, "%s is not a JSON number; write it like 7, -0.5 or 1e3, or quote it to make it a string",
@@ -160,7 +161,8 @@ func canonical(n *yaml.Node) string {
 	return canonicalNumber(n.Value)
 }
 
-// canonicalNumber returns the significant digits and the exponent of a number. Other text stays.
+// canonicalNumber returns the significant digits and the exponent of a number. Text that is not a
+// number, such as true or null, is returned unchanged.
 func canonicalNumber(text string) string {
 	m := jsonNumber.FindStringSubmatch(text)
 	if m == nil {

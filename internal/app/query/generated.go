@@ -23,8 +23,8 @@ type generatedReader struct {
 }
 
 // generate returns the reader of a datagen table, and notes in f whether its rows arrive over time
-// and whether they ever end. With Final, the rows are generated without waiting, and an endless
-// table gets an end.
+// and whether they ever end. If the query prints only its final result (Options.Final), the rows are
+// generated without waiting, and an endless table gets an end.
 func (in *inputs) generate(t *tabledef.Table, f *feed) reader {
 	r := &generatedReader{name: t.Name, table: datagen.New(t.Name, t.Generator, in.started), paced: !in.Final}
 	r.keyed = t.LineKey != nil
@@ -55,6 +55,8 @@ func (r *generatedReader) fill(_ context.Context, now time.Time) error {
 			break
 		}
 		object, at := r.table.Next()
+		// Each row of a keyed table has a field that tells whether it deletes its key. A generated
+		// row never does.
 		if r.keyed {
 			object = withDeleted(object, false)
 		}

@@ -10,9 +10,11 @@ import (
 // lane holds the records of a partition between its reader and the job.
 type lane struct {
 	queue []record.Record
-	// polled is the offset before the queue, next the one after it, and end the last stable offset.
+	// The job has taken the records below offset polled, and the reader has fetched those below
+	// next. The queue holds the ones between. end is the last stable offset of the partition.
 	polled, next, end int64
-	// atEnd is the time before the last fetch if that fetch found the end, and otherwise zero.
+	// atEnd is the time at which the last fetch began, if that fetch reached the end of the
+	// partition. Otherwise it is zero.
 	atEnd time.Time
 	// sight measures the time between such fetches. Only that time counts towards the idleness of
 	// the partition, so that an outage does not make it idle.
@@ -20,7 +22,8 @@ type lane struct {
 	// ended is true if no record follows the queue. paused is true while the job holds the
 	// partition back; see feed.Pause.
 	ended, paused bool
-	// offered is true until the job has taken its chunk of the round.
+	// offered is set by feed.beginRound, and cleared when the job takes a chunk. Unless the query is
+	// live, that limits each lane to one chunk between two calls of beginRound.
 	offered bool
 	// arrived signals the rows of a stream. It is nil for other inputs.
 	arrived <-chan struct{}
@@ -29,9 +32,9 @@ type lane struct {
 // drained reports whether the job has taken everything that the reader has fetched.
 func (l *lane) drained() bool { return l.polled == l.next }
 
-// hungry reports whether the reader must fetch more. That is so until the input has ended, or a
-// record is queued beyond the next chunk. Before that, the chunk may still grow, or may turn out to
-// be the last.
+// hungry reports whether the reader must fetch more. As long as the input has not ended and the
+// whole queue fits into one chunk, that chunk may still grow, or may turn out to be the last. Only
+// a further fetch can tell.
 func (l *lane) hungry() bool { return !l.ended && l.chunk() == len(l.queue) }
 
 // chunk returns how many of the queued records form the next batch.

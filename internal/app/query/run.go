@@ -35,7 +35,8 @@ func (e *RecordError) Error() string {
 	return e.String() + "\nto see the record: " + e.Tail
 }
 
-// OperatorDecides gives the error the exit status of a job's record error.
+// OperatorDecides marks the error as one that needs a person's intervention, so that the process
+// exits with the same status as a job that fails on a record.
 func (*RecordError) OperatorDecides() bool { return true }
 
 // ErrInterrupted ends a query whose context has ended before its input. A query that follows its
@@ -44,9 +45,10 @@ var ErrInterrupted = errors.New("the query was interrupted before the end of its
 
 // answer runs the query and prints its result.
 //
-// An aggregate writes nothing for an empty input, where SQL has a row if there is no GROUP BY. With
-// Final, the query then runs again with that row in place of the aggregate. A probe finds such an
-// aggregate: it is a further output that gets the aggregate's changes.
+// In SQL, an aggregate without GROUP BY returns one row even for an empty input, such as a COUNT of
+// 0. The aggregate operator writes nothing then. So each such aggregate has a probe, a further
+// output that shows whether it has a row. If it has none, and the query reads its input to the end
+// (Options.Final), the query runs again with SQL's row in place of the aggregate.
 func (s *session) answer(ctx context.Context) error {
 	local := &lower.Local{Empty: map[*relation.Group]bool{}}
 	for {
@@ -241,7 +243,7 @@ func (e *execution) round(ctx context.Context, due bool) error {
 }
 
 // refresh shows the rows so far, the progress, and the warnings about records that were left out. A
-// table that updates in place shows all that itself. Any other live query prints the warnings
+// result that is redrawn in place on a terminal includes all three. Any other live query prints the warnings
 // whenever a new step or cause appears among them.
 func (e *execution) refresh() error {
 	defer func() { e.shown = time.Now() }()
@@ -282,7 +284,8 @@ func (e *execution) recordError(failed *task.RecordError) error {
 		if r, ok := s.reader.(*topicReader); ok {
 			tail = r.tailCommand(failed.Partition, failed.Offset)
 		}
-		if s.Table.Inferred && (e.feed.live || e.feed.records > 1000) { // fewer records were all sampled
+		// The types of a short, finite input were inferred from all its records, so it gets no hint.
+		if s.Table.Inferred && (e.feed.live || e.feed.records > 1000) {
 			message += "; if an inferred type is wrong, list the columns in CREATE TABLE"
 		}
 	}

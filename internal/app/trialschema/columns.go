@@ -10,8 +10,9 @@ import (
 )
 
 // deriveFromColumns registers a schema for each source whose SQL table lists its columns. It
-// returns the other parts. A part is the keys or the values of a source or a sink; see part.go.
-// Columns cannot stand in for the schema of change events, or for a given version.
+// returns the other parts. A part is the keys or the values of a source or a sink; see part.go. The
+// columns cannot replace the schema of Debezium events in Avro (AvroEvents), which wrap the row in
+// an envelope. Nor can they replace a specific version that the source asks for.
 func (s *Schemas) deriveFromColumns(ctx context.Context, parts []part) (rest []part, _ error) {
 	for _, p := range parts {
 		table := s.local.Config.ScriptTable(strings.TrimSuffix(p.name, ".key"))
@@ -41,7 +42,8 @@ func (s *Schemas) deriveFromColumns(ctx context.Context, parts []part) (rest []p
 	return rest, nil
 }
 
-// lacksRegistrySettings reports whether the configured registry needs a variable or a file that is absent.
+// lacksRegistrySettings reports whether the settings of the configured registry refer to an
+// environment variable or a file that is absent.
 func (s *Schemas) lacksRegistrySettings() bool {
 	client, err := s.local.Registry()
 	if client != nil {

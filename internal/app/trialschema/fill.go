@@ -16,12 +16,14 @@ import (
 
 // fill gives the embedded registry the subjects that the pipeline expects. Each part, which is the
 // keys or the values of a source or a sink, gets its schemas from o.Files, from the columns of its
-// SQL table, or as a copy from the configured registry. Copies come before files, because they keep
-// their IDs.
+// SQL table, or as a copy from the configured registry. Copies are made first, because a copy keeps
+// its schema ID, which a file could otherwise have taken.
 func (s *Schemas) fill(ctx context.Context, parts []part, o Options) error {
+	// Only the parts that expect to find their schema in a registry need a subject.
 	parts = slices.DeleteFunc(slices.Clone(parts), func(p part) bool { return !p.registered() })
 	copied := slices.DeleteFunc(slices.Clone(parts), func(p part) bool { return len(o.Files[p.name]) > 0 })
-	// The configured registry must not or cannot be read, so columns stand in where they can.
+	// If reading the configured registry is forbidden, or its settings are incomplete, derive schemas
+	// from the columns of SQL tables where possible.
 	if o.Offline || o.ColumnsSuffice && s.lacksRegistrySettings() {
 		var err error
 		if copied, err = s.deriveFromColumns(ctx, copied); err != nil {
@@ -102,8 +104,9 @@ func (s *Schemas) noRegistry(parts []part, cause error, fixes func(*part) string
 	return invalid
 }
 
-// registerFiles registers files as versions of a subject. If record is not empty, it skips the files
-// without that record. The last one also becomes the version that p names.
+// registerFiles registers files as versions of a subject. record, if not empty, names an Avro
+// record or a Protobuf message, and files that do not declare it are skipped. If p asks for a
+// version number that does not exist afterwards, the latest schema also gets that number.
 func (s *Schemas) registerFiles(ctx context.Context, p *part, subject, record string, files []string) error {
 	var missing []error
 	for _, file := range files {
@@ -150,7 +153,7 @@ func (s *Schemas) register(ctx context.Context, o serde.Options) (*serde.Writer,
 	return w, w.Register(ctx)
 }
 
-// listOf returns the list with the name of a record, which is empty if the record has none.
+// listOf returns a list with record as its only element, or nil if record is empty.
 func listOf(record string) []string {
 	if record == "" {
 		return nil

@@ -59,7 +59,7 @@ type Cluster struct {
 	}
 }
 
-// refreshGap is the least time between two metadata requests, however many ask.
+// refreshGap is the least time between two metadata requests, however many callers want one.
 const refreshGap = 50 * time.Millisecond
 
 // Open connects to the cluster and loads the metadata of topics from a bootstrap broker. If that
@@ -123,7 +123,8 @@ func (c *Cluster) Topic(ctx context.Context, name string) (*Topic, error) {
 	return t, nil
 }
 
-// Exists says whether there is a topic of that name, as far as this user may know.
+// Exists reports whether the topic exists. If the brokers deny this client access to the topic, it
+// returns their error.
 func (c *Cluster) Exists(ctx context.Context, name string) (bool, error) {
 	_, err := c.Topic(ctx, name)
 	if errors.Is(err, sarama.ErrUnknownTopicOrPartition) {
@@ -218,7 +219,7 @@ func (c *Cluster) InSyncReplica(topic string, partition, broker int32) (addr str
 // Rack returns the rack in which this client is configured to be, or "".
 func (c *Cluster) Rack() string { return c.opts.Rack }
 
-// ID is the id that the brokers have for their cluster, "" where they tell none.
+// ID returns the cluster ID, or "" if the brokers report none.
 func (c *Cluster) ID() string {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -349,8 +350,9 @@ func topicOf(t *sarama.TopicMetadata, known *Topic) *Topic {
 		return topic
 	}
 	if topic.ID == [16]byte{} {
-		// Without an ID, a lower epoch may belong to a recreated topic, so the response wins. During a
-		// rolling upgrade only some brokers report the ID.
+		// Without an ID, a lower epoch may belong to a recreated topic, so the partitions of the
+		// response are taken as they are. The known ID is kept, because during a rolling upgrade
+		// only some brokers report it.
 		topic.ID = known.ID
 		return topic
 	}

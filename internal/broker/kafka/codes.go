@@ -66,7 +66,8 @@ func classes(r Request) map[sarama.KError]Class {
 			sarama.ErrProducerFenced: Fenced, sarama.ErrInvalidProducerEpoch: Fenced, sarama.ErrInvalidProducerIDMapping: Fenced,
 		})
 	case EndTxn:
-		// These codes do not tell whether an earlier try has committed the transaction.
+		// These codes do not tell whether an earlier try has committed the transaction. The class
+		// Witness tells the caller to look that up in the ledger.
 		return with(coordinator(), map[sarama.KError]Class{
 			sarama.ErrProducerFenced: Witness, sarama.ErrInvalidProducerEpoch: Witness,
 			sarama.ErrInvalidProducerIDMapping: Witness,
@@ -116,9 +117,9 @@ func partitionMoved() map[sarama.KError]Class {
 }
 
 // produceClasses has the codes of Produce. NOT_ENOUGH_REPLICAS (19) is transient: either replicas
-// are missing, or several writers share an identity and the broker verifies their first writes one
-// at a time. The writer itself decides what OUT_OF_ORDER_SEQUENCE_NUMBER (45) means after a failed
-// batch.
+// are missing, or several writers share one producer ID and epoch, and the broker verifies their
+// first writes one at a time. OUT_OF_ORDER_SEQUENCE_NUMBER (45) has the class Stop, but the writer
+// in package txsink still retries it if an earlier batch has failed and will be sent again.
 func produceClasses() map[sarama.KError]Class {
 	return with(partitionMoved(), map[sarama.KError]Class{
 		sarama.ErrNotEnoughReplicas:            Retry,

@@ -38,8 +38,9 @@ func (c *Cluster) addRemotes() error {
 // Route returns the cluster that has a topic, and the name of the topic there. That cluster is c
 // unless the topic is NAME:TOPIC with a name in Options.Remotes.
 //
-// The methods that read metadata, offsets, topic settings and groups route by themselves. Nothing
-// that writes does, and neither does a request to an address.
+// The methods that read metadata, offsets, topic settings and groups call Route themselves, and so
+// accept qualified names. Methods that write do not, and neither do those that send a request to a
+// given address.
 func (c *Cluster) Route(topic string) (in *Cluster, bare string) {
 	if name, bare := subscription.CutCluster(topic); c.remotes[name] != nil {
 		return c.remotes[name], bare
@@ -72,8 +73,8 @@ func (c *Cluster) RemoteIDs() map[string]string {
 // qualify returns the name by which the job knows a topic of c.
 func (c *Cluster) qualify(topic string) string { return subscription.InCluster(c.name, topic) }
 
-// each calls do for each cluster that has some of the topics, with their names there. It calls do
-// for c first, and also if there are no topics.
+// each calls do for each cluster that has some of the topics, with their names there. If c is among
+// those clusters, it comes first. Without any topics, do is called once, for c.
 func (c *Cluster) each(topics []string, do func(in *Cluster, bare []string) error) error {
 	if len(c.remotes) == 0 || len(topics) == 0 {
 		return do(c, topics)
@@ -149,7 +150,8 @@ func (c *Cluster) remoteGroup(ctx context.Context, name string, parts []TopicPar
 	return g, c.Attribute(err)
 }
 
-// remoteTopicNames returns the topics of the listed clusters that respond, also beside an error.
+// remoteTopicNames returns the topics of the remotes with Remote.Listed. If some of them fail, it
+// returns their errors together with the topics of the others.
 func (c *Cluster) remoteTopicNames(ctx context.Context) (all []string, err error) {
 	for name, r := range c.remotes {
 		if !c.opts.Remotes[name].Listed {

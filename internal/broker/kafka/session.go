@@ -57,8 +57,9 @@ const maxThrottle = 10 * time.Minute
 
 // throttle records the throttle time of a response, which may be zero, and returns when it ends.
 //
-// Brokers before Kafka 2.0 delay the response and need no further wait. Newer brokers respond at
-// once and stop reading, whatever the version of the request, so the client always waits.
+// Since Kafka 2.0, a broker responds at once and then stops reading the connection for the throttle
+// time, whatever the version of the request. The client therefore always waits. That wait is
+// needless only for older brokers, which delay the response itself.
 func (s *session) throttle(api API, d time.Duration) time.Time {
 	if d <= 0 {
 		s.resumes.Store(nil)

@@ -31,8 +31,8 @@ type RefusedBatch struct {
 	Messages map[int]string
 }
 
-// maxKnown bounds the records that Limits remembers, about 100 bytes each. Beyond it the older
-// ones are forgotten.
+// maxKnown bounds the records that Limits remembers, about 100 bytes each. Once it is exceeded, the
+// next refusal starts a new, empty list.
 const maxKnown = 20_000
 
 // Learn changes the limits so that the same batch is not sent again. It returns false, and changes
@@ -87,7 +87,8 @@ func (l *Limits) learnSize(b RefusedBatch) bool {
 		return false
 	case len(b.Records) > 1:
 		l.batchBytes = smallest(l.batchBytes, b.Uncompressed/2)
-	case b.Compressed: // the broker may have judged it after decompression, so Sent proves nothing
+	// The broker may have measured the batch after decompression, so Sent is no bound on the limit.
+	case b.Compressed:
 		l.remember(&b.Records[0], l.SizeRefusal(b.Uncompressed))
 	default:
 		l.maxBytes = smallest(l.maxBytes, b.Sent-1)
@@ -120,8 +121,8 @@ func (l *Limits) learnRule(r *record.Record, reason record.RefusalReason, messag
 		Detail: fmt.Sprintf("the broker answered INVALID_RECORD (87): %.300s", cmp.Or(message, "see its log for the cause"))}
 }
 
-// learnRange keeps the end of the range that timestamp has violated. The other end may be an
-// overflowed "no limit".
+// learnRange keeps the end of the range that timestamp has violated. It ignores the other end: if
+// the topic has no limit there, the broker's computation of that end may have overflowed.
 func (l *Limits) learnRange(timestamp int64, first, last string) {
 	earliest, err1 := strconv.ParseInt(first, 10, 64)
 	latest, err2 := strconv.ParseInt(last, 10, 64)

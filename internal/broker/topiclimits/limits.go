@@ -32,7 +32,8 @@ type Limits struct {
 type knownRecord struct {
 	fingerprint uint64
 	// refusal is nil if the broker did not say which record of the batch it refused. The record is
-	// then sent in a batch of its own.
+	// then a suspect, and is sent in a batch of its own so that the next refusal identifies the bad
+	// one.
 	refusal *record.RefusedError
 }
 
@@ -53,7 +54,8 @@ func (b bound) elapsed() (least, most int64) {
 	return min(monotonic, wall), max(monotonic, wall)
 }
 
-// responseDelay is added to the latest timestamp, for the time that the broker's response took.
+// responseDelay extends the upper end of the allowed range. The broker's clock has advanced while
+// its response was in transit, so without this margin a valid timestamp could be refused.
 const responseDelay = 15 * time.Second
 
 // noTimestamp is Kafka's value for a record without a timestamp. Brokers do not check it.
@@ -90,8 +92,8 @@ func (l *Limits) Screens() bool {
 	return l.config.compacted || l.needsKey || l.size > 0 || !l.earliest.at.IsZero() || !l.latest.at.IsZero()
 }
 
-// Check applies all limits except the size. It returns a refusal, which the caller may change, or
-// reports whether r must be sent in a batch of its own.
+// Check applies all limits except the size. If r breaks one, it returns a new RefusedError, which
+// the caller may modify. Otherwise it reports whether r must be sent in a batch of its own.
 func (l *Limits) Check(r *record.Record) (alone bool, refusal *record.RefusedError) {
 	if r.Key == nil && (l.config.compacted || l.needsKey) {
 		return false, l.keyRefusal()

@@ -35,7 +35,7 @@ func (r *Registry) Topic(name string) *Topic {
 
 // Topic holds the current limits of one topic. Any goroutine may use it.
 type Topic struct {
-	// mu orders those that replace current.
+	// mu serializes the updates of current. Readers do not take it.
 	mu      sync.Mutex
 	current atomic.Pointer[Limits]
 }
@@ -49,7 +49,8 @@ type config struct {
 	compacted bool
 	// retention is zero too if the topic does not delete by the timestamps of the records.
 	retention time.Duration
-	// timestamps are the settings of the allowed range as text. They are only compared.
+	// timestamps has the topic's message.timestamp.* settings as text. It only serves to detect a
+	// change of them, after which the learned range is forgotten.
 	timestamps string
 }
 

@@ -37,8 +37,8 @@ type lead struct {
 	size         int // the length of the lead in text
 	// index is that of the member's name in Finder.names, or -1.
 	index int
-	// text must follow at least 32 bytes of other fields, which the assembly code of skipMembers
-	// loads and ignores.
+	// text holds the lead. At least 32 bytes of other fields must precede it in this struct,
+	// because the assembly code of skipMembers also loads the bytes before it, and ignores them.
 	text [maxLeadSize]byte
 	// common is true if the last value after this lead was neither an object nor an array. Only
 	// then is it worth trying skipMembers, which stops at those.
@@ -51,8 +51,8 @@ func NewFinder(names []string) *Finder {
 	return &Finder{names: names, spans: make([]Span, len(names)), texts: make([][]byte, len(names)), spare: &spare}
 }
 
-// NamesOf returns the names that f looks for. It is no method, because the public package
-// topology/lazyjson exports Finder with all its methods.
+// NamesOf returns the names that f looks for. It is a function and not a method, because the public
+// package topology/lazyjson exports Finder with all its methods.
 func NamesOf(f *Finder) []string { return f.names }
 
 // Fields sets out[i] to the text of the member with the i-th name of f, or to nil. Its results and
@@ -152,7 +152,9 @@ func skipCommonValue(data []byte, at int) (int, Form) {
 		if end < len(data) && data[end] == '"' {
 			return end + 1, PlainString
 		}
-		if s := (scanner{data: data, at: end - 1}); s.str() == nil { // str starts after s.at
+		// str skips the byte at s.at as if it were the opening quote, so it resumes where skipPlain
+		// has stopped.
+		if s := (scanner{data: data, at: end - 1}); s.str() == nil {
 			return s.at, Unknown
 		}
 	case c >= '1' && c <= '9':
@@ -200,7 +202,8 @@ func (f *Finder) remember(n int, text []byte, index int) {
 		if n < len(f.leads) {
 			return
 		}
-		// Later positions need an entry here. The lead of the empty name is valid and rarely matches.
+		// f.leads can have no gap, so this position needs a placeholder. The lead of a member with
+		// the empty name serves: it is valid JSON, and rarely matches.
 		text, index = []byte(`,"":`), indexOf([]byte(`""`), f.names)
 		if n == 0 {
 			text[0] = '{'

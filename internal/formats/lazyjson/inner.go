@@ -3,9 +3,10 @@ package lazyjson
 // maxInner limits the Finders for the objects within a document. It keeps their depth below maxDepth.
 const maxInner = 32
 
-// skipValue returns the end of the valid value of member n, which starts at data[at], or -1. The
-// objects within documents repeat their members too, so each place has its own Finder.
-// index is that of the member's name in f.names, or -1.
+// skipValue returns the end of the valid value of member n, which starts at data[at], or -1. Nested
+// objects usually have the same members in each document, as the top-level ones do, so each
+// position n gets an inner Finder (see finder.go) that remembers them. index is that of the
+// member's name in f.names, or -1.
 //
 // If a Lister is attached to the member (Lister.Within), it lists the value in the same pass. An
 // object, or an array that starts with one, goes to the inner Finder. The plain scanner takes all
@@ -34,8 +35,9 @@ func skipAny(data []byte, at, depth int) int {
 }
 
 // enter prepares f.inner[n] for the objects within member n. levels is 1 if the value is such an
-// object, and 2 if it is an array of them. It reports false if a new Finder is needed and the
-// limits allow none.
+// object, and 2 if it is an array of them. It reports false if a new Finder is needed but maxInner
+// is used up (f.spare counts what is left), or n is beyond the maxLeads positions that a Finder
+// remembers.
 func (f *Finder) enter(n, levels int) bool {
 	if n >= len(f.inner) || f.inner[n] == nil {
 		if f.spare == nil || *f.spare == 0 || n >= maxLeads {
@@ -71,8 +73,8 @@ func (f *Finder) elements(data []byte, at int) int {
 }
 
 // SkipWith returns the end of the valid value that starts at data[at], or -1. f must have no names,
-// and remembers the members of an object. Like NamesOf, this is no method, to keep it out of the
-// public API.
+// and remembers the members of an object. SkipWith is a function and not a method, because the
+// public package topology/lazyjson exports Finder with all its methods.
 func SkipWith(f *Finder, data []byte, at int) int {
 	if at < len(data) && data[at] == '{' {
 		return f.object(data, at, nil)

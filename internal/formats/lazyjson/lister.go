@@ -30,8 +30,8 @@ func NewLister() *Lister {
 
 // List returns the names and the values of a valid object, in their order. Both are valid until the
 // next call. It reports false for any other text. It also does so for an object with more than
-// maxLeads members, a lead above maxLeadSize or an escape sequence in a name. The function Members
-// reads those.
+// maxLeads members, a lead above maxLeadSize or an escape sequence in a name. The caller can read
+// such an object with the function Members instead.
 func (l *Lister) List(data []byte) (names [][]byte, values []Span, ok bool) {
 	if !l.scan(data) {
 		return nil, nil, false
@@ -50,7 +50,8 @@ func (l *Lister) Within(f *Finder, index int) {
 }
 
 // Listed returns the names and the values that the last scan has found. It reports false unless
-// data is the very slice that List or the Finder of Within has just passed.
+// data is the same memory that l has just scanned, in List or during the scan of a Finder that l is
+// attached to (Within). An equal copy does not count.
 func (l *Lister) Listed(data []byte) (names [][]byte, values []Span, ok bool) {
 	if len(data) == 0 || len(data) != len(l.object) || &data[0] != &l.object[0] {
 		return nil, nil, false

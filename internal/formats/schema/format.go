@@ -15,8 +15,9 @@ type Format interface {
 	// Parse reads a schema. It never opens a file or a connection.
 	Parse(Source) (Schema, error)
 	// Derive returns the text of a schema for values of type t. name is the full name of its record,
-	// such as weir.shop.Orders. Fields that t gains later must keep the schema compatible. earlier is
-	// the subject's latest message or nil, and gives the numbers of Protobuf fields.
+	// such as weir.shop.Orders. If t gains fields later, the schema derived then must be compatible
+	// with this one. earlier is the latest message of the registry subject, or nil. Protobuf fields
+	// keep the numbers that they have there.
 	Derive(name string, t *Type, earlier Message) (string, error)
 }
 
@@ -60,13 +61,15 @@ type Message interface {
 	Missing(writer Message) []string
 	// Refuses tells why no value of type t, or not every one, can be encoded: a required field that t
 	// lacks, a field that the message lacks, or a field of another type. Each reason begins with the
-	// path of a field. Any fits every type, and a nullable type fits one that is not; the encoder
-	// checks those for each value.
+	// path of a field. It does not object to the kind Any, nor to a nullable type where the message
+	// allows no null. The encoder checks those for each value.
 	Refuses(t *Type) []string
 }
 
 // Lossy is a Message whose payloads may hold more than their JSON form, such as the branch of a union
-// or an unknown field. Decoding and encoding such a payload would change it.
+// or an unknown field. Decoding and encoding such a payload would change it. Package serde tests for
+// this interface, and then lets the original payload travel with its record to a sink with the same
+// schema. Without the interface, the sink encodes the value from its JSON alone.
 type Lossy interface {
 	// Fingerprint is equal for messages with the same fields and the same encoding. ok is false if the
 	// JSON form of this message loses nothing.
@@ -85,7 +88,8 @@ type DecodeOptions struct {
 	Reader Message
 	// Fields lists the top-level fields to write, and is nil for all. The others are skipped.
 	Fields []string
-	// Key leaves infinite and zoned times, and JSON Schema decimals in base64, as the writer gave them.
+	// Key is true for the key of a record. Infinite and zoned times, and JSON Schema decimals in
+	// base64, then stay as the writer gave them, and are not converted to their usual JSON form.
 	// State is stored under the text of a key, so that text must never change.
 	Key bool
 }

@@ -44,8 +44,8 @@ type Type struct {
 	Kind     Kind
 	Nullable bool
 	// NullableIfNew marks the element type of a List or a Map. A derived Avro schema lets such an
-	// element be null, unless the subject's earlier schema has it as not nullable. A registry or a
-	// consumer might refuse that change.
+	// element be null, unless the subject's earlier schema has it as not nullable. It then stays so,
+	// because a registry or a consumer might refuse the change to nullable.
 	NullableIfNew bool `json:"-"`
 	// Precision is the number of digits of a Decimal, and 0 if that is not limited. Scale is the
 	// number of digits after the point: 3, 6 or 9 for the kinds of time.

@@ -14,7 +14,8 @@ import (
 	"strings"
 )
 
-// isPlain reports whether encoding/json converts t by its kind alone.
+// isPlain reports whether the reflect.Kind of t alone decides how encoding/json converts it. That is
+// not so for json.Number, or for a type with its own marshal or unmarshal methods.
 func isPlain(t reflect.Type) bool {
 	custom := []reflect.Type{
 		reflect.TypeFor[json.Marshaler](), reflect.TypeFor[json.Unmarshaler](),
@@ -34,7 +35,8 @@ type field struct {
 var plainName = regexp.MustCompile(`^[A-Za-z0-9_@.-]+$`)
 
 // fieldsOf returns the members of a struct. It reports false if finding them takes the full rules of
-// encoding/json, as for embedded structs, the option string, and names that differ only in case.
+// encoding/json, as for embedded structs, the tag option ",string", and names that differ only in
+// case.
 func fieldsOf(t reflect.Type) (fields []field, ok bool) {
 	for i := range t.NumField() {
 		f := t.Field(i)

@@ -33,9 +33,9 @@ func hasTime(t reflect.Type, seen map[reflect.Type]bool) bool {
 }
 
 // WithOffsets prepares JSON for decoding into the type t. A time.Time accepts only RFC 3339, so
-// wherever t has one, a date or a time without an offset is rewritten as RFC 3339 in UTC. For
-// example, "2026-01-31 08:00:00" becomes "2026-01-31T08:00:00Z". Any part that does not fit t stays
-// as it is, and so does the JSON of a type with its own UnmarshalJSON.
+// wherever t has a time.Time, a date or a time without a UTC offset is rewritten as RFC 3339 in
+// UTC. For example, "2026-01-31 08:00:00" becomes "2026-01-31T08:00:00Z". Any part that does not fit
+// t stays as it is, and so does the JSON of a type with its own UnmarshalJSON.
 func WithOffsets(text json.RawMessage, t reflect.Type) json.RawMessage {
 	switch kind := t.Kind(); {
 	case t == reflect.TypeFor[time.Time]():
@@ -66,7 +66,7 @@ func withOffset(text *string) {
 }
 
 // edited decodes text as a T, applies edit, and returns the new JSON. It returns text unchanged if
-// that is null or no T.
+// text is null or cannot be decoded as a T.
 func edited[T any](text json.RawMessage, edit func(*T)) json.RawMessage {
 	var value *T
 	if json.Unmarshal(text, &value) != nil || value == nil {
@@ -74,7 +74,7 @@ func edited[T any](text json.RawMessage, edit func(*T)) json.RawMessage {
 	}
 
 	edit(value)
-	result, _ := json.Marshal(value) // it has been decoded from JSON
+	result, _ := json.Marshal(value) // cannot fail for a value that was decoded from JSON
 	return result
 }
 

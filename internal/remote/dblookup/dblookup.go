@@ -20,17 +20,19 @@ type Database interface {
 	CheckColumn(name string) error
 	// Supports reports whether the server can evaluate the SQL operator in an Expr.
 	Supports(operator string) bool
-	// Connect opens a connection for one lookup.
+	// Connect opens a connection whose Find reads the table and the columns of o.
 	Connect(ctx context.Context, o *Options) (Conn, error)
 	// Scan reads all rows of the table. The function [Scan] of this package has the contract.
 	Scan(ctx context.Context, o *Options, visit func(object []byte) error) error
-	// Describe adds the fix to an error of the server, and marks a message that may quote a key.
+	// Describe adds advice to an error of the server. If the server's message may quote data, such
+	// as a key, it marks that message for redaction; see package redact.
 	Describe(err error) error
 }
 
 // Conn is a connection. After any error but a KeyError, only Close is called.
 type Conn interface {
-	// Find implements Table.Find. A key that its column cannot hold has no rows.
+	// Find implements Table.Find. A key with a value that the column's type cannot hold is no
+	// error, and has no rows.
 	Find(ctx context.Context, keys []Key) ([]Result, error)
 	Close()
 }
@@ -54,7 +56,8 @@ type Options struct {
 	Conditions []*Expr
 	// Timeout limits one Find.
 	Timeout time.Duration
-	// URL repeats that of a PostgreSQL database, for programs that read it from topology.Graph.Fills.
+	// URL is a copy of the URL in Database, if that is PostgreSQL. It is there for programs that get
+	// these Options from topology.Graph.Fills.
 	URL postgres.URL
 }
 

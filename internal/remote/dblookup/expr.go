@@ -19,7 +19,7 @@ func (d Decided) Has(i int) bool { return d>>i&1 == 1 }
 const (
 	// Column reads the column Name.
 	Column = "column"
-	// Constant has its value in Text, written as a value in a Key is.
+	// Constant has its value in Text, in the same text form as the elements of a Key.
 	Constant = "constant"
 	// Argument is a value that differs between lookups. It is the element of the Key at Index.
 	Argument = "argument"
@@ -36,8 +36,9 @@ type Expr struct {
 	Name  string
 	Text  []byte
 	Index int
-	// Repeated marks a condition that a later filter of the job checks again by Weir's rules. The
-	// server gets it only if its own rules are the same.
+	// Repeated marks a condition that a later filter of the job checks again. It is sent to the
+	// server only if the server evaluates it exactly as Weir does. Otherwise the server could
+	// withhold a row that the filter would keep.
 	Repeated bool
 }
 

@@ -28,7 +28,9 @@ type Destination interface {
 	Close()
 }
 
-// OriginAware is a Destination that tells topics of the same name in different Kafka clusters apart.
+// OriginAware is a Destination that tells topics of the same name in different Kafka clusters
+// apart. Package deliver tests for this interface, and tells other destinations nothing about the
+// cluster.
 type OriginAware interface {
 	Destination
 	// SetOrigin tells the destination which Kafka cluster the topic is in. It is called before
@@ -36,7 +38,9 @@ type OriginAware interface {
 	SetOrigin(Origin)
 }
 
-// KeyMerger is a Destination that may take different Kafka keys for one row.
+// KeyMerger is a Destination in which different Kafka keys may name the same row. The tombstone of
+// one key can then delete the row of another. Package repair asks for that after it has deleted
+// keys, waits until the tombstones are applied, and writes the rows again.
 type KeyMerger interface {
 	Destination
 	// MergesKeys reports whether different keys of this sink can become one row, as 070 and 70 do in
@@ -67,7 +71,8 @@ type Writer interface {
 	// A quiet partition gets an empty batch every few seconds. The writer can then complete a file,
 	// or check its stored cursor.
 	//
-	// Write starts no request after ctx has ended. A request in flight may last until requests ends.
+	// Write starts no request after ctx has ended. A request in flight may go on until the second
+	// context, requests, ends.
 	Write(ctx, requests context.Context, b Batch) (Progress, error)
 }
 
@@ -75,18 +80,20 @@ type Writer interface {
 // record exactly once. Checkpoints hold nothing for it.
 type Resumer interface {
 	Writer
-	// Resume discards the records that are not durable, and returns the stored cursor. A new
-	// destination starts at first. Resume precedes the first Write, and each new read of the topic.
-	// No other writer of the destination is in use meanwhile.
+	// Resume discards the records that are not durable, and returns the stored cursor. If none is
+	// stored yet, it returns the position first. Resume precedes the first Write, and each new read
+	// of the topic. No other writer of the destination is in use meanwhile.
 	//
 	// The next batch starts at the returned cursor, unless an administrator has accepted a loss.
 	//
-	// ends has the high watermark of each partition that the job writes, on any instance. It is older
-	// than the cursor. After ErrMoved, Resume is called again with newer ends.
+	// ends has the high watermark of each partition that the job writes, on any instance. It was
+	// read before this call, so another writer may since have moved the cursor beyond it. After
+	// ErrMoved, Resume is called again with newer ends.
 	Resume(ctx context.Context, first record.Position, ends []int64) (record.Position, error)
 }
 
-// Flusher is a Writer that takes records before they are durable.
+// Flusher is a Writer that takes records before they are durable. Package deliver tests for this
+// interface, and never flushes any other writer.
 type Flusher interface {
 	Writer
 	// Flush makes all taken records durable, and returns the cursor. It may be repeated after an error.
@@ -141,9 +148,10 @@ func (b Batch) Decodable(limit int) (n int, err error) {
 	return n, err
 }
 
-// After returns the position after the first n records. n is 0 only for an empty batch. The leader
-// epoch may be that of a later record: the log then reaches the offset in that epoch too, unless it
-// is truncated.
+// After returns the position after the first n records. n is 0 only for an empty batch. The result
+// keeps the leader epoch of b.Next, which may be that of a later record. That is harmless for the
+// detection of truncation: the later epoch ends at or after this offset, unless the log is
+// truncated.
 func (b Batch) After(n int) record.Position {
 	at := b.Next
 	if n < len(b.Records) {

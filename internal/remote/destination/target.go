@@ -34,15 +34,17 @@ type Target struct {
 	// Otherwise the loss is only reported.
 	NeedsAllKeys bool
 
-	// Table is nil unless the destination is a table of a database. Such a table decodes the keys, and
-	// its constraints may need every change in order. Open then returns a KeyMerger, a Retirer and a
-	// sqltable.Redriver.
+	// Table is nil unless the destination is a table of a database. Such a destination decodes each
+	// key into columns, and the table's constraints may need every change in order. The result of
+	// Open must then also implement KeyMerger, Retirer and sqltable.Redriver, because callers
+	// assert those types.
 	Table *sqltable.Spec
 
 	// Probe returns an error if this instance gets no answer from the destination. It may be nil.
 	Probe func(context.Context) error
-	// Open returns the destination, and does no I/O. Its writers must be Resumers, which store their
-	// own cursors. Checkpoints store cursors only for a sink that has the key "deliver".
+	// Open returns the destination, and does no I/O. Its writers must be Resumers, which store
+	// their own cursors. Checkpoints store cursors only for a sink that is configured with the
+	// option deliver.
 	Open func(Env) Destination
 }
 
@@ -72,8 +74,9 @@ type Log interface {
 	TopicID() record.TopicID
 	// End returns the last stable offset that a partition had at the time of the connection.
 	End(partition int32) int64
-	// EpochEnd returns the offset at which the records of a leader epoch end, or math.MaxInt64 if the
-	// brokers cannot tell. An earlier position with that epoch lies beyond it only after a truncation.
+	// EpochEnd returns the offset at which the records of a leader epoch end, or math.MaxInt64 if
+	// the brokers cannot tell. If a stored position with that epoch lies beyond this offset, the
+	// log has been truncated.
 	EpochEnd(ctx context.Context, partition, epoch int32) (int64, error)
 	Close()
 }
@@ -88,15 +91,17 @@ type Tombstones struct {
 	// Transient is true if the query can remove a row for a moment. OfErrors is true if an
 	// expression can fail on a row, which gives a provisional tombstone.
 	Transient, OfErrors bool
-	// AllHeld is true if every tombstone is provisional first.
+	// AllHeld is true if the job writes every tombstone as a provisional one first.
 	AllHeld bool
-	// Shared is true if several inputs write the topic. Its tombstones cannot wait beyond a barrier.
+	// Shared is true if several inputs write the topic. The job then cannot delay a tombstone
+	// beyond the next checkpoint barrier, because it could delete a row that another input has
+	// written since.
 	Shared bool
 }
 
-// Deliveries remembers in the checkpoint store which topics a job has begun to deliver. A
-// destination that finds no cursor for such a topic may be a copy that lacks its cursors, where
-// starting from the beginning would append the records twice.
+// Deliveries remembers in the checkpoint store which topics a job has begun to deliver. If a
+// destination has no cursor for such a topic, its data may have been copied from elsewhere without
+// the cursors. Starting from the beginning would then append the records twice.
 type Deliveries interface {
 	// Has reports whether any instance has added the topic of p.
 	Has(ctx context.Context, p record.Position) (bool, error)

@@ -11,6 +11,7 @@ import (
 // unsafe to ignore.
 
 // The parameters of the JDBC driver that stay in a URL although the Go driver does not know them.
+// Weir applies them itself, in package pgdial and in URL.CheckWritable.
 const (
 	// ServerType is any, primary, secondary, preferPrimary or preferSecondary.
 	ServerType = "targetServerType"
@@ -105,7 +106,7 @@ func (p parameter) fromJDBC() (parameter, error) {
 	case p.name == "options" && strings.HasPrefix(p.value, "-c+"): // Java encodes a space as +
 		p.value = strings.ReplaceAll(p.value, "+", "%20")
 	}
-	p.value = strings.ReplaceAll(p.value, "=", "%3D")
+	p.value = strings.ReplaceAll(p.value, "=", "%3D") // the Go driver refuses a second = in a parameter
 
 	if usual, found := synonyms[p]; found {
 		p.value = usual

@@ -10,8 +10,10 @@ import (
 )
 
 var (
-	// driverWords and serverWords are valid names, besides those of choices. So is any name with an
-	// underscore or a dot: it may be a setting of the server, which ignores case.
+	// driverWords are the parameter names that configure the connection, and serverWords are
+	// settings of the server, which ignores their case. A name is valid if it is in one of these
+	// lists or is a key of choices. Any name with an underscore or a dot is valid too, because it
+	// may be another setting of the server.
 	driverWords = strings.Fields(`host port dbname database user password passfile service servicefile options
 		sslkey sslcert sslcertmode sslrootcert sslnegotiation sslpassword sslsni krbspn krbsrvname
 		loginTimeout loadBalanceHosts`)

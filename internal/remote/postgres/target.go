@@ -21,9 +21,10 @@ const maxNameBytes = 63
 // public API.
 type Target struct {
 	URL URL
-	// Table takes the records. Rejects takes those that the server refuses, and may be zero.
+	// Table is where the records are written. Rejects is the table for those that the server
+	// refuses, and may be zero.
 	Table, Rejects Name
-	// Key has the columns that take the record's key, and Fields has the known fields of the
+	// Key has the columns that store the record's key, and Fields has the known fields of the
 	// values.
 	Key, Fields []schema.Field
 	KeyFormat   string
@@ -32,10 +33,12 @@ type Target struct {
 	Timeout time.Duration
 
 	// TextKey is true if the pipeline computes the keys as strings. Open is true if a value may
-	// have fields besides Fields, and Declared is true if sources have declared Fields. CutsTimes
-	// drops the digits of a time that a column cannot keep, and RefusesTimes forbids rounding them.
-	// Create permits creating the table and adding columns. SeveralClusters permits writing a table
-	// that has records of a topic of the same name in another Kafka cluster.
+	// have fields besides Fields. Declared is true if Fields come from the declarations of the
+	// job's sources, so that a record may have an undeclared field for which the table has no
+	// column. CutsTimes drops the digits of a time that a column cannot keep, and RefusesTimes
+	// forbids rounding them. Create permits creating the table and adding columns. SeveralClusters
+	// permits writing a table that has records of a topic of the same name in another Kafka
+	// cluster.
 	TextKey, Open, Declared, CutsTimes, Create, SeveralClusters, RefusesTimes bool
 }
 
@@ -100,5 +103,5 @@ func CheckIdentifier(name string) error {
 // Fold returns the name that PostgreSQL stores for an identifier without quotes.
 func Fold(name string) string { return sqltable.Fold(name) }
 
-// Quote returns an identifier in SQL.
+// Quote returns name as a quoted SQL identifier.
 func Quote(name string) string { return sqltable.Quote(name) }

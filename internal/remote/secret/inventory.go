@@ -11,14 +11,15 @@ import (
 type Checker interface {
 	// Check returns the reason why the files cannot be used at present, or nil.
 	Check() error
-	// Setting returns the key that names the files.
+	// Setting returns the configuration key that names the files.
 	Setting() string
 }
 
 // Inventory lists the files of a process, so that a failed rotation or an expiry can be reported.
 type Inventory struct {
 	Secrets []Checker
-	// Certificates yield the certificate that decides when their file expires.
+	// Certificates has the certificate files. The value of each is the one certificate whose expiry
+	// counts as that of the whole file; see AddTLS.
 	Certificates []*File[*x509.Certificate]
 }
 
@@ -33,7 +34,8 @@ func (i *Inventory) AddText(setting, path string) {
 		}))
 }
 
-// AddTLS adds the files that the keys ca, cert and key of a section name. Empty paths are left out.
+// AddTLS adds the CA, certificate and key files of one TLS section of the configuration. section is
+// the name of that section, and ca, cert and key are paths. Empty paths are left out.
 //
 // A chain expires with its first certificate to expire. A file of authorities expires with its last
 // one, because bundles keep authorities that have expired or are being replaced.
@@ -53,7 +55,9 @@ func (i *Inventory) AddStores(section, ca, cert, key string, stores *Stores) {
 	if cert != "" {
 		source := Source{Setting: section + ".cert", Paths: []string{cert, key}, Stores: stores}
 		file := newPEM(source, stores.OpenKeystore, func(contents [][]byte) (*x509.Certificate, error) {
-			if _, err := ParsePair(source.Paths, contents); err != nil { // the previous certificate is still in use
+			// If the certificate and the key are no valid pair, connections keep using the previous
+			// certificate. The error makes this File keep reporting the expiry of that one.
+			if _, err := ParsePair(source.Paths, contents); err != nil {
 				return nil, err
 			}
 			first, _, err := byExpiry(cert, contents[0])

@@ -15,8 +15,8 @@ type Password struct {
 
 func (p Password) current() string { return p.File.Or(p.Literal) }
 
-// Stores has the passwords of Java's truststore and keystore. A nil *Stores stands for a section that
-// takes only PEM.
+// Stores has the passwords of Java's truststore and keystore. A nil *Stores stands for a TLS
+// section of the configuration that accepts only PEM files.
 type Stores struct{ Truststore, Keystore, Key Password }
 
 // Format implements fmt.Formatter. It prints no password.

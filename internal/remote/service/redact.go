@@ -9,12 +9,14 @@ const (
 	// maxExcerptBytes limits the text in an error that comes from outside.
 	maxExcerptBytes = 300
 	// secretWindow is the length of the parts of a secret that are hidden wherever they appear. Parts
-	// are compared because a service may echo a secret shortened, escaped or without its scheme.
+	// are compared because a service may echo a secret shortened, escaped or without a prefix such as
+	// "Bearer".
 	secretWindow = 6
 	// minSecretBytes is the length below which a value, such as "1", matches too much to be hidden.
 	minSecretBytes = 3
-	// minTokenBytes is the higher limit that applies in the reason of a rejection or a retry, which
-	// should stay as written.
+	// minTokenBytes replaces minSecretBytes for the reason that a service gives for a rejection or a
+	// retry. That text should reach the user unchanged where possible, so only whole words of a
+	// secret that have at least this length are hidden in it.
 	minTokenBytes = 8
 )
 

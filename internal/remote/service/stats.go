@@ -22,11 +22,12 @@ type Stats struct {
 
 // Counts is the content of Stats at one time.
 type Counts struct {
-	// Calls and Events count the attempts that had events, including the failed ones.
+	// Calls and Events count the calls that had events, and those events. Failed and repeated calls
+	// are included.
 	Calls, Events int64
 	// Retries counts the calls that have repeated a failed one.
 	Retries int64
-	// Failures has the failed calls by Kind, including calls with no keys.
+	// Failures has the failed calls by Kind, including probes.
 	Failures [Failed + 1]int64
 	// Batches and Latencies count the Calls by bucket. The last bucket is above all bounds.
 	Batches   [len(BatchBounds) + 1]int64

@@ -8,8 +8,9 @@ import (
 	"time"
 )
 
-// grantTime is how long a Caller has to use its turn. A subtask under backpressure starts no call,
-// and must not hold up the others.
+// grantTime is how long a Caller has to use its turn, which is the permission for one call. A
+// subtask under backpressure starts no call, and without a limit its unused turn would block other
+// callers.
 const grantTime = 100 * time.Millisecond
 
 // Throttle adapts the calls of one instance to what a service can handle. It limits their number and
@@ -40,19 +41,21 @@ type Caller struct {
 	state callerState
 	// alone is true if the caller has queued for a call that excludes all others.
 	alone bool
-	// ticket is that of the call in flight.
+	// ticket records the state of the load when the current call began; see load.go.
 	ticket ticket
 	// expiry ends a turn that is granted and not used.
 	expiry *time.Timer
-	// own counts this caller's timeouts in a row, with no timeout of another caller and no reset of
-	// load.abandoned in between. ownAt is load.timeouts after the last of them. If own equals
-	// load.abandoned, all abandoned work consists of this caller's calls of one event each.
+	// load.abandoned is the number of events in calls that have timed out, on which the service may
+	// still be working. own counts this caller's timeouts in a row, with no timeout of another caller
+	// and no reset of load.abandoned in between. ownAt is load.timeouts after the last of them. If
+	// own equals load.abandoned, all abandoned work consists of this caller's calls of one event
+	// each.
 	own, ownAt int
 }
 
-// callerState tells where a Caller is. A turn is the permission for one call. A resting caller
-// wants none, and a queued one waits for one. A granted caller has a turn and was woken, but has
-// not repeated Begin yet. A calling one is between Begin and End.
+// callerState tells where a Caller is. A resting caller wants no turn, and a queued one waits for
+// one. A granted caller has a turn and was woken, but has not repeated Begin yet. A calling one is
+// between Begin and End.
 type callerState uint8
 
 const (
@@ -66,9 +69,9 @@ const (
 // failed is worth repeating.
 func (t *Throttle) NewCaller(wake func()) *Caller { return &Caller{throttle: t, wake: wake} }
 
-// Begin reports whether a call may start now, and returns the most events that it may have. End or
-// Cancel must follow then. Otherwise the caller waits in line. With alone, no other call is in flight
-// during this one.
+// Begin reports whether a call may start now, and returns the most events that it may have. If it
+// may, the caller must later call End or Cancel. If not, the caller is queued, and should repeat
+// Begin when it is woken. With alone, no other call is in flight during this one.
 func (c *Caller) Begin(alone bool) (events int, ok bool) {
 	t := c.throttle
 	t.mu.Lock()
@@ -88,9 +91,10 @@ func (c *Caller) Begin(alone bool) (events int, ok bool) {
 	return t.mu.load.size, true
 }
 
-// End ends a call with the given number of events, for which the Client has returned err. It reports
-// whether the call has timed out although the service had no other abandoned work, which points to
-// its single event as the cause.
+// End ends a call with the given number of events, for which the Client has returned err. It
+// reports whether the call has timed out with a single event, while the service could not be busy
+// with other calls that had timed out, except for this caller's own calls of one event. The event
+// is then a likelier cause than overload.
 func (c *Caller) End(events int, took time.Duration, err error) (suspect bool) {
 	t := c.throttle
 	t.mu.Lock()
@@ -119,7 +123,8 @@ func (c *Caller) Cancel() {
 }
 
 // Excuse tells the Throttle that one event has caused the recent timeouts, and that the event is
-// gone. The load was not at fault then, so it may grow back without a ceiling.
+// gone. The load was not at fault then, so Excuse lifts the ceiling, which after a timeout keeps
+// the load below its former level.
 func (t *Throttle) Excuse() {
 	t.mu.Lock()
 	defer t.mu.Unlock()

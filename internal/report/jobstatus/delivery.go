@@ -5,15 +5,16 @@ type Delivery struct {
 	Sink      string `json:"sink"`
 	Topic     string `json:"topic"`
 	Partition int32  `json:"partition"`
-	// Destination is postgres, mysql, files or destination, and empty for a service.
+	// Destination is the kind of destination: "postgres", "mysql", "files", or "destination" for a
+	// custom one. It is empty for a service.
 	Destination string `json:"destination,omitempty"`
-	// Cursor is the next offset to deliver. Lag is its distance from the last stable offset. They are
-	// -1 and 0 until a database has reported its stored offset.
+	// Cursor is the next offset to deliver. Lag is its distance from the last stable offset. A
+	// database stores the cursor itself. Until it has reported it, Cursor is -1 and Lag is 0.
 	Cursor int64 `json:"cursor"`
 	Lag    int64 `json:"lag"`
-	// Buffered is the part of Lag that has been read. Such a record waits until its file is closed,
-	// or follows a parked change: one that a constraint of the database has refused, and that the
-	// sink will try again.
+	// Buffered is the part of Lag that has been read from Kafka, but does not count as delivered yet.
+	// These records wait until their file is closed, or they follow a change that a constraint of
+	// the database has refused and that the sink will try again.
 	Buffered int64 `json:"buffered,omitempty"`
 	// Records counts the records that the destination has acknowledged.
 	Records int64 `json:"records"`

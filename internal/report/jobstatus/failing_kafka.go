@@ -31,8 +31,10 @@ func (o *Output) add(part Output) {
 	}
 }
 
-// noteRetry sets Checkpoints.Error from the last retry, unless a commit has followed it. It also
-// ignores a retry from before the current attempt.
+// noteRetry copies the error of s.LastRetry, the latest retried Kafka request of a commit or a
+// recovery, to Checkpoints.Error, which shows why no checkpoint commits. It skips an error that is
+// out of date: one from before the current attempt, or one after which the last committed
+// checkpoint is known to have held all results; see Committed.CurrentAt.
 func (s *Status) noteRetry() {
 	r, c := s.LastRetry, s.Checkpoints.Committed
 	if r != nil && r.Time.After(s.AttemptStarted) && (c == nil || r.Time.After(c.CurrentAt())) {

@@ -6,8 +6,9 @@ import (
 	"slices"
 )
 
-// addFailingStore adds the store of another instance to s.FailingStores, if that instance cannot
-// write. It copies the map, which other copies of the status may share.
+// addFailingStore takes the status of another instance. If that instance cannot write its
+// checkpoint files, it adds the instance's Store to s.FailingStores. It copies the map first,
+// because other copies of s may share it.
 func (s *Status) addFailingStore(of *Status) {
 	if of.Store.FailingSince.IsZero() {
 		return
@@ -19,14 +20,16 @@ func (s *Status) addFailingStore(of *Status) {
 	s.FailingStores = all
 }
 
-// failingStore finds a write that fails. One instance that cannot write stops the commits of all.
+// failingStore finds an instance that cannot write its checkpoint files, which stops the commits
+// of the whole job.
 func failingStore(s *Status) *Diagnosis {
 	if !s.Store.FailingSince.IsZero() {
 		return failedWrite(s.Store, "")
 	}
 
 	for _, instance := range slices.Sorted(maps.Keys(s.FailingStores)) {
-		if instance != s.Instance { // s.Store is more recent
+		// An entry for this instance is out of date: s.Store is more recent, and shows no failure.
+		if instance != s.Instance {
 			return failedWrite(s.FailingStores[instance], " at instance "+instance)
 		}
 	}

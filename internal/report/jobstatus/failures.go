@@ -18,7 +18,7 @@ const (
 	CauseFenced Cause = "fenced"
 	// CauseTimeout: a checkpoint came near its transaction's timeout.
 	CauseTimeout Cause = "transaction_timeout"
-	// CauseStore: the checkpoint store did not take state or a manifest.
+	// CauseStore: the checkpoint store failed to store state or a manifest.
 	CauseStore Cause = "store"
 	// CauseState: state could not be read or restored, or is not what the pipeline's operators keep.
 	CauseState Cause = "state"
@@ -58,7 +58,8 @@ type Failures struct {
 	mu struct {
 		sync.Mutex
 		latest []Failure
-		// redacted has the public form of the Error of each of latest.
+		// redacted has, for each element of latest, the error text that clients without
+		// authorization see.
 		redacted []string
 		restarts map[Cause]int64
 	}
@@ -68,7 +69,8 @@ type Failures struct {
 // very long text is kept.
 func (f *Failures) Record(e Failure, restart bool) { f.RecordRedacted(e, e.Error, restart) }
 
-// RecordRedacted is Record for an error that clients without authorization see as redacted.
+// RecordRedacted is like Record, but clients without authorization see the text redacted in place
+// of e.Error.
 func (f *Failures) RecordRedacted(e Failure, redacted string, restart bool) {
 	e.Error = e.Error[:min(len(e.Error), failureTextBytes)]
 	f.mu.Lock()

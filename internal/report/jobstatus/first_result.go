@@ -5,12 +5,14 @@ import (
 	"time"
 )
 
-// firstResultGrace is how long an operator may have input and no result before it gets a hint. It
-// exceeds the default of time.idle, so that a quiet topic is recognized as such.
+// firstResultGrace is how long an operator may have input and no result before SilenceDetector
+// reports it. It exceeds the default idle timeout (time.idle), so that the partitions of a quiet
+// topic are idle by then, and the report can name the quiet topic as the cause.
 const firstResultGrace = 15 * time.Second
 
-// SilenceDetector finds the operators that have input, and hold all their results for the watermark. Such
-// a job is healthy, but looks broken to someone who waits for its first row.
+// SilenceDetector finds the operators that have received input but have emitted no result, because
+// they wait for the watermark. Such a job is healthy, but looks broken to someone who waits for its
+// first row. So the detector produces a hint: a message that says what the operator waits for.
 //
 // The zero value is ready for one attempt. It is not safe for concurrent use.
 type SilenceDetector struct {
@@ -25,7 +27,8 @@ type silence struct {
 	reason  WaitReason
 }
 
-// Observe takes a completed status. It returns a hint once for each such operator and WaitReason.
+// Observe takes a completed status, and returns hints about the operators that have had input but no
+// result for firstResultGrace. It returns only one hint for each pair of operator and WaitReason.
 func (d *SilenceDetector) Observe(s *Status) (hints []string) {
 	if d.since == nil {
 		d.since, d.told = map[string]time.Time{}, map[silence]bool{}

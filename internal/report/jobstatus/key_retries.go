@@ -2,16 +2,19 @@ package jobstatus
 
 import "fmt"
 
-// KeyRetries describes the events of an operator that wait for a retry.
+// KeyRetries describes the events that wait in an operator with the option retry. When an event
+// fails there, it waits for its next try, and the later events of its key queue up behind it.
 type KeyRetries struct {
-	// Keys, Events and Bytes measure what waits. Events includes those behind the event that has failed.
+	// Keys counts the keys that wait for a retry. Events and Bytes measure their events, both the
+	// failed and the queued ones.
 	Keys   int64 `json:"keys"`
 	Events int64 `json:"events"`
 	Bytes  int64 `json:"bytes"`
-	// Scheduled counts the retries of this attempt, and Exhausted the events that failed their last try.
+	// Scheduled counts the retries that were scheduled in the job's current attempt. Exhausted
+	// counts the events that have failed their last allowed try.
 	Scheduled int64 `json:"scheduled"`
 	Exhausted int64 `json:"exhausted"`
-	// Full is true if a subtask takes no input, because too much waits.
+	// Full is true if a subtask takes no input, because too many events wait.
 	Full bool `json:"full"`
 }
 
@@ -56,7 +59,7 @@ func waitingRetries(s *Status) *Diagnosis {
 		}
 
 		text := fmt.Sprintf("Events wait for a retry in operator %s (events: %d, keys: %d).", o.Operator, r.Events, r.Keys)
-		if o.Watermark.State != "" {
+		if o.Watermark.State != "" { // the operator uses watermarks
 			text += " They hold its watermark back."
 		}
 		return &Diagnosis{Level: Degraded, Text: text, Advice: "weir state shows the keys and the reasons."}

@@ -10,19 +10,21 @@ import (
 	"github.com/weirstream/weir/internal/report/scriptnames"
 )
 
-// Notice counts the records of a source, a step or a sink that were late, dropped, unmatched or cut,
-// or that show a likely mistake. It never has the contents of a record.
+// Notice counts the records of a source, a step or a sink that were late, dropped, unmatched or cut
+// off by a limit, or that show a likely mistake. It never has the contents of a record.
 type Notice struct {
 	// Node names the source, the step or the sink. docs/reference/notices.md lists the values of Cause.
 	Node  string `json:"node"`
 	Cause string `json:"cause"`
 	Count int64  `json:"count"`
-	// MaxSeconds is how far a record was behind at most, or how fast a clock was.
+	// MaxSeconds is the greatest delay of a counted record. If the cause is a producer's fast
+	// clock, it is how far an event time lay in the future.
 	MaxSeconds float64 `json:"max_seconds,omitempty"`
 	// Location is where one of the records has failed in a SQL script.
 	Location scriptnames.Location `json:"location,omitzero"`
-	// Text explains the count and names the remedy. It is absent while the count needs no attention.
-	// Warning is false for what a correct pipeline also does. The server fills in both.
+	// Text explains the count and names the remedy. It is absent while the count needs no
+	// attention. Warning is false if a correct pipeline also has such records (notice.Intended), or
+	// if the job corrects the results by itself (notice.Passing). The server fills in both.
 	Text    string `json:"text,omitempty"`
 	Warning bool   `json:"warning,omitempty"`
 }
@@ -42,7 +44,7 @@ func (s *Status) AddNotice(part Notice) {
 	n.Location = cmp.Or(n.Location, part.Location)
 }
 
-// notice returns a zero Notice for a cause that has not occurred.
+// notice returns the notice of node with the given cause, or the zero value if there is none.
 func (s *Status) notice(node string, cause notice.Cause) Notice {
 	if i := slices.IndexFunc(s.Notices, func(n Notice) bool {
 		return n.Node == node && n.Cause == cause.String()
@@ -260,7 +262,7 @@ func counted(n int64, noun string) string {
 	return fmt.Sprintf("%d %ss", n, noun)
 }
 
-// operator returns a zero Operator for an unknown step.
+// operator returns the status of the named step, or the zero value if there is none.
 func (s *Status) operator(name string) Operator {
 	if i := slices.IndexFunc(s.Operators, func(o Operator) bool { return o.Operator == name }); i >= 0 {
 		return s.Operators[i]

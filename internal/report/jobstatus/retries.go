@@ -49,7 +49,8 @@ func (r *Retries) Add(counts map[string]int64) {
 	}
 }
 
-// Fill adds the counts to those of s, and sets LastRetry. s must already have its last commit.
+// Fill adds the counts to those of s, and sets LastRetry. s must already have its last commit,
+// because the error of a retry is shown as Checkpoints.Error only if no commit has followed it.
 func (r *Retries) Fill(s *Status) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

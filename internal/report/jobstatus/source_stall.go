@@ -5,10 +5,12 @@ import (
 	"slices"
 )
 
-// stallSeconds is the shortest failure of a broker that is diagnosed. A leader change takes less.
+// stallSeconds is how long requests to a broker must have failed before a check reports it. An
+// ordinary change of a partition's leader takes less time, and so causes no finding.
 const stallSeconds = 10
 
-// longestStall returns the first partition with the most seconds, or the zero value if none has any.
+// longestStall returns the partition that has been stalled longest, as measured by the function
+// seconds. The first one wins a tie. It returns the zero value if no partition is stalled.
 func longestStall(s *Status, seconds func(SourcePartition) int64) (worst SourcePartition) {
 	for _, p := range s.Sources {
 		if seconds(p) > seconds(worst) {
@@ -18,8 +20,9 @@ func longestStall(s *Status, seconds func(SourcePartition) int64) (worst SourceP
 	return worst
 }
 
-// unavailableSource finds the partition whose fetches have failed for longest. It skips those
-// without an Error, which each instance reports only for its longest outage.
+// unavailableSource finds the partition whose fetches have failed for longest. Each instance sets
+// Error only on its partition with the longest outage. The others are skipped, because the finding
+// quotes that error.
 func unavailableSource(s *Status) *Diagnosis {
 	p := longestStall(s, func(p SourcePartition) int64 {
 		if p.Error == "" {
@@ -49,8 +52,9 @@ func openTransaction(s *Status) *Diagnosis {
 			p.Partition, p.Topic, p.Position, rounded(float64(p.TransactionWaitSeconds)))}
 }
 
-// hangingTransactionSeconds is the wait from which an open transaction is more than a warning. A
-// sound producer, such as a Flink job, keeps each transaction open for a whole checkpoint interval.
+// hangingTransactionSeconds is how long a partition must have waited for an open transaction before
+// the job gets VerdictInputWaiting instead of VerdictWarning. It is long because a healthy producer,
+// such as a Flink job, keeps each transaction open for a whole checkpoint interval.
 const hangingTransactionSeconds = 600
 
 func hasHangingTransaction(s *Status) bool {

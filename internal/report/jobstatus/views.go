@@ -31,7 +31,8 @@ const (
 	// ViewAbsent means that the last checkpoint is from a pipeline without the view.
 	ViewAbsent  ViewState = "absent"
 	ViewLoading ViewState = "loading"
-	// ViewWaiting means that a repair or a recomputation comes first, or that a load needs another commit.
+	// ViewWaiting means that a rebuild, a rollback or a recomputation is rewriting the view's rows,
+	// or that the view can only finish loading after the job's next commit.
 	ViewWaiting ViewState = "waiting"
 	ViewFailed  ViewState = "failed"
 )
@@ -46,7 +47,8 @@ func PendingView(views []View, states ...ViewState) string {
 	return ""
 }
 
-// withOwnViews replaces the coordinator's entries for the instance of own, which are older.
+// withOwnViews returns views, which come from the coordinator, with the entries of the local
+// instance replaced by those in its status own. The coordinator's copies of them are older.
 func withOwnViews(views []View, own *Status) []View {
 	others := slices.DeleteFunc(slices.Clone(views), func(v View) bool { return v.Instance == own.Instance })
 	return append(others, own.Views...)

@@ -10,7 +10,7 @@ import (
 	"github.com/weirstream/weir/internal/formats/duration"
 )
 
-// Wait tells why the watermark of an operator is not further, and so why its windows stay open.
+// Wait tells what holds the watermark of an operator back, and so why its windows stay open.
 type Wait struct {
 	Reason WaitReason `json:"reason"`
 	// Source and Partition hold the operator back. Partition is -1 if no single partition does.
@@ -27,9 +27,11 @@ type WaitReason string
 const (
 	// WaitUnreported means that the status of some partitions is missing.
 	WaitUnreported WaitReason = "unreported"
-	// WaitLoading means that a table is not read to its initial end yet.
+	// WaitLoading means that the job is still reading the rows that a table had at the start; see
+	// PartitionClock.Loading.
 	WaitLoading WaitReason = "loading"
-	// WaitPaused means that the partition is too far ahead of another source.
+	// WaitPaused means that the job has paused reading the partition, because its event time is too
+	// far ahead of other partitions.
 	WaitPaused WaitReason = "paused"
 	// WaitTransaction means that the partition has an open transaction.
 	WaitTransaction WaitReason = "open_transaction"
@@ -37,9 +39,11 @@ const (
 	WaitLag WaitReason = "lag"
 	// WaitNoRecord means that the partition has had no record with an event time.
 	WaitNoRecord WaitReason = "no_record"
-	// WaitQuiet means that all partitions are idle and follow the data.
+	// WaitQuiet means that all partitions are idle, and the source is not set to follow the wall
+	// clock. Only a new record can then move the watermark.
 	WaitQuiet WaitReason = "quiet"
-	// WaitIdle means that the partition is idle, and follows other partitions or the wall clock.
+	// WaitIdle means that the partition is idle, so its watermark advances with other partitions or
+	// with the wall clock.
 	WaitIdle WaitReason = "idle"
 	// WaitData means that the watermark follows the event times of the partition.
 	WaitData WaitReason = "data"
@@ -92,7 +96,8 @@ func (s *Status) firstPartition(matches func(sourcedPartition) bool) (sourcedPar
 	return lowest(slices.DeleteFunc(all, func(p sourcedPartition) bool { return !matches(p) }))
 }
 
-// meet reports whether two partitions of sources with event time feed the same timed operator.
+// meet reports whether the source of b has event time, and a and b feed the same operator that uses
+// watermarks. Only such operators list their Sources.
 func (s *Status) meet(a, b sourcedPartition) bool {
 	return b.of.Time != nil && slices.ContainsFunc(s.Operators, func(o Operator) bool {
 		return slices.Contains(o.Sources, a.of.Source) && slices.Contains(o.Sources, b.of.Source)
@@ -100,8 +105,8 @@ func (s *Status) meet(a, b sourcedPartition) bool {
 }
 
 // waitOf returns nil if no partition holds the operator back. Otherwise it returns the first reason
-// that applies: a backfill, partitions that have not reported, a table that is loading, records
-// that wait within the job, or the partition with the lowest watermark.
+// that applies: a recomputation (backfill), partitions that have not reported, a table that is
+// loading, records that wait for a retry or a service, or the partition with the lowest watermark.
 func (s *Status) waitOf(o *Operator) *Wait {
 	if w := s.backfillWait(o); w != nil {
 		return w
@@ -123,6 +128,7 @@ func (s *Status) waitOf(o *Operator) *Wait {
 	if !found {
 		return nil
 	}
+	// If even the lowest watermark is WatermarkEnd, no partition holds the operator back.
 	if w := heldWithin(s, o, p.Watermark); w != nil || p.Watermark.State == WatermarkEnd {
 		return w
 	}
@@ -144,7 +150,7 @@ func loadingText(p sourcedPartition) string {
 	return text + fmt.Sprintf("has a lag of %d offsets. Wait until it is read.", p.Lag)
 }
 
-// explain tells why the watermark of a partition is not further.
+// explain tells what holds the watermark of a partition back.
 func (s *Status) explain(p sourcedPartition) *Wait {
 	holds := "P" + strings.TrimPrefix(p.String(), "p") + " holds the watermark at " + p.Watermark.String()
 	if p.Watermark.Time == nil {
@@ -183,9 +189,8 @@ func (s *Status) explainPause(p sourcedPartition, holds string) *Wait {
 		holds, behind, behind.Watermark)
 }
 
-// explainCaughtUp explains a partition that is read to its end. holds is the start of the text. The
-// text of each case describes its situation. An idle timeout of 0 means that the partition never
-// becomes idle.
+// explainCaughtUp tells what holds back the watermark of a partition that is read to its end. holds
+// is the start of the text. An idle timeout of 0 means that the partition never becomes idle.
 func (s *Status) explainCaughtUp(p sourcedPartition, holds string) *Wait {
 	t, keys := p.of.Time, s.timeSettings(p.of)
 	if t == nil {
@@ -194,6 +199,7 @@ func (s *Status) explainCaughtUp(p sourcedPartition, holds string) *Wait {
 	}
 	empty, disorder, idle := p.Greatest.Time == nil, exactly(t.DisorderSeconds), exactly(t.IdleSeconds)
 	switch {
+	// Seconds since the epoch that are read as milliseconds give a time in 1970.
 	case !empty && p.Greatest.Time.Year() == 1970:
 		return p.wait(WaitData, "%s: its greatest event time is %s. If the records have seconds since the epoch, %s.",
 			holds, p.Greatest, keys.seconds)

@@ -21,6 +21,8 @@ func (q *arrayQuery) overAllElements(e *expr.Expr) *expr.Expr {
 	switch {
 	case isOfElement(e):
 		return q.Fail(q.query.Pos, "the subquery selects a single element beside an aggregate; use MAX or ARRAY_AGG for it")
+	// Inside the subquery, a value of the enclosing row is a field such as outer1. Outside the
+	// aggregates, that field is replaced by the value again. Any other part gives nil.
 	case e.Op != expr.AggregateCall:
 		return q.scope.capturedAs(e)
 	// The argument reads only the enclosing row. In SQL, such an aggregate belongs to the enclosing

@@ -16,6 +16,9 @@ import (
 // becomes
 //
 //	SUMMED_VALUES(SELECTED_VALUES(items, 'element.price > outer1', 'element.price', least))
+//
+// The two strings are the condition and the selected value. In them, outer1 is the first of the
+// arguments that follow, which come from the enclosing row.
 type arrayQuery struct {
 	*Binder
 	at    syntax.Pos
@@ -107,8 +110,9 @@ func (q *arrayQuery) valuesOf(value *expr.Expr) *expr.Expr {
 }
 
 // item returns the only column of the SELECT list. EXISTS needs only the number of rows, so it
-// accepts several columns and gets TRUE in their place. The columns matter to EXISTS only with an
-// aggregate, or with DISTINCT before a clause such as OFFSET.
+// accepts several columns and gets TRUE in their place. There are two exceptions, in which the
+// column affects that number: an aggregate always gives one row, and DISTINCT may leave so few rows
+// that an OFFSET skips them all.
 func (q *arrayQuery) item(exists bool) *expr.Expr {
 	var values []*expr.Expr
 	for _, item := range q.query.Items {
@@ -162,8 +166,10 @@ func (q *arrayQuery) rows(value *expr.Expr) *expr.Expr {
 }
 
 // sorted returns the values in the order of ORDER BY, or null if there are none. Ties keep their
-// order. Each element becomes a ROW of its value v and its sort terms k1, k2 and so on. The count
-// of 0 turns off the test of SORTED_VALUES for a list that was cut at its limit.
+// order. Each element becomes a ROW of its value v and its sort terms k1, k2 and so on.
+//
+// The second argument of SORTED_VALUES is the number of items to expect, by which it detects that an
+// aggregate has cut its list at a size limit. No list is cut here, so 0 turns that test off.
 func (q *arrayQuery) sorted(value *expr.Expr) *expr.Expr {
 	pairs := []*expr.Expr{expr.StringLiteral("v"), value}
 	var directions []byte

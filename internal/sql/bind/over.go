@@ -12,8 +12,9 @@ import (
 	"github.com/weirstream/weir/internal/sql/types"
 )
 
-// OverName is the Name of a call with OVER, until package ranks replaces the call by a field. All
-// its parts are in Args, so that GROUP BY can rewrite them.
+// OverName is the Name of a call with OVER, until package ranks replaces the call by a field. Its
+// function, PARTITION BY and ORDER BY are all ordinary Args. The rewriting of expressions after a
+// GROUP BY, which visits Args, thus reaches them too.
 const OverName = "OVER"
 
 // The indexes of those Args.
@@ -139,6 +140,7 @@ func (o *overBinder) function() *expr.Expr {
 // over returns the call of one of the verb's functions in the window.
 func (o *overBinder) over(name string, t types.Type, args ...*expr.Expr) *expr.Expr {
 	unit := expr.StringLiteral(o.unit)
+	// A call inherits the traits of its arguments, so this marks the whole call as one with OVER.
 	unit.Traits |= expr.HasOver
 	partition := expr.New(expr.Call, "ROW", types.Of(types.Row), o.partition...)
 	return o.Place(o.e.Pos,
@@ -206,7 +208,8 @@ func (o *overBinder) frame() {
 	}
 }
 
-// aggregate checks an aggregate. Unlike in a group, its argument may have the aggregates of GROUP BY.
+// aggregate checks an aggregate. OVER is computed after GROUP BY, so the argument may itself contain
+// an aggregate, as in SUM(COUNT(*)) OVER (...).
 func (o *overBinder) aggregate() *expr.Expr {
 	e, arg := o.e, expr.IntLiteral(1)
 	o.frame()
@@ -242,7 +245,8 @@ func (o *overBinder) count(t types.Type, arg *expr.Expr) *expr.Expr {
 	return o.inFrame("count", t, o.Apply(o.e.Pos, "NOT", o.Apply(o.e.Pos, "IS NULL", arg)))
 }
 
-// average divides a sum by a count, as a group does.
+// average returns AVG, of type t, as a sum divided by a count, like the AVG of a GROUP BY. The count
+// gets the type t too, except that a decimal is divided by a BIGINT.
 func (o *overBinder) average(t types.Type, arg *expr.Expr) *expr.Expr {
 	if t.Kind == types.Decimal {
 		t = types.Of(types.BigInt)

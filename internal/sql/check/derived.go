@@ -29,7 +29,7 @@ func (all checkedInputs) from(in *clause.Input) *syntax.From {
 	return f
 }
 
-// open returns a copy of the input of f, which the reader may change.
+// open returns a copy of the input of f, with the given WHERE. The caller may modify the copy.
 func (all checkedInputs) open(f *syntax.From, where *syntax.Expr) *clause.Input {
 	in, names := *all[f], *all[f].Names
 	in.Names, in.Where = &names, where
@@ -57,8 +57,9 @@ func newDerivedTable(c *checker, source *clause.Scope) *derivedTable {
 	return &derivedTable{qualifier: qualifier, source: source, names: map[string]string{}, taken: relation.FieldSet{}}
 }
 
-// add selects e, and returns a reference to it. The name of the column follows from the meaning of
-// e, so that stored rows do not depend on the order of the calls.
+// add selects e, and returns a reference to it. The name of the column is that of the column which
+// e reads, or else a hash of the canonical text of e. The names in stored rows thus do not depend
+// on the order in which add is called.
 func (t *derivedTable) add(e *syntax.Expr) *syntax.Expr {
 	bound := t.source.Try(e)
 	if bound.Has(expr.HasError) { // e has a subquery, or the query will report the error
@@ -72,7 +73,8 @@ func (t *derivedTable) add(e *syntax.Expr) *syntax.Expr {
 
 // addAs selects e under the given name, and returns a reference to it.
 func (t *derivedTable) addAs(e *syntax.Expr, name string) *syntax.Expr {
-	if len(t.items) <= clause.MaxColumns { // beyond that, the query is refused
+	// Claim makes the name unique. A query with too many columns is refused later, and needs none.
+	if len(t.items) <= clause.MaxColumns {
 		name = t.taken.Claim(name)
 	}
 	t.items = append(t.items, syntax.Item{Expr: e, Alias: syntax.Name{Pos: e.Pos, Text: name}})
@@ -117,8 +119,9 @@ func hasGroups(s *syntax.Select) bool {
 	return s.Grouped || s.Having != nil || s.Contains(isGroupAggregate)
 }
 
-// spelledOut returns s with an alias for each item, and with expressions in place of *, and of the
-// aliases and positions in other clauses. The items can then move to another query.
+// spelledOut returns a copy of s in which * is expanded and each item has an alias. Where another
+// clause refers to an item by alias or position, it gets the item's expression instead. No clause
+// then depends on the SELECT list, so the items can move to another query.
 func spelledOut(b *clause.Builder, s *syntax.Select, names *clause.Scope) *syntax.Select {
 	list := selectList{Builder: b, names: names}
 	for _, item := range names.SpreadRows(b.Binder, s.Items) {
@@ -217,7 +220,9 @@ func (l *selectList) byPosition(e *syntax.Expr, clause string) *syntax.Expr {
 	} else {
 		l.AtPosition(e, make([]relation.Column, len(l.items)), clause) // reports the error
 	}
-	if e.Kind == syntax.Literal && e.Type.IsInteger() { // the item must not count as a position again
+	// If the item is itself an integer, as in SELECT 5 ... GROUP BY 1, checking the rewritten query
+	// would take it for a position. A unary plus prevents that.
+	if e.Kind == syntax.Literal && e.Type.IsInteger() {
 		return syntax.CallAt(e.Pos, "+", e)
 	}
 	return e

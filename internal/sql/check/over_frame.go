@@ -19,8 +19,8 @@ import (
 
 // joinsFrame reports whether a join can compute the call e with OVER. A join cannot tell apart rows
 // that are equal in PARTITION BY and ORDER BY. That rules out ROW_NUMBER, FIRST_VALUE, LAST_VALUE,
-// and a frame that counts ROWS, unless it covers the whole partition. RANK, DENSE_RANK and the
-// other aggregates remain.
+// and a frame that counts ROWS, unless it covers the whole partition. A join can compute RANK,
+// DENSE_RANK and the other aggregates.
 func joinsFrame(e *syntax.Expr) bool {
 	f := e.Frame
 	// The join also does not handle a window name that the parser has left unresolved, RESPECT
@@ -93,7 +93,9 @@ func inOrderOfFrame(e syntax.Expr) syntax.Expr {
 // thus share one join, whose state keeps its name when an edit adds other frames.
 func (js *frameJoins) frameOf(e *syntax.Expr) *frameJoin {
 	f := &frameJoin{Frame: *e.Frame}
-	if e.Over != nil || f.Unit == "" { // a rank ignores the frame
+	// A rank ignores its frame clause, and an empty Unit means that there is none. Both get the
+	// default frame, from the start of the partition to the current row.
+	if e.Over != nil || f.Unit == "" {
 		f.CopyExtent(&syntax.Frame{Unbounded: true})
 	}
 
@@ -171,7 +173,9 @@ func (f *frameJoin) checkRange(o *enclosing) bool {
 		}
 	}
 
-	// The steps would expire one by one, and a value of ORDER BY that returns would count its peers twice.
+	// The join consists of several steps, whose state would expire at different times. If a value of
+	// ORDER BY came again after only some steps had forgotten it, the rows in its frame would be
+	// counted twice.
 	if !f.CoversPartition() && hasTTL(o.c, o.q) {
 		o.c.Unsupported(f.Pos, "a TTL for this OVER", "remove the TTL, ORDER BY a column with a WATERMARK, or use a top-N")
 		return false

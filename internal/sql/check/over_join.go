@@ -22,7 +22,8 @@ type overJoins struct {
 	// def has the checked input as its FROM, and in is a copy of that input.
 	def syntax.Select
 	in  *clause.Input
-	// ranksAll is false while the only rank of the query may still become a top-N.
+	// ranksAll is true if ranks, too, may be computed by a join. It is false while the only rank of
+	// the query may still get a limit, and so become a top-N.
 	ranksAll bool
 }
 
@@ -75,6 +76,7 @@ func (j *overJoins) followsTime(e *syntax.Expr) bool {
 	if relation.IsProcTime(time, columns) {
 		return true
 	}
+	// bound is ROWTIME for a call such as TUMBLE_ROWTIME, which is the time of a window's result.
 	_, bound := syntax.WindowCall(f.By[0].Expr)
 	looksAhead := f.Unit == "RANGE" && (f.Endless || f.Following != nil)
 	return !looksAhead && (bound == "ROWTIME" || bound == "PROCTIME" || relation.TimingOf(time, columns).Known)
@@ -93,7 +95,9 @@ func (j *overJoins) needsJoin(e *syntax.Expr) bool {
 func (j *overJoins) check() *relation.Relation {
 	c, o := j.c, newEnclosing(j.c, j.q)
 	s, t := spelledOut(c.Builder, &j.def, j.in.Names), newDerivedTable(c, j.in.Names)
-	s = nullAtZero(j.needsJoin).Select(s) // a total can be zero until further rows arrive
+	// A row can reach the join before its aggregate does. As a divisor, that aggregate is then zero
+	// for a moment, which must not stop the job.
+	s = nullAtZero(j.needsJoin).Select(s)
 	frames := frameJoins{rows: t, byAlias: map[string]*frameJoin{}}
 	rest := j.selecting(&frames, hasGroups(s)).Select(&syntax.Select{
 		Pos: s.Pos, Hints: s.Hints, Distinct: s.Distinct, Items: s.Items, Order: s.Order,
@@ -120,11 +124,13 @@ func (j *overJoins) check() *relation.Relation {
 }
 
 // selecting returns the rewriter that divides the query. The values of its rows or groups, and the
-// calls by time, move into frames.rows. The calls that need a join move into frames.
+// calls that the verb over can compute, move into frames.rows. The calls that need a join move into
+// frames.
 func (j *overJoins) selecting(frames *frameJoins, grouped bool) syntax.Rewriter {
 	operand := func(e *syntax.Expr) *syntax.Expr {
 		switch {
-		// A call such as RAND() (Site) and a subquery over an array move as a whole, as columns do.
+		// The inner query selects each column. It also selects, as a whole, a subquery over an
+		// array and a call such as RAND(), which Site marks, unless they contain a call with OVER.
 		case syntax.IsColumnName(e), (e.Site != "" || e.Kind == syntax.ArrayQuery) && !e.Contains(syntax.IsWindowFunction):
 			return frames.rows.add(e)
 		case grouped:

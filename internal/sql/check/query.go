@@ -24,9 +24,11 @@ func (c *checker) query(name string, s *syntax.Select) *relation.Relation {
 	return ranks.Complete(c.Builder, c.block(name, s))
 }
 
-// block checks a SELECT without applying the limit of its ORDER BY or ROW_NUMBER. If it has one of
-// those, the result has a Numbering, and its reader supplies the limit; see package ranks.
+// block checks a SELECT, but does not yet build the top-N for its ORDER BY or ROW_NUMBER, because
+// an outer query may still supply the N, as in WHERE rn <= 3. The result then has a Numbering,
+// which describes the unfinished ranking; see package ranks.
 func (c *checker) block(name string, s *syntax.Select) *relation.Relation {
+	// The parser has wrapped a query with a rank or QUALIFY in s, which holds only its ORDER BY.
 	if s.SortsRanked {
 		return sortOutside(c, name, s)
 	}
@@ -78,8 +80,8 @@ func (c *checker) selectOver(q clause.Context, s *syntax.Select, in *clause.Inpu
 	joins.RequireHintedTables(c.Builder, s, in)
 	ttl, _ := c.Hints(s) // without the entries that the joins have used
 	in.Names.Updating = in.Updating
-	// PROCTIME() over rows that change needs a stored time, so that a row has the same value when
-	// it is taken back.
+	// When a row of a table changes, its old version is retracted, and must have the same
+	// PROCTIME() as when it was inserted. StampRows therefore stores that time with each row.
 	if in.Updating && in.Condition == nil && s.Contains(syntax.CallsProcTime) {
 		windows.StampRows(c.Builder, q, s.Pos, in)
 	}
@@ -122,7 +124,9 @@ func (c *checker) selectOver(q clause.Context, s *syntax.Select, in *clause.Inpu
 func (c *checker) items(names *clause.Scope, s *syntax.Select) (columns []relation.Column) {
 	for _, item := range names.SpreadRows(c.Binder, s.Items) {
 		switch e := item.Expr; {
-		// This rank is computed by a later step; see package ranks. The value 0 is a placeholder.
+		// A rank in the order of time (CountsByTime) is computed with the other OVER calls, in the
+		// next case. Any other rank is computed by a later step of package ranks, and gets the
+		// placeholder 0.
 		case e.Over != nil && !ranks.CountsByTime(c.Builder, names, s, e):
 			name := cmp.Or(item.Alias.Text, fmt.Sprint(bind.Unnamed, len(columns)))
 			columns = append(columns, relation.Column{Name: name, Value: c.Place(e.Pos, expr.IntLiteral(0)), Over: e.Over})

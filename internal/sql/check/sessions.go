@@ -47,6 +47,8 @@ func overSessions(c *checker, q clause.Context, s *syntax.Select, in *clause.Inp
 		return perRow()
 	}
 
+	// The query leaves the GROUP BY to an outer query (Pending). If that one does not group by the
+	// sessions, it gets the stored rows through SessionRows.
 	if r != nil && r.Pending != nil {
 		r.SessionRows = sharedRows(c, r, perRow)
 	}
@@ -61,7 +63,9 @@ func sharedRows(c *checker, view *relation.Relation, check func() *relation.Rela
 	var warnings []syntax.Error
 	return func() *relation.Relation {
 		if shared != nil {
-			for _, w := range warnings { // a further check of the statement has removed them
+			// Checking the statement again in another form has discarded the warnings of the cached
+			// variant, so they are reported again.
+			for _, w := range warnings {
 				c.Warnf(w.Pos, "%s", w.Message)
 			}
 			return shared

@@ -11,9 +11,9 @@ import (
 
 // Some steps can be planned in two forms. In the first, a GROUP BY, a join or a ranking emits
 // changes at once, and gives a table. In the second, it relies on what the planner has inferred
-// about the times, and gives a stream. Released jobs have the first form, so a statement takes the
-// second only if it is not valid otherwise. If neither is valid, costly fallbacks are allowed, such
-// as OVER by a join.
+// about the times, and gives a stream. Jobs that were started with earlier releases have stored the
+// state of the first form, so a statement takes the second only if it is not valid otherwise. If
+// neither is valid, costly fallbacks are allowed, such as OVER by a join.
 //
 // This file checks a statement again for each of those choices. clause.StreamForms has the
 // switches.
@@ -114,7 +114,8 @@ func inFirstValidForm[T any](c *checker, check func() *T) (result *T, second boo
 func inSecondForm[T any](c *checker, start progress, check func() *T) (result *T) {
 	c.Forms.Wanted, c.Forms.Taken = true, 0
 	// A check may find that a query needs a copy of each row for each hopping window. It notes that
-	// window in Forms.Expanded, which only the next check can obey.
+	// window in Forms.Expanded, but has already planned the window by then. So the check is
+	// repeated until it notes no further window.
 	for again := true; again; {
 		expanded := len(c.Forms.Expanded)
 		start.restore(c)
@@ -133,8 +134,9 @@ func declareView(c *checker, v *syntax.View) {
 		lenient = c.Forms.Lenient
 		return c.view(v.Name.Text, v)
 	})
-	// A view in the second form needs no further check, unless it ends in a ranking whose form its
-	// reader still chooses.
+	// A view in the first form is remembered, because a later statement may need its second form.
+	// One in the second form needs that only if it ends in an unfinished ranking with two forms,
+	// between which the query that reads the view still has to choose.
 	if r != nil && (!second || r.Numbering.HasTwoForms()) {
 		c.views[r] = &declaredView{definition: v, visible: slices.Clone(c.visible), lenient: lenient}
 	}

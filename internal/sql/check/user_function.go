@@ -23,6 +23,7 @@ var functionName = regexp.MustCompile(`^[A-Za-z]\w{0,63}$`)
 
 // declareFunction checks the name and the option keys of CREATE FUNCTION, and adds the function to
 // the script. A function either has LANGUAGE GO, or needs the url or the socket of its service.
+// s.Functions keeps a function even after DROP FUNCTION, so a script can use each name only once.
 func (s *Script) declareFunction(f *syntax.Function, report *syntax.Report) {
 	name := f.Name
 	locates := func(o syntax.Option) bool { return o.Key == "url" || o.Key == "socket" }

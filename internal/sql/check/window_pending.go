@@ -12,9 +12,10 @@ import (
 // stays pending, and the query that groups its rows takes over its columns and its filter.
 // sessions.go serves the other readers of a session.
 
-// resume returns the input for a query that reads r, a view or a subquery with a pending window.
-// That input is the one of r itself, with its window. Its columns compute the SELECT list of r, and
-// its Condition is the WHERE of r.
+// resume returns the input for a query that reads r, a view or a subquery with a pending window. It
+// inlines r: the query reads what r reads, with the same window. The columns of the result compute
+// the SELECT list of r, and its Condition is the WHERE of r. For a SESSION, SessionRows offers the
+// single rows with their bounds, in case the query does not group by the window.
 func resume(r *relation.Relation, alias string) *clause.Input {
 	columns := slices.Clone(r.Columns)
 	for i := range columns {

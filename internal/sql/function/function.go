@@ -31,7 +31,7 @@ type Function struct {
 	// computes it, such as "first" for FIRST_VALUE.
 	Aggregate string
 	// ReadsTimes is set if the function reads a string argument as a time, as in ts = '2026-01-31'.
-	// It names the cast of package implied that converts the string.
+	// It names the conversion that the compiler then adds by itself; package implied lists those.
 	ReadsTimes string
 
 	// result is the type rule.
@@ -51,7 +51,8 @@ type Arg struct {
 // rule returns the type of a call. It changes the Type of each argument that must be converted.
 type rule func(args []Arg) (types.Type, error)
 
-// errTypes stands for the general message about arguments that do not fit.
+// errTypes is what a type rule returns if it has no specific message. Resolve replaces it with one
+// that lists the types of the arguments.
 var errTypes = errors.New("the types do not fit")
 
 // class is the set of types that a parameter takes.

@@ -146,9 +146,9 @@ func choices() Group {
 	}}}
 }
 
-// compareOrder is the type rule of comparisons that also take strings beside numbers. Beside
-// integers and decimals a string stays as it is, because a cast would lose digits. The evaluator
-// reads its exact value.
+// compareOrder is the type rule of <, <=, >, >= and BETWEEN, which can compare a string with a
+// number. A string that is compared with an integer or a decimal is not converted, because a cast
+// would lose digits. The evaluator reads the exact number from the string instead.
 func compareOrder(args []Arg) (types.Type, error) {
 	isString := func(a Arg) bool { return a.Type.Kind == types.String }
 	number, err := unify(slices.DeleteFunc(slices.Clone(args), isString))
@@ -156,7 +156,7 @@ func compareOrder(args []Arg) (types.Type, error) {
 	// This is no mix of strings and numbers, so the usual rule applies.
 	case err != nil, !number.IsNumber(), !slices.ContainsFunc(args, isString):
 		return compare(args)
-	// Beside a DOUBLE, the strings are converted to DOUBLE.
+	// Strings that are compared with a DOUBLE are converted to DOUBLE.
 	case number.Kind == types.Double:
 		convertEach(args, is(types.String), number)
 		return compare(args)

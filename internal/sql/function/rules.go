@@ -33,8 +33,9 @@ func unify(args []Arg) (types.Type, error) {
 	return common, nil
 }
 
-// compare is the rule of comparisons. A string beside a time is read as a time. Integers and decimals
-// are compared exactly, so they stay as they are.
+// compare is the rule of comparisons. A string that is compared with a time is converted to that
+// kind of time. If the common type is a DECIMAL, no argument is converted: the evaluator compares
+// integers and decimals exactly, and a conversion could only lose digits.
 func compare(args []Arg) (types.Type, error) {
 	converted := slices.Clone(args)
 	if i := slices.IndexFunc(args, func(a Arg) bool { return a.Type.IsTemporal() }); i >= 0 {
@@ -111,7 +112,7 @@ func arithmetic(op byte) rule {
 			return common, errTypes
 		case common.Kind == types.Decimal && len(args) == 2 && a.IsNumber() && b.IsNumber():
 			return decimalResult(op, a, b), nil
-		// A decimal with a sign, or beside a NULL, keeps its type.
+		// A decimal keeps its type under a unary + or -, or if the other operand is NULL.
 		case common.Kind == types.Decimal:
 			return common, nil
 		}
@@ -135,7 +136,9 @@ func decimalResult(op byte, a, b types.Type) types.Type {
 	case '%':
 		whole = min(wholeA, wholeB)
 	default:
-		if a.Scale == b.Scale { // a possible carry must not round a sum of like amounts
+		// At the greatest precision, FitDecimal may drop a place to make room for the carry digit,
+		// which would round the sum. For equal scales, omit that digit instead.
+		if a.Scale == b.Scale {
 			whole = min(whole, types.MaxPrecision-scale)
 		}
 	}
@@ -270,7 +273,8 @@ func dateFormat(args []Arg) (types.Type, error) {
 	return types.Of(types.String), nil
 }
 
-// toLocal is the rule of TO_LOCAL(instant, zone). The result keeps the digits of the instant.
+// toLocal is the rule of TO_LOCAL(instant, zone). The result keeps the precision of the instant,
+// including whether it stores digits below milliseconds (Fine).
 func toLocal(args []Arg) (types.Type, error) {
 	return types.Type{Kind: types.Timestamp, Precision: args[0].Type.Precision, Fine: args[0].Type.Fine}, nil
 }
@@ -293,7 +297,8 @@ func fromLocal(args []Arg) (types.Type, error) {
 }
 
 // timestampDiff is the rule of TIMESTAMPDIFF(unit, from, to). A TIME cannot be compared with a
-// value that has a date. The result is an INT, or a BIGINT for microseconds and nanoseconds.
+// value that has a date. (Type.IsTime is true for a DATE or a timestamp, and false for a TIME.) The
+// result is an INT, or a BIGINT for microseconds and nanoseconds.
 func timestampDiff(args []Arg) (types.Type, error) {
 	if args[1].Type.IsTime() != args[2].Type.IsTime() {
 		return types.Type{}, errTypes

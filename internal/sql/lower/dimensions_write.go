@@ -63,22 +63,26 @@ func (w chainWriter) write() stream {
 	return s
 }
 
-// carry writes the map before the left side of join i.
+// carry writes the map operator that selects the columns for the left side of join i. Besides those
+// that the written join carries, it passes on the early columns: those that the script adds only in
+// a later join, but that are there already because that join has moved.
 func (w chainWriter) carry(s *stream, i int) {
 	r := w.chain[i].Relation
 	_, early := w.chain.earlyColumns(i - 1)
 	w.operator(s, r, joinRole(r)+"-left", r.Pos, describe(r.Facts)).setMap(append(r.Join.Left.Carried(), early...))
 }
 
-// joinFact writes the join of the fact at the position first of the chain. The joins after it, up
-// to the position last, have moved to their dimensions. So the operator gets the name and the
-// result fields of the written join at last. The further conditions of all those joins may read the
-// fact, and so follow as filters.
+// joinFact writes the operator that joins the fact with the dimension of chain[first]. The joins
+// after that one, up to chain[last], have moved to their hosts. So the operator gets the name and
+// the result fields of chain[last]. The further conditions (Join.Filter) of all those joins may
+// read the fact, and so follow as filters.
 func (w chainWriter) joinFact(s *stream, first, last int) {
 	c, r := w.chain, w.chain[first].Relation
 	named := *c[last].Relation
 	named.Join, named.Pos = r.Join, r.Pos
 	verb := w.joinByKey(s, &named, joinRole(c[last].Relation), r.Join.Left.Key, w.dimension(first))
+	// FactJoins lists the last join of each chain. The compiler tests those joins before it lets a
+	// new job take this form.
 	if last == len(c)-1 {
 		w.FactJoins = append(w.FactJoins, s.names...)
 	}

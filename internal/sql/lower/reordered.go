@@ -19,7 +19,8 @@ import (
 // that a new job takes. A range is a run of joins that can be reordered together.
 
 // maxFreeRanges is the most ranges for which every combination of written and changed orders is
-// lowered. The number of combinations doubles with each range, so orderGroups groups any more.
+// lowered. The number of combinations doubles with each range. If there are more ranges,
+// orderGroups puts them into groups that change their order together.
 const maxFreeRanges = 3
 
 // reordered returns the job in each other order of its joins. It leaves out the orders with which
@@ -39,8 +40,9 @@ func reordered(text syntax.Source, known catalog.Catalog, order check.JoinOrder,
 			continue
 		}
 
-		// Several choices may give the same pipeline. It counts as MovesOn only if all of them
-		// reorder a join with ON.
+		// MovesOn marks a pipeline that moves a join with an ON clause. A job that still runs the
+		// written order never switches to such a pipeline. Several choices may give the same
+		// pipeline, which gets the mark only if all of them move such a join.
 		movesOn := slices.ContainsFunc(choice, hasOn)
 		if i := slices.IndexFunc(all, isSame); i >= 0 {
 			p = all[i]
@@ -59,7 +61,8 @@ func reordered(text syntax.Source, known catalog.Catalog, order check.JoinOrder,
 
 // isPreferred reports whether a new job takes moved, the script with all its comma joins reordered.
 // written describes the joins in their written order. The new order must avoid a join without an
-// equality, must not rule out a later edit, and must not show in any result, error or key.
+// equality, and must not change any result, error or key. It must also leave the user able to edit
+// the equality between two tables later without losing state (RulesOutEdits).
 func isPreferred(written check.JoinOrder, moved *check.Script) bool {
 	helps := slices.ContainsFunc(written.Ranges, func(r catalog.JoinRange) bool { return r.Helps && !r.HasOn })
 	shows := written.Shows || moved.JoinOrder.Shows || slices.ContainsFunc(moved.Inserts, showsKey)
@@ -98,9 +101,10 @@ func orderChoices(ranges []catalog.JoinRange) [][]catalog.JoinRange {
 // orderGroups returns the groups of ranges that switch their order together. Each combination of
 // groups is lowered, so only a few ranges can have a group each.
 //
-// Many ranges are grouped by the order that a running job probably has. Joins with commas have
-// started reordered. Joins with ON that gain nothing from another order have started as written.
-// Other joins with ON have probably replaced commas in an edit.
+// With more ranges than that, those that a running job probably has in the same order share a
+// group. There are three kinds. A new job may have reordered the joins with commas. Joins with ON
+// that gain nothing from another order (connected) probably still run as written. Joins with ON
+// that would gain (rewritten) may have been comma joins before an edit, and may then run reordered.
 func orderGroups(ranges []catalog.JoinRange) [][]catalog.JoinRange {
 	if len(ranges) <= maxFreeRanges {
 		return slices.Collect(slices.Chunk(ranges, 1))
@@ -132,7 +136,9 @@ func showsKey(out *relation.Output) bool {
 	return out.Key == nil && out.Target != nil && !out.Target.Upsert && hasMovableKey(out.Relation)
 }
 
-// hasMovableKey reports whether the records of r may have their keys from a relation.Join that is Movable.
+// hasMovableKey reports whether the records of r may have their keys from a join that can run in
+// another order (relation.Join.Movable). A GROUP BY gives its results new keys, so the joins before
+// it do not matter.
 func hasMovableKey(r *relation.Relation) bool {
 	if r.Query != nil && r.Query.Group != nil {
 		return false

@@ -26,8 +26,10 @@ type servedOutput struct {
 	indexes []string
 }
 
-// describeServed sets Pipeline.Tables. Only a sink whose table has an index or a retention, or belongs to a
-// materialized view, gets the section view. Other scripts have the same pipeline as in earlier releases.
+// describeServed sets Pipeline.Tables, and writes the YAML section "view" of the sinks that need
+// it: those whose table has an index or a retention, or belongs to a materialized view. Other sinks
+// get no such section, so that a script without those features keeps the pipeline that earlier
+// releases made of it.
 func describeServed(l *lowering) {
 	for _, out := range l.served {
 		out.alias = aliasOf(out, l.served)
@@ -47,16 +49,18 @@ func describeServed(l *lowering) {
 			t.Alias = out.alias.Name
 		}
 		l.Tables[out.sink.key.Value] = t
-		// The sink has the section view already if an option, such as a retention, has set a key in
-		// it.
+		// The sink has the section "view" already if an option, such as a retention, has set a key
+		// in it.
 		if out.Target.Definition.OfView || out.indexes != nil || out.sink.index("view") >= 0 {
 			out.writeSection()
 		}
 	}
 }
 
-// warnOfUnusedRetention warns of a retention that no written table has, not even through LIKE. That is
-// no error, because the job that writes a table may share its definition with the jobs that read it.
+// warnOfUnusedRetention warns if t has the retention option, but the job writes neither t nor a
+// table that has copied the option from t with LIKE. The option then has no effect. That is no
+// error, because the job that writes a table may share its definition with the jobs that only read
+// it.
 func warnOfUnusedRetention(l *lowering, t *tabledef.Table) {
 	at, given := t.RetentionPos()
 	uses := func(o *relation.Output) bool {
@@ -83,7 +87,8 @@ func requireOwnTopic(l *lowering, t *tabledef.Table) {
 // aliasOf returns the view whose name also leads to the table of out, or nil. After INSERT INTO t
 // SELECT * FROM v, clients can read t under the name v. That is not possible if another served
 // table has that name or alias, or if another INSERT writes to the same topic, which then has more
-// rows than the view.
+// rows than the view. out.Whole is the view v of such an INSERT. Two tables with the same Origin
+// come from the same CREATE TABLE.
 func aliasOf(out *servedOutput, all []*servedOutput) *relation.View {
 	view, t := out.Whole, out.Target
 	if view == nil {
@@ -137,7 +142,7 @@ func addIndex(l *lowering, index check.Index) {
 	}
 }
 
-// writeSection writes the section view of the sink, which configures the reads over HTTP.
+// writeSection writes the sink's YAML section "view", which configures the reads over HTTP.
 func (out *servedOutput) writeSection() {
 	view := out.sink.sub("view")
 	view.setList("key", out.Target.KeyNames()...)

@@ -8,8 +8,10 @@ import (
 	"github.com/weirstream/weir/internal/sql/syntax"
 )
 
-// Settings returns the top-level mapping with only the settings of a script, which do not depend on
-// any columns. It leaves the errors to Job.
+// Settings returns the top-level mapping of a pipeline file with only the job-wide settings that
+// the SET statements and the table options of a script give. It needs no columns, so a caller can
+// use it to find the schema registry from which the columns are then fetched. It ignores errors,
+// because the function Job reports them when the whole script is lowered.
 func Settings(text syntax.Source) *yaml.Node {
 	d := newDocument(new(syntax.Report))
 	root := section{doc: &d, value: d.Root}

@@ -33,7 +33,7 @@ type Column struct {
 	// Repeats is true if the column is computed from a window bound in local time that two windows
 	// can share, as they do when the clocks go back.
 	Repeats bool
-	// IsProcTime is true for a copy of PROCTIME().
+	// IsProcTime is true if the column is PROCTIME(), or selects such a column unchanged.
 	IsProcTime bool
 	// Over has the PARTITION BY and the ORDER BY if the column is the result of ROW_NUMBER, RANK or
 	// DENSE_RANK.
@@ -127,7 +127,8 @@ var PlainField = regexp.MustCompile(`^\w{1,100}$`)
 // rewrite it.
 type KeySource struct {
 	Input *Relation
-	// Columns have the timings of the input, if that is a stream.
+	// Columns are the columns that Value reads from. If Input is a stream, each has its Timing,
+	// which tells how it relates to the event time.
 	Columns []Column
 	Value   *expr.Expr
 }

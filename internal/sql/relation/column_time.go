@@ -8,9 +8,13 @@ import (
 )
 
 // A window or a time-bounded join can use a column only if its value is known to lie near the event
-// time of its record. The timing of a column states that distance. If ts is the event time, ts +
-// INTERVAL '1' HOUR is always an hour later. This file derives the timings of expressions and of
-// window bounds.
+// time of its record. The timing of a column states that distance as its lag, which is the event
+// time minus the column. If ts is the event time, ts + INTERVAL '1' HOUR is always an hour later.
+// This file derives the timings of expressions and of window bounds.
+//
+// A bound is local if it is in the local time of a zone whose clocks change. Its lag leaves out the
+// offset of the zone from UTC. Timing.ByValue widens the lag to cover each possible offset, for
+// uses of the bound as a plain timestamp.
 
 // TimingOf returns the timing of e, an expression over the columns inputs. The timing is known for
 // a column that has one, for such a time plus or minus a constant interval of at most
@@ -46,6 +50,7 @@ func timingOfChoice(e *expr.Expr, inputs []Column) eventtime.Timing {
 		t = merged
 	}
 
+	// The mark keeps this timing from changing the plan of a running job; see Timing.Inferred.
 	t.Inferred = true
 	return t
 }
@@ -71,14 +76,14 @@ func RetimeColumns(columns []Column, time *expr.Expr, t eventtime.Timing) *event
 
 	for i := range columns {
 		switch own := &columns[i].Timing; {
-		// The column is the new event time. A local bound is taken by its plain value, and so stops
-		// being the bound of a window.
+		// In the first two cases, the column is the new event time. A local bound is then used as a
+		// plain timestamp, and so stops being the bound of a window.
 		case expr.SameText(columns[i].Read, time) && t.Local != nil:
 			*own = eventtime.Exactly(0)
 		case expr.SameText(columns[i].Read, time):
 			own.Lag, own.Nullable = eventtime.Span{}, false
-		// Two bounds of one window have a fixed distance. For any other column, the uncertainties
-		// of both lags add up.
+		// If the column and the new time are bounds of one window, their distance is fixed.
+		// Otherwise, the lag of the column can vary by its old range plus the range of t.
 		case own.SharesWindow(t) && t.Local == nil:
 			own.Lag = eventtime.Exactly(t.FromEnd - own.FromEnd).Lag
 		default:
@@ -110,7 +115,9 @@ func WindowColumns(w *eventtime.Window, closed bool) []Column {
 	columns := windowColumnsInUTC(w, closed)
 	w.LocalTimings(&columns[0].Timing, &columns[1].Timing, &columns[2].Timing)
 	columns[0].Repeats, columns[1].Repeats = w.RepeatedBounds()
-	if !closed { // only a group moves its records to the time of the window
+	// An input record keeps its event time, which may differ from the time argument of the window.
+	// That distance (w.Timing) adds to the lag of each bound.
+	if !closed {
 		for i := range columns {
 			columns[i].Timing.Lag = columns[i].Timing.Lag.Plus(w.Timing.Lag)
 		}
@@ -119,8 +126,8 @@ func WindowColumns(w *eventtime.Window, closed bool) []Column {
 }
 
 // windowColumnsInUTC returns window_start, window_end and window_time with their timings in UTC.
-// The result of a closed window has the event time one millisecond before the end. A record in an
-// open window may be up to the window's size earlier.
+// The result of a closed window has the event time one millisecond before the end. The event time
+// of an input record (closed is false) may be up to the window's size earlier.
 func windowColumnsInUTC(w *eventtime.Window, closed bool) []Column {
 	columns := []Column{
 		{Name: "window_start", Read: w.Start}, {Name: "window_end", Read: w.End}, {Name: "window_time", Read: w.Time},
@@ -141,7 +148,9 @@ func windowColumnsInUTC(w *eventtime.Window, closed bool) []Column {
 		}
 		columns[i].Timing = t
 	}
-	if w.Cumulates() && w.NeedsGroup() { // the start does not determine the end
+	// A CUMULATE with several steps has several windows with the same start. That column therefore
+	// identifies no window, and only a range is known for its lag.
+	if w.Cumulates() && w.NeedsGroup() {
 		columns[0].Timing = eventtime.Timing{Known: true, Lag: eventtime.Span{Lower: 0, Upper: w.Size - 1}}
 	}
 	return columns

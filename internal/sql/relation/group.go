@@ -13,16 +13,17 @@ import (
 // Group is GROUP BY or DISTINCT.
 type Group struct {
 	Pos syntax.Pos
-	// Inputs, if there are any, replace the fields of a record before Key and Aggregates read it.
+	// Inputs, if not empty, are a projection that runs first. Key and Aggregates then read these
+	// columns instead of the fields of the input.
 	Inputs []Column
-	// Key is a ROW, whose parts are sorted by their texts.
+	// Key is a call of ROW whose arguments are the grouping expressions, sorted by their SQL text.
 	Key *expr.Expr
 	// Aggregates are sorted by their fields.
 	Aggregates []Aggregate
 	// Window is nil for a group that never closes.
 	Window *eventtime.Window
-	// Retime is nil if Window goes by the event time of the input. It runs after Inputs are
-	// computed, and reads those fields.
+	// Retime gives the records a new event time, and is nil if Window uses the one that the input
+	// has. It runs after Inputs are computed, and reads those fields.
 	Retime *eventtime.Retime
 	// Global is true without GROUP BY, where an empty input has a result.
 	Global bool
@@ -67,7 +68,7 @@ type Total struct {
 }
 
 // GroupingSets has the keys of each set of ROLLUP, CUBE or GROUPING SETS. The sets are sorted, so
-// that their order in the query may change. They are numbered from 1.
+// that reordering them in the query changes nothing. They are numbered from 1.
 type GroupingSets [][]*expr.Expr
 
 // InAll returns the keys that every grouping set has. g may be nil.

@@ -28,7 +28,8 @@ type Relation struct {
 
 	// Recognize is set for MATCH_RECOGNIZE.
 	Recognize *Recognize
-	// WindowRows is set for the single rows of a SESSION, or of a window over a table.
+	// WindowRows is set for a SESSION, or a window over a table, whose rows are emitted one by one
+	// with the bounds of their window, instead of being aggregated.
 	WindowRows *WindowRows
 
 	Table  *tabledef.Table
@@ -44,8 +45,9 @@ type Relation struct {
 	Numbering *Numbering
 	// Pending is the input of a Query whose window waits for GROUP BY.
 	Pending *PendingWindow
-	// SessionRows is set if that window is a SESSION. It returns the query with steps of its own, or nil
-	// after an error.
+	// SessionRows is set if that window is a SESSION. It serves a reader that has no suitable GROUP
+	// BY: it builds the query in the form that emits each row with the bounds of its session
+	// (WindowRows). It returns nil after an error.
 	SessionRows func() *Relation
 	// Scan caches the rows of a filesystem or a jdbc table as a stream; see catalog.Tables.ScanOf.
 	Scan *Relation
@@ -115,7 +117,7 @@ type Facts struct {
 // GrowsWithStream reports whether the relation is a stream, or a table that grows with one.
 func (f Facts) GrowsWithStream() bool { return !f.Updating || f.Grows }
 
-// KeyForm tells how the records of a table spell their unique key.
+// KeyForm tells how the key of a table's records encodes the unique key.
 type KeyForm uint8
 
 // The forms of keys.
@@ -126,7 +128,9 @@ const (
 	TextKey
 	// ObjectKey is a ROW with named parts, to which the source converts its keys.
 	ObjectKey
-	// ForeignKey is the key of a change event, which need not have the declared columns.
+	// ForeignKey is a key in some other layout, such as that of a Debezium change event, which need
+	// not have the declared columns. A join must compute its own key for such a table. The name is
+	// unrelated to SQL's FOREIGN KEY.
 	ForeignKey
 	// PairKey is the key of a regular join, from which no column can be read.
 	PairKey
@@ -138,7 +142,8 @@ type Query struct {
 	Where  *expr.Expr
 	Group  *Group
 	Having *expr.Expr
-	// Once is true if the columns of a changing row are computed when it is new, and then stored.
+	// Once is true if the columns of a changing row are computed only when the row is new, and then
+	// stored. A retraction then has the same values, even for a column such as PROCTIME().
 	Once bool
 	// DropsNulls is true if Where leaves out the rows that violate NOT NULL in a sink.
 	DropsNulls bool
@@ -184,9 +189,9 @@ type Output struct {
 	Relation *Relation
 	// Target is nil for a SELECT.
 	Target *tabledef.Table
-	// Key is nil if the target has no key columns, or if the records have their key already. For a table
-	// it reads the key alone, because a tombstone has no more. For a stream it has the same input as the
-	// columns.
+	// Key is nil if the target has no key columns, or if the records have their key already.
+	// Otherwise it computes the key to write. For a table, it reads only the record's present key,
+	// because a tombstone has no value. For a stream, it reads the same input as the columns.
 	Key *expr.Expr
 	// Order is set if the caller must sort and limit the final rows. The last column then has a list
 	// of the values to sort by, and is not part of the result.

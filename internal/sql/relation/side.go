@@ -47,13 +47,15 @@ func (s *Side) Carried() (columns []Column) {
 
 // Has reports whether e reads nothing but the columns of s.
 func (s *Side) Has(e *expr.Expr) bool {
+	// expr.Part reads the record's key, whole value or metadata, which is no column of s.
 	if e.Op == expr.Field || e.Op == expr.Part {
 		return e.Op == expr.Field && s.Fields[e.Name]
 	}
 	return !slices.ContainsFunc(e.Args, func(arg *expr.Expr) bool { return !s.Has(arg) })
 }
 
-// Holds reports whether e reads a column of s that holds part, which is a part of the unique key.
+// Holds reports whether e is a reference to a column of s whose value is part, one part of the
+// side's unique key.
 func (s *Side) Holds(e *expr.Expr, part Column) bool {
 	return slices.ContainsFunc(s.Columns, func(c Column) bool {
 		return c.Read.Text == e.Text && c.holdsPart(part)
@@ -63,15 +65,17 @@ func (s *Side) Holds(e *expr.Expr, part Column) bool {
 // Grows reports whether the side gets a further row for each record of a stream.
 func (s *Side) Grows() bool { return s.Input.GrowsWithStream() }
 
-// OpenParts returns the parts of the side's unique key that are not among values. If there is none,
-// values identify a row. A stream has no key, and so always has one such part.
+// OpenParts returns the parts of the side's unique key that the expressions in values do not
+// determine. If there is none, those expressions identify a row. A stream has no key, and so always
+// has one such part.
 func (s *Side) OpenParts(values []*expr.Expr) []Column {
 	if !s.Input.Updating {
 		return []Column{HiddenPart("row of " + s.Alias)}
 	}
 	parts := slices.Clone(s.Input.Key)
 	for i, part := range parts {
-		// Messages show these names, so they get the alias, as in o.id.
+		// Messages show these names, so they get the alias, as in o.id. The result of a join has no
+		// single alias, so its names stay as they are.
 		if s.Input.Join == nil && !isHiddenPart(part) {
 			parts[i].Name = s.Alias + "." + part.Name
 		}

@@ -9,21 +9,23 @@ import (
 	"github.com/weirstream/weir/internal/sql/types"
 )
 
-// Unnest repeats each row for the elements of an ARRAY or a MAP.
+// Unnest emits each input row once for each element of an ARRAY or a MAP.
 type Unnest struct {
 	// Parent is the input whose rows are repeated.
 	Parent *Side
-	Alias  string
-	// Lookup is set if the rows of a database take the place of the elements.
+	// Alias names the elements, and becomes a part of the operator's name.
+	Alias string
+	// Lookup is set for a lookup join with a database. Each row is then repeated for its matching
+	// database rows, and Collection is not used.
 	Lookup *Lookup
 
 	// Collection computes the ARRAY or the MAP from a row of the parent.
 	Collection *expr.Expr
-	// Outer keeps a row without elements.
+	// Outer is true if a row without elements still has one result, as in a LEFT JOIN.
 	Outer bool
 }
 
-// Rows returns the list of the results for one record of the parent.
+// Rows returns the expression that computes the list of results for one record of the parent.
 func (u *Unnest) Rows() *expr.Expr {
 	outer := "FALSE"
 	if u.Outer {
@@ -37,7 +39,7 @@ func (u *Unnest) Rows() *expr.Expr {
 	return e
 }
 
-// pairsOf returns the field and the value of each column.
+// pairsOf returns, in one flat list, the field name and the value of each column.
 func pairsOf(columns []Column) (pairs []*expr.Expr) {
 	for _, c := range columns {
 		pairs = append(pairs, expr.StringLiteral(c.Field), c.Value)
@@ -45,13 +47,14 @@ func pairsOf(columns []Column) (pairs []*expr.Expr) {
 	return pairs
 }
 
-// LookupPrefix begins the field of each column that a Lookup reads.
+// LookupPrefix is put before the name of a database column to name its field in the results.
 const LookupPrefix = "r_"
 
 // Lookup finds the rows of a jdbc table for each row of the parent of an Unnest.
 type Lookup struct {
 	Table *tabledef.Table
-	// By has the compared columns by Name, each with the Value that it must equal.
+	// By has the equalities of the join. In each, Name is a column of the database, and Value is
+	// the expression that it must equal.
 	By []Column
 	// On has the further conditions, and may be nil.
 	On *expr.Expr

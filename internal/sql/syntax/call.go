@@ -18,6 +18,7 @@ func (p *parser) function() (e *Expr) {
 	}
 
 	switch t.key {
+	// The implied casts are those that SQL adds by itself. Canonical texts spell them out.
 	case "CAST", "TRY_CAST", implied.Cast, implied.LenientCast:
 		arg := p.expr()
 		p.expect("AS")
@@ -41,7 +42,7 @@ func (p *parser) function() (e *Expr) {
 		distinct := !p.accept("ALL") && p.accept("DISTINCT")
 		e = p.call(t.pos, t.key, p.arguments(t.key)...)
 		e.Distinct = distinct
-		e.Site = p.sites.next(t.key)
+		e.Site = p.sites.next(t.key) // tells apart the calls of a function such as RAND()
 	}
 	p.refuse(unsupportedInCall)
 	p.expect(")")
@@ -131,7 +132,8 @@ func (p *parser) unit() *Expr {
 func (p *parser) trim(at Pos) *Expr {
 	name := "TRIM"
 	switch {
-	case p.peek(1).key == "::", p.peek(1).key == ")", p.accept("BOTH"): // a column may be called leading
+	// Before :: or ), a word such as LEADING is the name of a column, and not a keyword.
+	case p.peek(1).key == "::", p.peek(1).key == ")", p.accept("BOTH"):
 	case p.accept("LEADING"):
 		name = "LTRIM"
 	case p.accept("TRAILING"):

@@ -17,8 +17,9 @@ func IsSubquery(e *Expr) bool { return e.Kind == Subquery }
 // IsWindowFunction reports whether e is a call with OVER.
 func IsWindowFunction(e *Expr) bool { return e.Over != nil || e.Frame != nil }
 
-// WindowCall returns the window of a call such as TUMBLE(time, size) or HOP_END(time, slide, size),
-// with the part of the name after the underscore. It returns nil for other expressions.
+// WindowCall returns the window of a call such as TUMBLE(time, size) or HOP_END(time, slide, size).
+// bound is the suffix of the function's name: "END" for HOP_END, and "" for TUMBLE. WindowCall
+// returns nil for other expressions.
 func WindowCall(e *Expr) (call *Window, bound string) {
 	kind, bound, _ := strings.Cut(e.Text, "_")
 	if e.Kind != Call || len(e.Args) < 2 || !slices.Contains([]string{"TUMBLE", "HOP", "SESSION"}, kind) ||
@@ -51,7 +52,8 @@ func CallsProcTime(e *Expr) bool { return e.Kind == Call && e.Text == "PROCTIME"
 // IsList reports whether e is a row that is written as (a, b) or ROW(a, b).
 func IsList(e *Expr) bool { return IsCallOf(e, "ROW") && len(e.Args) > 0 }
 
-// Mentions reports whether a column name in the clauses of the ArrayQuery e passes test, at any depth.
+// Mentions reports whether e is an ArrayQuery, a subquery whose FROM is only UNNEST of a value,
+// that has a column name for which test is true. It also searches the ArrayQuery expressions in e.
 func (e *Expr) Mentions(test func(*Expr) bool) bool {
 	return e.Kind == ArrayQuery && e.Query.Contains(func(part *Expr) bool {
 		return IsColumnName(part) && test(part) || part.Mentions(test)

@@ -51,13 +51,14 @@ func (p *parser) countedInterval() *Expr {
 	return p.call(at, "*", count, constant(at, unit.Kind, strconv.FormatInt(unit.Size, 10)))
 }
 
-// afterDistance tells a unit from an alias. In (a - b) DAY, the word DAY counts as a unit only if
-// one of these tokens comes next. Otherwise it is the alias of the column.
+// afterDistance resolves an ambiguity in (a - b) DAY, where DAY may be a unit or the alias of the
+// column. It is a unit only if one of these tokens comes next.
 var afterDistance = wordSet("AS TO BETWEEN ( ) < <= = <> >= >")
 
-// distance reads the units of (later - earlier) DAY TO SECOND, where e is the expression in
-// parentheses. It returns the interval as TIMESTAMPDIFF times one millisecond or one month. If e is
-// no subtraction or no unit follows, it returns e.
+// distance reads the units that follow a difference of two times, as in (later - earlier) DAY TO
+// SECOND, where e is the expression in parentheses. It returns the equivalent
+// TIMESTAMPDIFF(unit, earlier, later) * INTERVAL '1' unit, where unit is MILLISECOND or MONTH. If e
+// is not a subtraction or no unit follows, it returns e.
 func (p *parser) distance(e *Expr) *Expr {
 	if !IsCallOf(e, "-") || len(e.Args) != 2 || p.unitAt(0).Size == 0 || !afterDistance[p.peek(1).key] {
 		return e

@@ -17,7 +17,8 @@ type Member struct {
 type link struct {
 	Member
 	next any
-	// key is the Type of the keys of a MAP, or nil for STRING. counted is the Type of Counted, or nil.
+	// key is the Type of the keys of a MAP, or nil for STRING. counted is nil unless CountsOf has
+	// made the type, which is then a MAP from values to their counts. It is the Type of those values.
 	key, counted any
 }
 

@@ -2,10 +2,11 @@ package types
 
 import "slices"
 
-// TimestampOf returns a type of kind k that keeps the given digits of a second.
+// TimestampOf returns a timestamp type of kind k with the given number of fractional digits of a
+// second. With more than three, the type is Fine; see Type.Fine.
 func TimestampOf(k Kind, digits int) Type { return Type{Kind: k, Precision: digits, Fine: digits > 3} }
 
-// KeptDigits returns the digits of a second that a cast to t keeps.
+// KeptDigits returns the number of fractional digits of a second that a cast to t keeps.
 func (t Type) KeptDigits() int {
 	if t.Fine {
 		return t.Precision
@@ -13,7 +14,8 @@ func (t Type) KeptDigits() int {
 	return min(t.Precision, 3)
 }
 
-// UnitDigits returns the digits of the unit in which a schema counts the times of t: 3, 6 or 9.
+// UnitDigits returns the unit in which a schema, such as one of Avro, must count the times of t to
+// lose no digit: 3 for milliseconds, 6 for microseconds, or 9 for nanoseconds.
 func (t Type) UnitDigits() int { return max(3, (t.KeptDigits()+2)/3*3) }
 
 // As returns the timestamp type of kind k that holds the values of t.

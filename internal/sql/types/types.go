@@ -1,4 +1,4 @@
-// Package types defines the SQL types, and the type that results when two of them meet.
+// Package types defines the SQL types, their common types and the conversions between them.
 package types
 
 import "fmt"
@@ -81,12 +81,14 @@ func DecimalOf(precision, scale int) Type {
 	return Type{Kind: Decimal, Precision: precision, Scale: scale}
 }
 
-// keptScale is the number of places that FitDecimal never gives up. It leaves 20 whole digits, which
-// hold every BIGINT. A quotient can have 35 places, and keeping those would leave no room for 1,000.
+// keptScale is the number of digits after the point that FitDecimal never gives up. It leaves 20
+// digits before the point, which hold every BIGINT. Keeping the whole scale would not do: a quotient
+// can have 35 digits after the point, and the remaining 3 could not even hold the number 1000.
 const keptScale = 18
 
-// FitDecimal returns a decimal type for the given whole digits and places. If they exceed
-// MaxPrecision, it first gives up the places after keptScale, and then whole digits.
+// FitDecimal returns a decimal type with whole digits before the point and scale digits after it. If
+// their sum exceeds MaxPrecision, it first reduces the scale as far as keptScale, and then the
+// digits before the point.
 func FitDecimal(whole, scale int) Type {
 	scale = min(scale, max(keptScale, MaxPrecision-whole))
 	return Type{Kind: Decimal, Precision: min(whole+scale, MaxPrecision), Scale: scale}

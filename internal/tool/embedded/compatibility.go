@@ -50,9 +50,9 @@ func (c *compatibility) check(w http.ResponseWriter, req *http.Request) {
 	respond(w, http.StatusOK, sr.CheckCompatibilityResult{Is: len(reasons) == 0, Messages: reasons})
 }
 
-// register passes a registration on to srfake, unless the schema is invalid or incompatible. A
-// schema that the subject has already passes despite conflicts, because it adds no version. The
-// POST to the subject's path looks the schema up.
+// register passes a registration on to srfake, unless the schema is invalid or incompatible. If the
+// subject already contains the schema, conflicts are ignored, because no version is added. A POST
+// to the subject's own path finds that out.
 func (c *compatibility) register(w http.ResponseWriter, req *http.Request) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -8,9 +8,11 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
-// deliveryNotes remembers in the checkpoint store which topics have been delivered. It implements
-// destination.Deliveries. Only the existence of a note counts, so its kind and its key are the
-// stored format.
+// deliveryNotes remembers in the checkpoint store which topics the job has begun to deliver. It
+// implements destination.Deliveries, which explains why a destination needs to know that.
+//
+// Only the existence of a note counts, not its text. So the kind "deliveries" and the result of
+// deliveryKey must never change, or the notes of earlier releases would no longer be found.
 type deliveryNotes struct{ notes checkpoint.Notes }
 
 func newDeliveryNotes(c *checkpoint.Catalog) deliveryNotes {

@@ -9,9 +9,9 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
-// A writer of files takes records long before it makes them durable, because it fills a file for
-// the time roll.every. This file makes it finish early: when someone waits for the results, and
-// when reading ends.
+// A writer of files takes records long before it makes them durable, because it keeps each file
+// open for as long as the option roll.every says. The code here makes it close its files early:
+// when someone waits for the results, and when reading ends.
 
 // Flush ends the wait for roll.every. From now on, a partition makes its records durable whenever it
 // has reached the end of its topic. Call it before waiting for a lag of zero. It does not block.
@@ -34,7 +34,8 @@ func (g *Group) buffers() bool {
 }
 
 // flushAtEnd implements Group.Flush for a partition whose writer has taken all records before next.
-// It fails only when ctx ends, or with destination.ErrMoved.
+// It retries failures, and returns an error only when ctx ends, or when the cursor that the
+// destination stores has changed unexpectedly (destination.ErrMoved).
 func (p *partition) flushAtEnd(ctx, calls context.Context, next record.Position) error {
 	// Flush only after Group.Flush, if the writer has records that are not durable, and if the
 	// partition has no more records to deliver.
@@ -49,8 +50,8 @@ func (p *partition) flushAtEnd(ctx, calls context.Context, next record.Position)
 	return nil
 }
 
-// flushLast makes one attempt to keep the taken records when reading ends. After a failure they are
-// read again.
+// flushLast tries once to make the taken records durable when reading ends. If that fails, the
+// cursor stays before them, so they are read again later.
 func (p *partition) flushLast(calls context.Context) {
 	if calls.Err() != nil {
 		return

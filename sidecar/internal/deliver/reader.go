@@ -28,7 +28,8 @@ import (
 const (
 	// minPrefetch is the least share of kafka.prefetch that a partition gets, in bytes.
 	minPrefetch = 64 << 10
-	// fetchWait is how long a broker may hold a fetch, and pausedWait how long while a lane is full.
+	// fetchWait is how long a broker may wait for new records before it responds to a fetch.
+	// pausedWait replaces it while a lane is full.
 	fetchWait, pausedWait = 500 * time.Millisecond, 50 * time.Millisecond
 	// lagPoll is the time between two requests for the end offsets, while a partition is behind.
 	lagPoll = time.Second
@@ -45,12 +46,12 @@ type target struct {
 	// acknowledged tells the Group that a cursor has moved. It is nil unless checkpoints store the
 	// cursors.
 	acknowledged chan<- struct{}
-	// covering returns the checkpoint that has committed the fetched records, or a later one. It
-	// may be nil.
+	// covering returns the checkpoint that has committed the fetched records, or a later one, for
+	// destination.Batch.Checkpoint. It is nil if the job does not use transactions.
 	covering func() record.CheckpointID
 }
 
-// reader delivers the local partitions of one sink.
+// reader delivers those partitions of one sink's topic that belong to this instance.
 type reader struct {
 	target
 	settings   *settings.Settings
@@ -58,7 +59,8 @@ type reader struct {
 	logger     *slog.Logger
 	partitions []*partition
 	schemas    schemas
-	// catalog holds the histories of the partitions, unless it is nil.
+	// catalog is the checkpoint store, or nil. It stores the history of each partition, which tells
+	// whether the destination lacks records; see loss_notes.go.
 	catalog *checkpoint.Catalog
 	// historiesLoaded is true once loadHistories has succeeded. It belongs to the goroutine of run.
 	historiesLoaded bool
@@ -67,6 +69,7 @@ type reader struct {
 	// compacted is true while the topic is compacted, although the destination needs every record.
 	compacted atomic.Bool
 	// keepsTombstones is true while the topic of a keyed destination is known not to be compacted.
+	// Compaction then cannot have removed a tombstone, so checkMovedKeys has nothing to check.
 	keepsTombstones atomic.Bool
 	// width is the number of the topic's partitions that all instances together deliver. It is set
 	// only for a destination that stores its own cursors.
@@ -140,8 +143,8 @@ func (r *reader) run(ctx, calls context.Context) {
 	}
 }
 
-// read connects to Kafka, and delivers from the cursors on. It ends when the consumer fails, a
-// stored cursor moves, or ctx ends.
+// read connects to Kafka, and delivers from the cursors on. It ends when the consumer fails, when
+// a cursor that the destination stores changes unexpectedly (destination.ErrMoved), or when ctx ends.
 func (r *reader) read(ctx, calls context.Context) error {
 	starting, cancel := r.starting(ctx)
 	defer cancel()

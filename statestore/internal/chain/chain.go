@@ -56,8 +56,8 @@ func (c *chain) linkFrom(dir string) error {
 	return nil
 }
 
-// ingestedAfter returns the number of ingested SSTables of checkpoints after n, and the size of
-// those that are not of separated tables.
+// ingestedAfter returns the number of ingested SSTables of checkpoints after n, and their size. The
+// size leaves out the SSTables of separated tables; see ingestedPerBase for why.
 func (c *chain) ingestedAfter(n record.CheckpointID) (count int, size int64) {
 	for i, file := range c.files {
 		if layout.IsIngested(file) && layout.CheckpointOf(file) > n {
@@ -70,7 +70,8 @@ func (c *chain) ingestedAfter(n record.CheckpointID) (count int, size int64) {
 	return count, size
 }
 
-// mergedEnd returns the index after the last merged delta, or 0.
+// mergedEnd returns the index after the last merged delta, or 0. A merged delta replaces several
+// earlier ones; see merge.go.
 func (c *chain) mergedEnd() int {
 	for i, file := range slices.Backward(c.files) {
 		if strings.HasSuffix(file, layout.MergedSuffix) {

@@ -31,7 +31,7 @@ func (b *Backend) persistChanges(ctx context.Context, s *snapshot, up Uploader) 
 }
 
 // persistDelta adds the tail and the changes of a snapshot to the chain. A retry does not write the
-// file again, because the checkpoint store may have linked it.
+// file again, because a checkpoint store on the same disk may already have a hard link to it.
 func (b *Backend) persistDelta(ctx context.Context, s *snapshot, up Uploader) error {
 	if !s.frozen.Changed() && len(b.tail.blocks) == 0 {
 		return nil
@@ -56,7 +56,8 @@ func (b *Backend) persistDelta(ctx context.Context, s *snapshot, up Uploader) er
 	b.chain.add(file, stored)
 	b.tail = tail{}
 	storedir.ListDigests(b.chain.dir, []string{file}, []record.Blob{stored})
-	// A snapshot of kind flushedLater needs no merge: its flush will replace the deltas.
+	// Start merging the deltas in the background, if that is due. A snapshot of kind flushedLater
+	// skips this: a background flush follows it, whose SSTables will replace the deltas.
 	if s.kind == delta {
 		b.beginMerge(s, up)
 	}
@@ -88,12 +89,12 @@ func (b *Backend) persistCompactedDelta(ctx context.Context, s *snapshot, up Upl
 	next.add(file, stored)
 	b.advance(next, kept)
 	b.tail = tail{}
-	b.complete.Store(true)
+	b.complete.Store(true) // the chain now also has the entries that a rescale loaded into memory
 	return nil
 }
 
 // writeDelta writes a snapshot file with the entries that fill adds. That is the last read of the
-// snapshot, so the owner may change its entries in place during the upload.
+// snapshot, so the store's owner goroutine may change its entries in place during the upload.
 func (b *Backend) writeDelta(path string, s *snapshot, fill func(*snapfile.Writer) error) error {
 	if err := errors.Join(b.dbs.CheckSpace(), os.MkdirAll(b.chain.dir, 0o755)); err != nil {
 		return err

@@ -23,27 +23,29 @@
 // A checkpoint is a chain of files, of which each part may be missing:
 //
 //   - A base is the files of a Pebble checkpoint (base.go).
-//   - An ingested SSTable, a file named *.layer, flushes everything that memory has and Pebble does
+//   - An ingested SSTable, a file named *.layer, holds everything that memory has and Pebble does
 //     not: the newest version of each key, however often the key changed. It is written once. Pebble
 //     ingests it and the checkpoint store keeps it (ingest.go).
 //   - A delta is a snapshot file with the changes of one generation, unsorted (delta.go).
 //   - The tail is the changes since the last file, while they are few. The job's journal stores
-//     them (tail.go).
+//     them, in files that all stores share (tail.go).
 //
 // Checkpoints share files. Each handle names all files that it needs, so a file stays in the
 // checkpoint store as long as a manifest names it.
 //
 // Only SSTables and bases pay for sorting, filters and compaction. A counter that changes in every
 // interval costs a few bytes of delta each time. While the state fits well into memory, it is
-// flushed only if its keys share long prefixes. Otherwise delta compaction replaces all deltas with
-// one that is written from memory, at a tenth of the cost of an SSTable. While the deltas are smaller
-// than that file would be, they are only concatenated, in the background (merge.go). That leaves
-// out large deltas, such as those of a backlog.
+// normally not flushed. Instead, delta compaction replaces all deltas with one that is written from
+// memory, at a tenth of the cost of an SSTable. (Keys with long shared prefixes are an exception,
+// because an SSTable stores such a prefix once.) While the deltas are smaller than the compacted
+// one would be, they are only concatenated, in the background (merge.go). Such a merge skips large
+// deltas, such as those of a backlog, because copying them costs more than it saves.
 //
 // Pebble's compactions rewrite a key many times, and a base uploads their output. So a new base is
 // made only when the ingested SSTables are many, or hold three times what the base would upload.
-// With changes all over a large state, bases then add a third to the uploads. No checkpoint waits
-// for a base: it is uploaded in the background and replaces the old one when it is complete.
+// Even if changes are spread over all of a large state, bases then increase the uploaded bytes by
+// only a third. No checkpoint waits for a base: it is uploaded in the background and replaces the
+// old one when it is complete.
 //
 // A flush that covers several checkpoints is written in the background too. Checkpoints are deltas
 // until its SSTables are uploaded, and wait for them only when memory has no more room (flush.go).
@@ -59,8 +61,8 @@
 // to other chains: their entries are loaded into memory, and the first snapshot is a delta
 // compaction or a base.
 //
-// Pebble reuses file names after a restore, with other content. Config.Prefix therefore contains
-// the name of the run.
+// Pebble reuses file names after a restore, with other content. Config.Prefix, which begins the
+// name of each upload, therefore differs for each run of a store.
 //
 // # Goroutines
 //

@@ -18,10 +18,11 @@ import (
 // That checkpoint and the next ones are stored as deltas. A later one ingests the SSTables, and
 // names them in place of the deltas that they cover.
 //
-// Until the job has ended, only its goroutine uses the Flusher.
+// In this file, the job is the background goroutine of the flush; see type job. Until it has ended,
+// nothing else may use Backend.flusher.
 type flush struct {
 	// snapshot has the frozen memory that the flush writes, which is held until the flush ends. Its
-	// field below has the files of the chain when the flush began, and the directory into which the
+	// field "below" has the files of the chain when the flush began, and the directory into which the
 	// flush writes.
 	snapshot
 	// blobs are the blob files that the databases had when the flush began.
@@ -56,7 +57,7 @@ func (b *Backend) persistAndFlush(ctx context.Context, s *snapshot, up Uploader)
 }
 
 // storeFlush writes and uploads the files of a flush, and returns them. A retry does not write them
-// again, because the checkpoint store may have linked them.
+// again, because an Uploader may have linked a file instead of copying it, so it must not change.
 func (b *Backend) storeFlush(ctx context.Context, f *flush, up Uploader) (_ chain, err error) {
 	if !f.written {
 		if err = errors.Join(b.dbs.CheckSpace(), os.RemoveAll(f.below.dir)); err == nil {
@@ -75,10 +76,13 @@ func (b *Backend) storeFlush(ctx context.Context, f *flush, up Uploader) (_ chai
 }
 
 // installFlush switches to the SSTables of the background flush once they are uploaded. It waits
-// for them if s is more than an ordinary delta, or if the changes that must stay in memory until
-// the flush ends would leave too little room for new ones (FitsHold). If the job has failed,
-// installFlush does the rest of its work, so that a lasting failure shows as that of a checkpoint.
-// A failed fsync is not retried, because the retry would appear to succeed.
+// for them if s is of any kind but delta, or if the changes that must stay in memory until the
+// flush ends would leave too little room for new ones (FitsHold). It does nothing for a retried
+// snapshot that has already written files (begun), because the chain cannot change directory then.
+//
+// If the job has failed, installFlush retries the job's work itself, so that a lasting failure
+// makes the checkpoint fail. A failed fsync is not retried, because the retry would appear to
+// succeed.
 func (b *Backend) installFlush(ctx context.Context, s *snapshot, up Uploader) error {
 	f := b.flush
 	if f == nil || b.begun(s) {
@@ -108,8 +112,8 @@ func (b *Backend) installFlush(ctx context.Context, s *snapshot, up Uploader) er
 	return nil
 }
 
-// replaceWithFlush continues the chain in dir, with the files of the flush below the later deltas.
-// The new chain has three parts in this order: next, the files that stay below the flush; added,
+// replaceWithFlush continues the chain in dir, with the files of the flush before the later deltas.
+// The new chain has three parts in this order: next, the older files that stay; added,
 // the files of the flush; and later, the deltas that the flush does not cover. Blob files that
 // garbage collection had deleted before the flush began are left out.
 func (b *Backend) replaceWithFlush(f *flush, dir string) error {

@@ -16,14 +16,16 @@ import (
 )
 
 // merge is a file that is being written to replace several deltas. A delta compaction writes all
-// unflushed entries, and its checkpoint waits for that. While the deltas are smaller, they are
-// merged instead: their blocks are copied into one file, in order and in the background.
+// unflushed entries, and its checkpoint waits for that. While the deltas together are smaller than
+// the file that it would write, they are merged instead: their blocks are copied into one file, in
+// order and in the background.
 type merge struct {
 	path   string   // of the merged file
 	deltas []string // the files that it replaces
 	// kept are the unmerged deltas before those in deltas. They are too large to be worth a copy,
-	// so they are only renamed as if they were merged. Earlier releases need that name: they merge
-	// all deltas without it, wherever those are in the chain.
+	// so they are only given the name of a merged file. An earlier release that restores the chain
+	// merges all deltas without such a name, wherever they are. It would join the kept deltas with
+	// later ones, across the merged file that belongs between them.
 	kept []string
 	job
 }
@@ -32,8 +34,9 @@ type merge struct {
 // the manifests of several hundred checkpoints.
 const largeDelta = 128 << 10
 
-// deltasToKeep returns how many of the oldest deltas a merge should leave out, up to limit. It
-// chooses the number that saves the most, if each file that stays costs largeDelta.
+// deltasToKeep returns how many of the oldest deltas a merge should leave out, up to limit. Leaving
+// a delta out saves copying its bytes, and costs largeDelta for listing it in later manifests. The
+// result is the number with the greatest net saving.
 func deltasToKeep(deltas []record.Blob, limit int) (count int) {
 	var saved, best int64
 	for i := range min(len(deltas), limit) {
@@ -49,8 +52,9 @@ func deltasToKeep(deltas []record.Blob, limit int) (count int) {
 // waits for one more than maxDeltas, because at that number the next snapshot may be a delta
 // compaction. After a failed merge, the next attempt comes maxDeltas checkpoints later.
 //
-// wasted is true if a flush or a delta compaction is expected to replace the deltas soon. That puts
-// the merge off only once, because the traffic may fall.
+// wasted is true if a flush or a delta compaction is expected to replace the deltas soon. The merge
+// then waits for another maxDeltas deltas, but no longer: if the traffic falls, the expected
+// replacement may never come.
 func mergeDue(singles int, wasted bool) bool {
 	least := maxDeltas
 	if wasted {
@@ -122,7 +126,8 @@ func (b *Backend) installMerge(ctx context.Context, s *snapshot) error {
 	if m == nil || s.written {
 		return nil
 	}
-	// If the chain has moved since the merge began, a base or a flush may have replaced the deltas.
+	// If the chain has moved to another directory since the merge began, a base or a flush may have
+	// replaced the deltas.
 	if s.kind != delta || b.chain.dir != filepath.Dir(m.path) {
 		return b.cancelMerge()
 	}
@@ -133,6 +138,7 @@ func (b *Backend) installMerge(ctx context.Context, s *snapshot) error {
 	if !ended {
 		return nil
 	}
+	// A failed fsync fails the snapshot, because a retry could appear to succeed with data lost.
 	if errors.Is(m.err, durable.ErrSync) {
 		return m.err
 	}

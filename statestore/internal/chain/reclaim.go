@@ -9,9 +9,10 @@ import (
 	"github.com/weirstream/weir/statestore/internal/memtable"
 )
 
-// Flushes delete expired entries, collect blob files and lead to bases. A store with few changes
-// does not flush, so it would keep the dead data of a burst. Such a store measures its live data
-// instead, in a survey of many small steps, and begins a reclaim if most of its files are dead.
+// Dead data normally goes away through flushes: they delete expired entries, garbage-collect blob
+// files, and in time cause a new base. A store with few changes does not flush, so it would keep the
+// dead data from an earlier burst of changes. Such a store measures its live data instead, in a
+// survey of many small steps, and begins a reclaim if most of the bytes in its files are dead.
 //
 // A reclaim only schedules ordinary flushes, a compaction and a base, all in the background. So a
 // wrong estimate costs work but no data, and a restart may forget a reclaim in any phase.
@@ -34,7 +35,7 @@ const (
 	// surveyEvery is the number of checkpoints without a flush before each step of a survey. A survey
 	// that finds mostly expired data takes a step at each checkpoint.
 	surveyEvery = 64
-	// maxPenalty limits the checkpoints that are added after a reclaim that has freed little.
+	// maxPenalty is the longest extra wait, in checkpoints, after a reclaim that has freed little.
 	maxPenalty = 64 * surveyEvery
 	// minDead is the least dead data that is worth any work, in bytes.
 	minDead = 1 << 20
@@ -84,7 +85,8 @@ func (b *Backend) review(ctx context.Context, s *snapshot) error {
 		r.flushed = true
 		return nil
 	}
-	// A background flush or base is about to change the files, and the flush has the Flusher.
+	// Wait while a background flush or base is running. It is about to change the files, and during
+	// a flush nothing else may use b.flusher.
 	if b.flush != nil || b.next != nil {
 		return nil
 	}
@@ -118,7 +120,7 @@ func (b *Backend) advanceReclaim(ctx context.Context, s *snapshot) error {
 		r.phase = compacting
 		r.compaction.start(func(ctx context.Context) (chain, error) { return chain{}, b.dbs.Compact(ctx) })
 	case r.phase == compacting:
-		if ended, _ := r.compaction.ended(ctx, false); ended { // only waiting can fail
+		if ended, _ := r.compaction.ended(ctx, false); ended { // without waiting, there is no error
 			r.phase = rebasing
 			return r.compaction.err
 		}
@@ -183,5 +185,5 @@ func (b *Backend) considerReclaim(ctx context.Context, s *snapshot) error {
 }
 
 // Compaction returns a channel that is closed when the last compaction of a reclaim has ended, or
-// nil if there was none. No snapshot may be being persisted.
+// nil if there was none. It is for tests, and must not be called while a snapshot is persisted.
 func (b *Backend) Compaction() <-chan struct{} { return b.reclaim.compaction.done }

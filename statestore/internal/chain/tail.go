@@ -10,7 +10,8 @@ import (
 )
 
 // tail is the changes that follow the files of the chain. They are too few for a file of their own,
-// so handles carry them to the job's journal. The next file of the chain includes them.
+// so handles carry them to the job's journal, which collects the tails of all stores in shared
+// files. The next file of the chain includes them.
 type tail struct {
 	// blocks is only appended to, because handles share its memory.
 	blocks snapfile.Page
@@ -30,15 +31,17 @@ func (t *tail) report(h *record.StateHandle) {
 	t.reported = len(t.blocks)
 }
 
-// Changes in the tail are stored again later, in a file. The detour pays if they are so small that
-// Config.TailBytes holds the changes of deltasPerTail checkpoints, or if they are at most tinyDelta
-// bytes.
+// Changes in the tail are stored twice: now in the journal, and later in a file. That is worthwhile
+// if they are so small that Config.TailBytes holds the changes of deltasPerTail checkpoints, or if
+// they are at most tinyDelta bytes.
 const deltasPerTail, tinyDelta = 4, 4 << 10
 
 // tailLimit returns the size up to which the changes of a snapshot go into the tail. The journal
-// writes them about three times without compression. Above tinyDelta, that takes more bytes than a
-// further file in the manifests, so it pays only by saving requests or fsyncs. A file in a
-// directory takes two fsyncs, and those are the main cost of a quiet job.
+// writes them about three times without compression. Above tinyDelta, that takes more bytes than
+// listing one more file in each manifest. Such changes therefore go into the tail only to save
+// requests or fsyncs: if the checkpoint store charges for requests, or if the job has few changes
+// (isQuiet). A store in a directory needs two fsyncs for each file, and those are the main cost of
+// such a job.
 func (c *Config) tailLimit() int64 {
 	if c.FreeRequests && !c.Volume.isQuiet() {
 		return tinyDelta
@@ -73,12 +76,13 @@ func (b *Backend) compactIntoTail(s *snapshot) (fits bool, _ error) {
 		b.advance(next, len(next.files))
 	}
 	b.tail = tail{blocks: page}
-	b.complete.Store(true)
+	b.complete.Store(true) // the chain now also has the entries that a rescale loaded into memory
 	return true, nil
 }
 
-// writePage returns the entries that fill adds, if they fit into limit bytes and the snapshot has no
-// file yet. It needs no disk, but a full or missing one should show before the tail overflows.
+// writePage returns the entries that fill adds, if they fit into limit bytes and the snapshot has
+// no file yet. It writes only to memory, but checks the disk anyway. Otherwise a full or missing
+// disk would go unnoticed until the tail overflows into a file.
 func (b *Backend) writePage(
 	s *snapshot, limit int, fill func(*snapfile.Writer) error,
 ) (page snapfile.Page, fits bool, err error) {

@@ -101,8 +101,9 @@ func (u *uploads) list() []string {
 	return slices.Collect(maps.Keys(u.mu.known))
 }
 
-// forget drops the files in known that are not in have, the files of a newer base. The databases
-// have deleted those files and do not reuse their names.
+// forget is called when a new base is complete. known is the result of list from when that base was
+// taken, and have lists the files of the base. A file in known that the base lacks has been deleted
+// by its database, which does not reuse the name, so forget drops its entry.
 func (u *uploads) forget(known, have []string) {
 	keep := map[string]bool{}
 	for _, file := range have {

@@ -49,9 +49,10 @@ func ExtentsOf(h record.StateHandle) (extents []Extent) {
 	return extents
 }
 
-// checkTail rejects a handle whose tail is incomplete or lies outside its files. A handle with
-// Omitted bytes is the report of a subtask, which the journal has not completed yet. Only a handle
-// of FormatJournaled may have extents.
+// checkTail rejects a handle whose tail is incomplete or lies outside its files. A subtask omits
+// from its handle the changes that it has reported before, and statestore.Journal puts them back.
+// So a handle that still has Omitted bytes is incomplete. Only a handle of FormatJournaled may have
+// extents.
 func checkTail(h record.StateHandle) error {
 	if h.Omitted != 0 {
 		return fmt.Errorf("state handle lacks %d bytes of the journal: %w", h.Omitted, ErrCorrupt)

@@ -7,17 +7,18 @@ import "github.com/weirstream/weir/statestore/internal/layout"
 // lazy:
 //
 //   - Maintain rebuilds the shards without their expired entries, one shard between two batches.
-//   - A full snapshot omits the entries that had expired at its barrier, and a base deletes some of
-//     them from the database (package lsm). A checkpoint therefore never lacks an entry that is
-//     live by its own clock.
+//   - A full snapshot omits the entries that had expired at its barrier, and a base (a checkpoint
+//     that copies the whole database; see package lsm) deletes some of them from the database. A
+//     checkpoint therefore never lacks an entry that is live by its own clock.
 //
 // Until then a read may return an expired entry, even after a restart, and the operator must ignore
 // it. An older value of the key never reappears: if the database may hold one, a tombstone replaces
 // the entry.
 
 // Expire declares the entries whose TTL stamp is below before as deleted. The stamp is the first
-// eight bytes of a value, big endian. Call Expire before a freeze, with values that never decrease,
-// so that each checkpoint uses the value that a restore from it begins with.
+// eight bytes of a value, big endian. The threshold must never decrease. Set it before a freeze and
+// not after, so that a checkpoint drops entries by the same threshold with which a restore from it
+// begins.
 func (t *Table) Expire(before int64) {
 	if before <= t.expired {
 		return

@@ -11,10 +11,10 @@ import (
 // generations.
 
 // A freeEntry is an entry that was replaced by a copy because a snapshot may be reading it. Once no
-// snapshot does, a later copy reuses its memory. Entries of one size that change all the time
-// therefore take their own size plus what changes during one snapshot. A free entry of the wrong
-// size is left to a rebuild. Of all entries of a key in an arena, exactly one is neither dead nor
-// free.
+// snapshot does, a later copy reuses its memory. If entries of one size change all the time, the
+// arena therefore needs room only for those entries, and for the copies that are made during one
+// snapshot. A free entry of the wrong size is left to a rebuild. Of all entries of a key in an
+// arena, exactly one is neither dead nor free.
 type freeEntry struct{ ref, size uint32 }
 
 // freeList holds the free entries of a shard, oldest first. Entries are taken from the front and

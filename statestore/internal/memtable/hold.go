@@ -12,12 +12,13 @@ import (
 // hold is the state of a view that is read for longer than its checkpoint takes. While it lasts,
 // the owner treats that view's generation and all later ones as not persisted.
 type hold struct {
-	// active and read belong to the goroutine that persists snapshots. read is the newest generation
-	// whose own view was marked as read.
+	// active and read belong to the goroutine that persists snapshots. read is the generation of
+	// the last view for which MarkRead was called. It becomes Cache.persisted when the hold ends.
 	active bool
 	read   uint32
-	// bytes is the size of the changes that were released during the hold. They cannot be evicted
-	// before the held view is flushed, so they still count toward the dirty limit.
+	// bytes is the size of the changes in the views for which Release was called during the hold.
+	// They cannot be evicted before the held view is flushed, so they still count toward the dirty
+	// limit, which bounds the changes that are not yet persisted.
 	bytes atomic.Int64
 }
 

@@ -38,7 +38,9 @@ func (s *shard) takeOutgrown(key []byte, least, most int) (ref uint32, e entry) 
 	if !isSmall(len(key), room) {
 		room = size - wideHeader - len(key)
 	}
-	if entrySize(len(key), room) != size { // with this key, neither header gives that size
+	// An entry has a small or a wide header, depending on the lengths of its key and value. With
+	// this key, neither kind fills the outgrown entry exactly.
+	if entrySize(len(key), room) != size {
 		return 0, nil
 	}
 
@@ -53,8 +55,8 @@ func (s *shard) takeOutgrown(key []byte, least, most int) (ref uint32, e entry) 
 // outgrow gives the key at place a larger entry. Its old entry is of the current generation, and
 // its value grows by growth bytes to a length of size. The old value stays readable until the next
 // call. outgrow reuses an outgrown entry if one fits. Otherwise it allocates one with spare
-// capacity (splice.go). It adds none if growth exceeds size divided by spareShare, because the
-// spare capacity could not hold the same growth again.
+// capacity (splice.go). It adds no spare capacity if growth exceeds size divided by spareShare,
+// because the spare capacity could not hold the same growth again.
 func (t *Table) outgrow(s *shard, place int, hash uint32, size, growth int) (fresh entry, err error) {
 	ref := uint32(s.index[place])
 	old := s.arena.entry(ref)

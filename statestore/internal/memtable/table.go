@@ -66,7 +66,7 @@ func (t *Table) Put(group record.KeyGroup, key, value []byte) error {
 		// An entry of the current generation is already on the dirty list, and no snapshot reads
 		// it.
 		if e := s.arena.entry(ref); e.generation() == t.cache.generation && !e.tombstone() && len(value) <= e.room() {
-			e.resize(len(value)) // update would also clear what is overwritten here
+			e.resize(len(value)) // unlike t.update, this does not zero bytes that the copy overwrites
 			copy(e.value(), value)
 			return nil
 		}
@@ -120,6 +120,8 @@ func (t *Table) Delete(group record.KeyGroup, key []byte) error {
 		return err
 	}
 	e := s.arena.entry(uint32(s.index[place]))
+	// The entry becomes a tombstone. That is garbage, but no rebuild can free the part counted in
+	// s.buried until the next freeze has recorded the deletion.
 	e.bury()
 	t.cache.deletions++
 	s.live--
@@ -129,8 +131,8 @@ func (t *Table) Delete(group record.KeyGroup, key []byte) error {
 }
 
 // Changed calls f for each key of a key group that was changed since the last barrier and still
-// exists, in the order of the first change. A value that has outgrown its entry may come at another
-// place. f must not call the table.
+// exists, in the order of the first change. A key whose value has grown and moved to another entry
+// may be out of that order (outgrown.go). f must not call the table.
 func (t *Table) Changed(group record.KeyGroup, f func(key, value []byte) error) error {
 	s := t.shards[group]
 	if s == nil {
@@ -148,8 +150,8 @@ func (t *Table) Changed(group record.KeyGroup, f func(key, value []byte) error) 
 	return nil
 }
 
-// writable returns the shard of group, and creates it on first use. It fails for a key group that
-// the store does not own.
+// writable returns the shard of group, and creates it on first use. Reads use it too, because
+// they may load an entry. It fails for a key group that the store does not own.
 func (t *Table) writable(group record.KeyGroup) (*shard, error) {
 	if uint(group) < uint(len(t.shards)) {
 		if s := t.shards[group]; s != nil {
@@ -245,7 +247,7 @@ func (t *Table) relocate(s *shard, place int, hash uint32, size int, free bool) 
 	if err != nil {
 		return nil, err
 	}
-	if old := s.arena.entry(ref); old.tombstone() { // which is counted as garbage already
+	if old := s.arena.entry(ref); old.tombstone() { // a tombstone is in s.garbage already
 		s.live++
 	} else {
 		s.garbage += old.size()
@@ -306,8 +308,9 @@ func (t *Table) markDirty(s *shard, ref uint32, e entry) {
 		return
 	}
 	e.setGeneration(t.cache.generation)
-	// The dirty list grows normally while a snapshot reads the previous one, and then reuses that
-	// one's memory. Two long lists therefore rarely coexist.
+	// s.spare is the previous dirty list, which a snapshot may read until generation s.changed is
+	// persisted. After that, a full dirty list moves into the larger memory of s.spare instead of
+	// allocating more. Two long lists therefore rarely coexist.
 	if len(s.dirty) == cap(s.dirty) && len(s.dirty) < cap(s.spare) && s.changed <= t.cache.persisted.Load() {
 		s.dirty, s.spare = append(s.spare[:0], s.dirty...), nil
 	}

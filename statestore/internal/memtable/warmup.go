@@ -10,6 +10,10 @@ import (
 // A restore loads no keys from the database, so that its duration does not depend on the database's
 // size. Keys are loaded on demand, and WarmUp loads the rest in small steps while the subtask is
 // idle.
+//
+// For a key whose value does not fit into memory, WarmUp keeps only a fingerprint, a short hash.
+// Once a shard is scanned, a key without an entry or a fingerprint is known to be absent, which
+// saves a lookup on disk (coldkeys.go).
 
 // warmUpStep is about how many bytes of keys and values a call of WarmUp loads: a fraction of a
 // millisecond.
@@ -49,8 +53,8 @@ func (c *Cache) MarkCold(groups []record.KeyGroup) error {
 }
 
 // WarmUp loads a little of what a restore left in the cold tier, and reports whether there is more
-// to load. Once memory is three quarters full, it only notes which keys exist. It stops when those
-// no longer fit.
+// to load. Once memory is three quarters full, it only notes the fingerprints of keys. It
+// stops when the fingerprints no longer fit either.
 func (c *Cache) WarmUp() (more bool, err error) {
 	r := &c.warmUp
 	if len(r.groups) == 0 {

@@ -16,8 +16,9 @@ import (
 type backlogGroup struct {
 	// met has the indexes of the sources in that set, including those that share the group.
 	met []int
-	// hasEstimates is true if one of them has no event time. Watermarks cannot then decide which
-	// partitions pause, so the progress of this group does.
+	// hasEstimates is true if one of them has no event time. A partition that reads too far ahead
+	// of the others then also pauses for the slowest partition with a backlog (job.slowestBacklog),
+	// because watermarks alone do not show how far such a source has been read.
 	hasEstimates bool
 	// own covers the partitions of this subtask, and job covers those of all subtasks.
 	own, job readProgress

@@ -42,7 +42,8 @@ type Options struct {
 	Now, Stopwatch func() time.Time
 	// Budget is the number of bytes that a partition may read ahead of the others.
 	Budget int64
-	Feed   Feed
+	// Feed tells whether the records come from Kafka, a simulation or an offline run.
+	Feed Feed
 	// Awaits, unless it is nil, reports whether streams wait for further records of a partition.
 	Awaits func(record.SourcePartition) bool
 }
@@ -69,8 +70,8 @@ type Clock struct {
 	surveyed []record.Record
 	// own is what the other subtasks need to know of this one, as of the last Update.
 	own record.Watermark
-	// tick is the longest time between two calls of Update, while the input moves. moved is the time
-	// of the stopwatch at the last batch or change of a watermark.
+	// tick is the longest time between two calls of Update, while batches arrive or watermarks
+	// change. moved is the time of the stopwatch at the last batch or change of a watermark.
 	tick  time.Duration
 	moved time.Time
 	// bounded is true if the input ends; see Bound.
@@ -97,8 +98,9 @@ type source struct {
 	// filled is true if the topic has all its records before the job reads it. mayBeLate is true if
 	// a record, or a result that it causes, can be late for an operator.
 	filled, mayBeLate bool
-	// tellsGreatest is true if the watermark has the greatest Kafka timestamp. All subtasks then expire
-	// keys by the same time, whichever records they get. It must not mix with event times.
+	// tellsGreatest is true if the source puts its greatest Kafka timestamp into Watermark.Greatest.
+	// All subtasks then expire keys by the same time, whichever records they get. It is false if the
+	// source meets one with event time, because the two kinds of time must not mix.
 	tellsGreatest bool
 	// group is nil for a source without event time. meets lists the groups that meet the source,
 	// including its own.
@@ -118,7 +120,7 @@ type source struct {
 	initial *record.Stamp
 	// watermark is that of the last Update, and previous that of the one before.
 	watermark, previous record.Watermark
-	// raised counts the records that idleness has delayed.
+	// raised counts the records that came behind the watermark after idleness had raised it.
 	raised int64
 	report report
 }
@@ -194,7 +196,8 @@ func (c *Clock) now() (wall, watch time.Time) {
 // add adds a partition. lowest is the stored watermark of its source.
 //
 // The stored clock of a partition without event time has no watermark. Its field Watermark holds
-// either wasIdle or the time at which the lag of the partition ends; see Stored.
+// either the marker wasIdle, or the wall-clock time until which the partition must not become idle
+// because its Kafka timestamps lag behind the wall clock (quiet.until); see Stored.
 func (c *Clock) add(at record.SourcePartition, clock record.Clock, lowest int64) *partition {
 	wall, watch := c.now()
 	p := &partition{at: at, source: &c.sources[at.Source], clock: clock, offset: -1, end: -1, startEnd: -1}
@@ -367,7 +370,9 @@ func (c *Clock) Update(others []*record.Watermark) time.Time {
 	for _, p := range c.partitions {
 		if paused := p.tooFarAhead(loading, c.opts.Budget) && !c.isAwaited(p); paused != p.paused {
 			p.paused = paused
-			p.future.survey.undelivered = 0 // the input may fetch them again, and find fewer
+			// Forget the fetched records that survey has previewed. After a pause, the input may
+			// fetch them again, and that fetch may have fewer records.
+			p.future.survey.undelivered = 0
 			c.opts.Input.Pause(p.at, paused)
 		}
 	}
@@ -394,8 +399,9 @@ func (c *Clock) LoadsLookups() bool {
 	return false
 }
 
-// look asks the consumer how far a partition is from its end, and finds out whether it is idle. The
-// time of the fetch stands for the present, because a record may have been written since.
+// look asks the consumer how far a partition is from its end, and finds out whether it is idle. It
+// measures idleness only up to the time of the last fetch, and not up to now, because a record may
+// have been written since.
 func (c *Clock) look(p *partition, wall, watch time.Time) {
 	t := p.source.time
 	if t == nil && !p.source.table {
@@ -403,7 +409,9 @@ func (c *Clock) look(p *partition, wall, watch time.Time) {
 	}
 	c.measure(p)
 
-	seen := c.seen(p) // before CaughtUp, so that it covers no later fetch
+	// Ask for the time in sight first. Otherwise it could include a fetch that is later than the one
+	// that CaughtUp reports.
+	seen := c.seen(p)
 	p.idle = false
 	p.caughtUp = c.opts.Input.CaughtUp(p.at)
 	if p.caughtUp.IsZero() {
@@ -415,7 +423,9 @@ func (c *Clock) look(p *partition, wall, watch time.Time) {
 		// changes would otherwise count as initial rows, and checkpoints would show a loading table.
 		p.clock.InitialEnd = min(p.clock.InitialEnd, end)
 	}
-	p.offset = max(p.offset, p.clock.InitialEnd, p.startEnd) // also if the last offsets have no records
+	// The partition is caught up, so it has passed these ends. No batch shows that if the last
+	// offsets hold no records, as with transaction markers.
+	p.offset = max(p.offset, p.clock.InitialEnd, p.startEnd)
 	fetched := watch.Add(p.caughtUp.Sub(wall))
 	p.reach.raise(instant{p.caughtUp, fetched})
 	if fetched.After(p.quiet.checked) {

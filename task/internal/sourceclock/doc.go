@@ -10,9 +10,10 @@
 // the records before it. A time from a fast clock does not count (future.go). Idleness can raise
 // the watermark (follow.go), and that of a topic which the job writes itself is delayed (relay.go).
 //
-// Two partitions meet if their records reach the same step that goes by time. A partition pauses
-// once it has read a budget of bytes beyond the lowest watermark of those that it meets. An idle
-// partition makes no other pause, because its watermark may be following theirs.
+// Two partitions meet if their records reach the same step that depends on event time. A partition
+// pauses once it has read a budget of bytes beyond the lowest watermark of those that it meets. The
+// watermark of an idle partition never causes another partition to pause. It may itself be
+// following the watermarks of the others, so both would wait for each other.
 //
 // # The time of a TTL
 //
@@ -38,21 +39,23 @@
 //
 // Partition 0 is now read to its end, and its own times stop at 11:30. It may never get another
 // record, so its front must be able to pass 12:00 without one. The subtasks tell each other the
-// greatest time that they have read (backlog_group.go). This subtask notes when it has learned of 12:00
-// (sightings.go). Once a fetch from a second later has found partition 0 at its end, no record that
-// was written together with that sale can be unread, and the front passes 12:00 (front.go). The
-// sale leaves the queue, finds a sum that was renewed at 11:30, and continues it.
+// greatest time that they have read (backlog_group.go). This subtask notes when it has learned of
+// 12:00 (sightings.go). Once a fetch that began at least a second later has found partition 0 at
+// its end, no record that was written together with that sale can be unread, and the front passes
+// 12:00 (front.go). The sale leaves the queue, finds a sum that was renewed at 11:30, and continues
+// it.
 //
 // Now suppose that partition 0 had been empty. The sale of 12:00 would then end the old sum, and
 // that cannot be undone. Having read all of Kafka is too weak a reason for it, because a slow
-// producer may yet write the sale of 09:50. So the front has three times, of growing patience:
+// producer may yet write the sale of 09:50. So the front (record.Front) has three fields, each of
+// which waits longer before it passes a given time:
 //
-//   - Read passes a time once Kafka has no unread record before it. That releases a record which
-//     ends no key, as in the first case.
-//   - Settled passes it once the other partitions have got there too, or have been quiet for the
-//     idle period. That releases the sale in the second case, after about ten seconds.
-//   - Released passes it a few seconds after that period, even if a producer keeps writing older
-//     times. A producer in the wrong time zone thus cannot hold the sale for hours.
+//   - Front.Read passes the time once Kafka has no unread record before it. That releases a queued
+//     record whose key has not expired, as in the first case.
+//   - Front.Settled passes it once the other partitions have got there too, or have been quiet for
+//     the idle period. That releases the sale in the second case, after about ten seconds.
+//   - Front.Released passes it a few seconds after that period, even if a producer keeps writing
+//     older times. A producer in the wrong time zone thus cannot hold the sale for hours.
 //
 // A live record passes at once, unless its key seems to have expired. It then waits as in the
 // second case. The queue and these rules are in backlog.go of package keyed.
@@ -61,8 +64,9 @@
 //
 // The example trusts the times of the sales. But a column may have local times, or a loader may
 // write last week's sales today. Losing a sum is worse than storing it too long, so a step also
-// compares Kafka timestamps, and keeps a key while either time speaks for it. For that, the front
-// also has the Kafka timestamp that the slowest partition has reached (unread.go).
+// compares Kafka timestamps, and expires a key only once its TTL has passed both in event time and
+// by the Kafka timestamps. For that, the front also has the Kafka timestamp that the slowest
+// partition has reached (unread.go).
 //
 // A source without event time has only Kafka timestamps, from which estimate.go derives both
 // answers. No checkpoint stores the front. After a restart, the partitions establish it again.

@@ -7,7 +7,8 @@ type Feed uint8
 
 // The feeds.
 const (
-	// Kafka needs a moment to bring the records of a burst to all their partitions.
+	// Kafka is a real cluster. Records that a producer writes together, a burst, reach their
+	// partitions at slightly different moments.
 	Kafka Feed = iota
 	// Simulation is a simulated Kafka, in which the records of a burst reach all their partitions
 	// at once.

@@ -25,11 +25,13 @@ import (
 // quiet is the part of a partition that serves idleness. Its times are those of the stopwatch.
 type quiet struct {
 	silence
-	// trails has one element for each of source.meets.
+	// trails has one element for each group whose records reach the same steps as those of this
+	// source (source.meets).
 	trails []trail
 	offer  offer
-	// lag is how far a partition without event time is behind the wall clock; see noteLag. until is
-	// when that period ends on the wall clock, which checkpoints store.
+	// lag is how far a partition without event time is behind the wall clock; see noteLag. The
+	// partition becomes idle only after it has been quiet for that long. until is the end of that
+	// wait on the wall clock. Checkpoints store it.
 	lag   time.Duration
 	until time.Time
 }
@@ -55,11 +57,14 @@ func (p *partition) endSilence(now time.Time) {
 }
 
 // lead returns how far the partition has got, for the group to which t belongs. The partition is
-// active if it has delivered an event time within the group's idle period. Unread records keep it
-// active, but do not end a silence of that length, because they may have no event time.
+// active if it has delivered an event time within the group's idle period. It is also active while
+// it has unread records, unless it was already silent for that whole period. Those records may have
+// no event time, so they cannot end the silence before they are read.
 //
-// A partition that has just resumed has no record of that age but its old ones. If those counted
-// alone, a topic with many sparse partitions would always have one that holds the others far back.
+// t.greatest counts only records that have been in Kafka for the idle period. In a partition that
+// has just resumed after a silence, those are the records from before the silence, so t.resumed
+// counts as well. Otherwise a topic with many sparse partitions would always have one that holds
+// the others far back.
 func (p *partition) lead(t *trail, now time.Time) record.Lead {
 	t.advance(now)
 	if p.cut != nil {
@@ -81,7 +86,8 @@ func (p *partition) lead(t *trail, now time.Time) record.Lead {
 	return lead
 }
 
-// follow raises the watermark of an idle partition, and those that it has for its readers.
+// follow raises the watermark of an idle partition. It also raises the separate watermarks that the
+// partition has for joins that read it as a table (reader.go).
 //
 // If the job writes the topic itself, each rise needs a round of the relay, which waits for
 // checkpoints. The estimate of such a topic therefore stops at the greatest time of any record,
@@ -96,11 +102,13 @@ func (p *partition) follow(now time.Time) {
 }
 
 // followed returns the watermark to which an idle partition may follow g, or record.NoTime. waiting
-// is the last offer of g.
+// holds the earlier offer of g that no fetch has confirmed yet; see confirm.
 func (p *partition) followed(g *group, waiting *offer, now time.Time) int64 {
 	s := p.source
 
-	// This is the horizon on the wall clock. A record from the future raises no partition beyond it.
+	// The horizon is the moment since which the partition has been in sight for the idle period.
+	// reached is that moment on the wall clock. It limits the rise, so that a record with an event
+	// time in the future cannot raise the watermark beyond it.
 	reached := p.caughtUp.Add(p.quiet.horizon().Sub(p.quiet.checked)).UnixMilli()
 	if !s.time.FollowClock {
 		// Going beyond the slowest active partition would close no window, and could make records late.
@@ -134,9 +142,10 @@ func (p *partition) confirm(waiting *offer, latest offer) (confirmed int64) {
 	return confirmed
 }
 
-// Continue takes over the idleness of the partitions that previous has too. That clock must be of a
-// plan with the same sources, and is of no further use. The time between the two clocks counts as
-// an outage, because the new Observer has not seen it.
+// Continue copies what the clock previous knows about idleness, for the partitions that both clocks
+// have. previous must belong to a plan with the same sources, and must not be used afterwards. The
+// time between the two clocks counts as an outage, because the new clock's Observer (silence.go)
+// did not have the partitions in sight then.
 func (c *Clock) Continue(previous *Clock) {
 	for i, old := range previous.backlogGroups[:min(len(previous.backlogGroups), len(c.backlogGroups))] {
 		c.backlogGroups[i].sightings.list = slices.Clone(old.sightings.list)

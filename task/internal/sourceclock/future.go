@@ -9,22 +9,28 @@ import (
 
 // A record is ahead if its time lies beyond its Kafka timestamp or the wall clock. One producer with a
 // fast clock must not raise the watermark, because the records of all others would be late. But all
-// times of a topic may run ahead, as with a wrong time zone or generated data. A partition follows
-// records that are ahead in these cases:
+// times of a topic may run ahead, as with a wrong time zone or generated data. A partition then
+// follows such a record: it believes its time, and lets that advance the watermark. It does so in
+// these cases:
 //
 //   - It has followed the previous record, which was ahead too.
 //   - The record is within the tolerance of the last time that it has believed.
 //   - Its first two records are ahead.
-//   - Records that are ahead span as much time as the first of them was ahead, with no other in between.
+//   - An unbroken run of such records covers as much event time as its first record was ahead. If
+//     that one was ten minutes ahead, the times must have advanced by ten more minutes.
 //   - longRun such records come in a row, over at least longRunMillis.
+//
+// A record that is not ahead, within the source's tolerance, is called punctual.
 
 const (
 	longRun, longRunMillis = 1000, 60_000
-	// usualAhead is the default of time.ahead. A source with more expects times in the future.
+	// usualAhead is the default of time.ahead. A user who sets a greater value expects times in the
+	// future, so that value also becomes the tolerance.
 	usualAhead = time.Hour
 )
 
-// future is what a partition knows about its records that are ahead. A checkpoint stores only awaited.
+// future is what a partition knows about its records that are ahead. A checkpoint stores only the
+// field awaited.
 type future struct {
 	// follows is true if the times of the partition run ahead. judged is false until the first record.
 	follows, judged bool
@@ -39,15 +45,19 @@ type future struct {
 	// the watermark. Otherwise it is 0.
 	awaited int64
 	// lastAheadOffset and lastAheadKafkaTime belong to the last record whose event time was ahead
-	// of its Kafka timestamp. The record itself has lost that timestamp when its time is judged.
+	// of its Kafka timestamp. They are saved here (Clock.Early), because the event time has replaced
+	// that timestamp in the record by the time it is judged.
 	lastAheadOffset, lastAheadKafkaTime int64
 	// survey is what the clock has seen of the records after the current batch (survey.go).
 	survey survey
-	// spikes are those that the survey has found and that are not yet read past (spikes.go).
+	// A spike is a short run of records whose Kafka timestamps lie far beyond those around it
+	// (spikes.go). spikes has those that the survey has found and that are not yet read past.
 	spikes []spike
-	// hindsight is nil outside a replay.
+	// hindsight lets a replay tell which records were ahead when the job first read them
+	// (hindsight.go). It is nil outside a replay.
 	hindsight *hindsight
-	// stored is the clock of the checkpoint while it is doubted, and otherwise nil.
+	// stored is the restored clock while it is set aside because it lies in the far future; see
+	// doubt. Otherwise it is nil.
 	stored *record.Clock
 }
 
@@ -99,7 +109,9 @@ func (p *partition) believed(r *record.Record) int64 {
 	case f.extendsRun(r, written):
 		f.follows = true
 		t = max(t, f.first)
-	case f.run > 1 && !f.punctual: // the times may have run ahead before the restart
+	// All records since the restart were ahead, so the times may have run ahead before it too. The
+	// clock advances to the time of writing, which does not make a punctual record late.
+	case f.run > 1 && !f.punctual:
 		p.await(t)
 		return written
 	default:
@@ -147,8 +159,8 @@ func (f *future) extendsRun(r *record.Record, written int64) bool {
 		f.run >= longRun && written-f.began >= longRunMillis
 }
 
-// reportFuture counts records from an offset on, which a punctual one has shown to come from a fast
-// clock. The count goes to the notice future_time.
+// reportFuture counts records in the notice future_time, with the first one's offset as the example.
+// They were ahead, and a punctual record has followed, which shows that they came from a fast clock.
 func (p *partition) reportFuture(offset int64, records int) {
 	counters := p.source.report.counters
 	example := notice.Example{Source: p.at.Source, Partition: p.at.Partition, Offset: offset}
@@ -163,6 +175,9 @@ func (p *partition) reportFuture(offset int64, records int) {
 // believed once the wall clock has reached it. If the wall clock had passed it already when they
 // were read, the partition must also be quiet. Until then, a partition with event time advances
 // with presentTime.
+//
+// In a replay up to a cut, the time is believed only if the running job had believed it too
+// (cutEnd.allows).
 func (p *partition) believeLast(wall time.Time) {
 	t := p.future.awaited
 	if t == 0 || p.caughtUp.IsZero() {
@@ -182,11 +197,15 @@ func (p *partition) believeLast(wall time.Time) {
 	}
 }
 
-// presentTime returns the event time that a punctual record would have now, or record.NoTime. A mirror may
-// be hours behind the wall clock, so a partition keeps its lag for the quiet period after its last record.
+// presentTime returns the event time that a punctual record would have now, or record.NoTime.
+// A mirrored topic may be hours behind the wall clock, and jumping to the wall clock would make its
+// next records late. So until the partition has been silent for the quiet period, the result is only
+// its last believed time plus the length of the silence.
 func (p *partition) presentTime() int64 {
 	now := p.caughtUp
-	if p.idle { // producers may still hold the records of an outage
+	// Producers may still hold records from an outage, so the time for which the partition was out
+	// of sight is subtracted.
+	if p.idle {
 		unseen := p.quiet.checked.Sub(p.quiet.horizon()) - p.quiet.idle
 		now = now.Add(-unseen)
 	}

@@ -9,9 +9,14 @@ import (
 
 // A running job does not let a record from a fast clock raise the watermark, and it recognizes one
 // by the wall clock (future.go). The replay of a rebuild should do the same, but it has only the
-// Kafka timestamps, such as 10:00:00, 10:00:31, 10:00:02. They do not tell a fast second record
-// from a delayed third one. A repair must not lose a record that the job has counted, so it assumes
-// the fast clock.
+// Kafka timestamps, such as 10:00:00, 10:00:31, 10:00:02. Either the second record is from a fast
+// clock, or the third one was delayed. The replay assumes the fast clock. Otherwise the second
+// record would raise the watermark, and the third one could be dropped as late although the job had
+// counted it.
+//
+// So a jump of the timestamps counts as a fast clock if later records fall back again. Until enough
+// later records are seen, the records from the jump on are undecided. A review is one pass that
+// judges a batch, together with the fetched records that follow it.
 
 // hindsight finds the records of a partition that were ahead when the job read them.
 type hindsight struct {
@@ -23,8 +28,9 @@ type hindsight struct {
 	// level is the greatest Kafka timestamp before the undecided records, without those of fast
 	// clocks. It is 0 at first.
 	level int64
-	// suspects are in the order of their offsets. They are from one review, and so they number at most
-	// a batch plus twice surveyRecords. Those from the index undecided on are reviewed again.
+	// suspects has the records of fast clocks, and then, from the index undecided on, the undecided
+	// records, which the next review judges again. They are in the order of their offsets. They are
+	// all from one review, so there are at most a batch plus twice surveyRecords (the lookahead).
 	suspects  []reviewed
 	undecided int
 }
@@ -40,8 +46,8 @@ type reviewed struct {
 	withheld int64
 }
 
-// ReplayTo declares that the job has read the input up to ends before. It must be called before the
-// first Read, and after any StopAt.
+// ReplayTo declares that this run is a replay: an earlier run of the job has already read the input
+// up to the positions in ends. It must be called before the first Read, and after any StopAt.
 func (c *Clock) ReplayTo(ends []record.Position) {
 	byName := map[partitionName]record.Position{}
 	for _, end := range ends {
@@ -61,9 +67,9 @@ func (c *Clock) ReplayTo(ends []record.Position) {
 // review judges a batch of a replay and the records that follow it, unless an earlier call has.
 //
 // It sorts the records into three kinds. Those of a fast clock stay in suspects, where wasAhead
-// finds them. Those after a jump that later records may still take back stay there too, and are
-// reviewed again with the next batch. The others are punctual, and if the time of one was withheld
-// while it was undecided, that time now advances the clock.
+// finds them. The undecided ones stay there too, and are reviewed again with the next batch. The
+// others are punctual, and if the time of one was withheld while it was undecided, that time now
+// advances the clock.
 func (c *Clock) review(p *partition, records []record.Record) {
 	h := p.future.hindsight
 	// A batch that ends before h.next was already reviewed together with an earlier batch.
@@ -118,8 +124,8 @@ func lowestKafkaTime(list []reviewed, watermark int64) (lowest int64) {
 	return lowest
 }
 
-// decide marks the records of fast clocks. It returns the number of records before the first jump
-// that further records may still take back.
+// decide marks the records of fast clocks. It returns the number of records before the first
+// undecided one.
 func (h *hindsight) decide(list []reviewed, tolerance int64) (decided int) {
 	decided, level := len(list), h.level
 	for i := 0; i < len(list); i++ {
@@ -170,8 +176,9 @@ func fastRun(list []reviewed, level, tolerance int64) (length int, open bool) {
 		}
 		greatest = max(greatest, r.kafkaTime)
 
-		// After as much time as the jump is high, a right clock has passed it. The last record may be
-		// from a clock that is faster still.
+		// Once the timestamps have advanced from top by the size of the jump, a correct clock would
+		// have reached top too, so the jump counts as real. Two consecutive records must show that,
+		// because a single one may be from a clock that is faster still.
 		if i > 0 && min(r.kafkaTime, list[i-1].kafkaTime)-top >= top-level {
 			return 0, false
 		}
@@ -193,8 +200,9 @@ func (h *hindsight) find(offset int64) (index int, found bool) {
 // That holds for a suspect whose event time lies beyond the timestamp that a right clock would have
 // given it. The event time is then kept as withheld.
 //
-// At the end of the replay, no further record can decide about an undecided suspect. It then counts
-// if the job's own watermark shows that it did (cutEnd.allows).
+// At the end of the replay, no further record can decide about an undecided suspect. It then
+// advances the clock if the watermark that the job had there shows that it also did so in the
+// original run (cutEnd.allows).
 func (p *partition) wasAhead(r *record.Record) bool {
 	h := p.future.hindsight
 	if h == nil {
@@ -205,7 +213,7 @@ func (p *partition) wasAhead(r *record.Record) bool {
 		return false
 	}
 
-	isLast := h.end <= h.next+1 // the marker of a transaction may follow
+	isLast := h.end <= h.next+1 // +1, because a transaction's marker may take the last offset
 	if h.suspects[i].fast {
 		p.reportFuture(r.Offset, 1)
 	} else if isLast && h.cut.allows(r.Timestamp-p.source.disorder) {

@@ -15,12 +15,15 @@ import (
 // then wait for an hour too. So each join, called a reader, also has a watermark of its own for the
 // table. It follows only the sources that meet at that join or after it.
 //
-// That watermark does not travel behind the changes. It therefore applies only once the ordinary
-// watermark at the join has passed all changes that were read. A faster reader must not raise
-// the ordinary watermark to let them out, because that would change the results of the slower one.
+// The ordinary watermark flows through the steps after the changes that it covers. A reader's
+// watermark goes to the join directly, and could overtake changes that are still buffered. It
+// therefore applies only once the ordinary watermark at the join has passed all changes that were
+// read. A faster reader must not raise the ordinary watermark to release those changes sooner,
+// because that would change the results of the slower reader.
 //
-// No checkpoint stores the watermark of a reader. A change of the table causes no result in the join,
-// so it may arrive behind the watermark that the join had.
+// No checkpoint stores the watermark of a reader. After a restore, a change of the table may thus
+// be older than the watermark that the join had before. That is harmless, because such a change
+// causes no result in the join.
 
 // Reader is the input through which a join reads a shared table by event time.
 type Reader struct {
@@ -28,8 +31,8 @@ type Reader struct {
 	Step, Rows int
 
 	group *group
-	// restored is a time after which no change is due that the step Rows has restored from the
-	// checkpoint. It is record.EndOfTime until Emptied has found that step empty.
+	// restored is an upper bound for the due times of the changes that the step Rows has restored
+	// from the checkpoint. It is record.EndOfTime until Emptied has found that step empty.
 	restored int64
 	// own is the progress in this subtask, and job is that in all subtasks.
 	own, job progress
@@ -98,7 +101,8 @@ func (r *Reader) Raise(w record.Watermark) record.Watermark {
 	return w
 }
 
-// findReaders adds a reader for each join that meets fewer sources than its table does.
+// findReaders adds a reader for each join that meets fewer sources than its table does. VersionsOf
+// names the table of such a join, and is empty for all other steps.
 func (c *Clock) findReaders() {
 	plan := c.opts.Plan
 	for i := range plan.Steps {
@@ -124,7 +128,9 @@ func (c *Clock) findReaders() {
 	}
 }
 
-// bufferOf returns the step that sorts the changes of a table. A sorted copy follows its original.
+// bufferOf returns the step that sorts the changes of a table. There are two such steps if the plan
+// runs a second, sorted copy of the table. That copy comes later in the plan, so the last match
+// wins.
 func bufferOf(plan *topology.Plan, table string) (step int) {
 	for i := range plan.Steps {
 		if st := &plan.Steps[i]; st.Role == topology.RoleRows && st.Owner.Name == table {
@@ -210,8 +216,9 @@ func (c *Clock) stampShared(r *record.Record, hasTime bool) {
 	p.stamp(r, hasTime)
 
 	due := r.Due()
-	// With DatesDeletes, the caller will move the due time of a tombstone forward to its own
-	// timestamp, unless it is among the initial rows. lastDue must cover that later time.
+	// A tombstone has no event time. If the source has DatesDeletes, the caller will move its due
+	// time forward to its Kafka timestamp, unless it is among the initial rows. lastDue must cover
+	// that later time.
 	dated := !hasTime && due != record.Beginning && c.opts.Plan.Sources[p.at.Source].DatesDeletes
 	if dated {
 		due = max(due, written)

@@ -14,12 +14,14 @@ import (
 const (
 	// sightingStep is the precision of the newest sightings.
 	sightingStep = 100 * time.Millisecond
-	// maxSightings bounds their number. Dropping one makes its records count later.
+	// maxSightings bounds their number. If one is dropped, its records count as having been in Kafka
+	// only from the next sighting on, which can delay a front but never advances it too early.
 	maxSightings = 512
 )
 
-// sightings tells which times the records had that were in Kafka at a moment. A whole backlog is one
-// sighting, whose times rise as it is read. All moments are those of the stopwatch.
+// sightings answers, for a past moment, how far the times of the records in Kafka had got by then.
+// The records of a backlog were all in Kafka before they are read, so they share one sighting, whose
+// times are raised as the reading proceeds. All moments are those of the stopwatch.
 type sightings struct {
 	list []sighting
 	// began is when the last sighting was added.
@@ -87,7 +89,8 @@ type reach struct {
 	goal     int64
 	goalSeen instant
 	// arrivals counts how often a record was read that was not known to be in Kafka before. The
-	// records before the offset counted are known.
+	// field counted is the end offset that was known at the last such time, so reading up to it
+	// adds no arrival.
 	arrivals, counted int64
 }
 

@@ -31,7 +31,8 @@ type silence struct {
 	length time.Duration
 	// checked is the send time of the last fetch that found the partition at its end.
 	checked time.Time
-	// views are the latest periods in sight, oldest first. viewed is their sum, at most idle.
+	// views are the latest periods in sight, oldest first. viewed is their sum, at most idle. They
+	// serve to compute the horizon.
 	views  fifo.Queue[view]
 	viewed time.Duration
 }
@@ -56,7 +57,8 @@ func (s *silence) interrupt(now time.Time) {
 }
 
 // extend notes a later fetch that found the partition at its end. seen is the time in sight since
-// the previous one. That time is taken to have come first, which can only delay a watermark.
+// the previous one. It is unknown when between the two fetches the partition was in sight. extend
+// assumes the earliest possibility, which can delay a watermark but never advance it too far.
 func (s *silence) extend(fetched time.Time, seen time.Duration) {
 	v := view{from: s.checked, length: min(seen, fetched.Sub(s.checked))}
 	s.checked = fetched
@@ -70,7 +72,8 @@ func (s *silence) extend(fetched time.Time, seen time.Duration) {
 }
 
 // remember adds a view. It extends the last view instead if the two are adjacent, or if both are
-// short. The second case moves the new view back in time, which bounds the length of the queue.
+// short. Merging short views bounds the length of the queue. It moves the new view back in time,
+// which is the safe direction; see extend.
 func (s *silence) remember(v view) {
 	s.viewed += v.length
 
@@ -100,8 +103,9 @@ func (s *silence) forget() {
 	}
 }
 
-// horizon returns the time since which an idle partition has been in sight for the idle period.
-// Without an outage, that is the idle period before the last fetch.
+// horizon returns the latest moment after which an idle partition has been in sight for a whole
+// idle period in total. Without an outage, that is one idle period before the last fetch. An outage
+// makes it earlier.
 func (s *silence) horizon() time.Time {
 	first, _ := s.views.First()
 	return first.from

@@ -44,11 +44,14 @@ type SourceStatus struct {
 type PartitionStatus struct {
 	Partition           int32
 	Watermark, Greatest int64
-	// CaughtUp is true if the partition is read to its end. Paused is true if it is too far ahead.
+	// CaughtUp is true if the partition is read to its end. Idle is true if it has had no record
+	// for the idle period. Paused is true if it is not read for now, because its watermark is too
+	// far beyond those of other partitions. Loading is true while it belongs to a table that must
+	// be read further before the streams may go on.
 	CaughtUp, Idle, Paused, Loading bool
 }
 
-// publish calls Publish at most twice per tick.
+// publish calls Publish at most twice in c.tick, the interval of the periodic calls of Update.
 func (c *Clock) publish(now time.Time) {
 	if now.Sub(c.published) >= c.tick/2 {
 		c.published = now

@@ -16,8 +16,9 @@ import (
 // Idleness is how long a partition had been quiet at a checkpoint, in a form that another process
 // can continue. All its ages count back from At.
 //
-// The wall clocks of two processes may differ. They therefore measure only the outage between the
-// attempts, which delays watermarks. No record grows older by that time.
+// The wall clocks of two processes may differ. The difference between At and the wall clock of the
+// next attempt is therefore used only as the length of the outage, which can only delay watermarks.
+// It is not added to the ages of records, which could advance a watermark too early.
 type Idleness struct {
 	Source    string `json:"source"`
 	Partition int32  `json:"partition"`
@@ -26,7 +27,8 @@ type Idleness struct {
 	Greatest int64         `json:"greatest"`
 	Period   time.Duration `json:"period"`
 	At       time.Time     `json:"at"`
-	// Age is that of the last event time, and Silence the time in sight since then.
+	// Age is how long ago the last record with an event time came. Silence is for how long the
+	// partition has been in sight since then.
 	Age     time.Duration `json:"age"`
 	Silence time.Duration `json:"silence"`
 	// Views are the latest periods in which the partition was in sight (silence.go). Trails has the
@@ -35,13 +37,13 @@ type Idleness struct {
 	Trails []suspendedTrail `json:"trails,omitempty"`
 }
 
-// suspendedView is a view. Age is that of its beginning.
+// suspendedView is one period in which the partition was in sight. Age is how long ago it began.
 type suspendedView struct {
 	Age    time.Duration `json:"age"`
 	Length time.Duration `json:"length"`
 }
 
-// suspendedTrail is a trail. Age is trail.age, which identifies it among those of the partition.
+// suspendedTrail is the state of one trail. Age is trail.age, which identifies it among those of the partition.
 type suspendedTrail struct {
 	Age      time.Duration   `json:"age"`
 	Greatest int64           `json:"greatest"`
@@ -49,7 +51,8 @@ type suspendedTrail struct {
 	Marks    []suspendedMark `json:"marks,omitempty"`
 }
 
-// suspendedMark is a mark of a trail without its offset. Age tells how long ago it was seen.
+// suspendedMark is one mark of a trail, without its offset. It says that records up to the event
+// time Greatest were in Kafka Age ago.
 type suspendedMark struct {
 	Age      time.Duration `json:"age"`
 	Greatest int64         `json:"greatest"`
@@ -132,7 +135,9 @@ func (q *quiet) resume(saved Idleness, outage time.Duration) {
 	}
 }
 
-// resume puts the saved marks before the one of a new trail. They cover no unread record.
+// resume restores a trail that has just been created, and so has one mark for its start offset. The
+// saved marks are older, and go before that one. Their records are all read, so they need no end
+// offset, and get -1.
 func (t *trail) resume(saved suspendedTrail, now time.Time) {
 	start, _ := t.marks.First()
 	t.greatest, t.resumed = saved.Greatest, saved.Resumed

@@ -13,8 +13,9 @@ const (
 	stillTick  = 250 * time.Millisecond
 )
 
-// nextTick returns when Update must be called again. With a real Kafka, that is a multiple of the
-// tick, so that the periodic work of the process shares its wake-ups.
+// nextTick returns when Update must be called again. With a real Kafka, as opposed to a simulation
+// or an offline run, that time is aligned to a multiple of c.tick, so that the process wakes up
+// once for all its periodic work.
 func (c *Clock) nextTick(now instant) time.Time {
 	if c.opts.Feed != Kafka {
 		return now.wall.Add(c.tick)

@@ -17,20 +17,22 @@ import (
 // at least a given age.
 //
 // A record was in Kafka when the consumer first saw an end offset beyond it, however much later the
-// subtask reads it. A whole backlog therefore reaches the age at once, and the result then keeps pace
-// with the reading.
+// subtask reads it. All records of a backlog therefore become old enough at the same moment. From
+// then on, the result advances as fast as the subtask reads them.
 type trail struct {
 	age time.Duration
 	// marks are the end offsets that were seen less than age ago, oldest first.
 	marks fifo.Queue[mark]
-	// began is when the last mark was added.
+	// began is when the last mark was first added. Unlike mark.seen, it stays when a later end
+	// offset is merged into that mark.
 	began time.Time
 	// oldEnd is the greatest end offset that was seen at least age ago.
 	oldEnd int64
 	// greatest is the result, as of the last call of advance. It is record.NoTime at first.
 	greatest int64
-	// resumed is the event time with which the partition ended its last quiet period of at least age,
-	// less age. It is record.NoTime at first.
+	// resumed is set when the partition delivers a record after a quiet period of at least age. It
+	// is the event time of that record minus age, and record.NoTime at first. partition.lead uses
+	// it while greatest still dates from before the quiet period.
 	resumed int64
 }
 
@@ -76,7 +78,7 @@ func (t *trail) read(offset, greatest int64) {
 	}
 }
 
-// advance counts the records that have reached the age by now.
+// advance updates greatest with the records that have now been in Kafka for at least age.
 func (t *trail) advance(now time.Time) {
 	for m, ok := t.marks.First(); ok && now.Sub(m.seen) >= t.age; m, ok = t.marks.First() {
 		t.oldEnd, t.greatest = max(t.oldEnd, m.end), max(t.greatest, m.greatest)

@@ -40,7 +40,9 @@ func (p *partition) raiseKafkaTime(records []record.Record) {
 
 // kafkaTimeFront returns the Kafka timestamp that the partition has reached. While it has unread
 // records, that is its own greatest one. Afterwards it follows the greatest one of its backlog
-// group, so that a quiet partition holds no step back.
+// group, so that a quiet partition holds no step back. The result is then also at least the time
+// that the partition has reached by itself (ownTime). If the group has had no record at all, the
+// result is record.EndOfTime, which sets no limit.
 func (p *partition) kafkaTimeFront() int64 {
 	if p.hasUnread() {
 		return p.greatestKafkaTime
@@ -53,8 +55,9 @@ func (p *partition) kafkaTimeFront() int64 {
 	return max(p.greatestKafkaTime, p.ownTime())
 }
 
-// servesOnlyTTLs reports whether only TTLs need the event time of the source. Such a source keeps
-// records without a valid time, and no operator can find one of its records late.
+// servesOnlyTTLs reports whether only TTLs need the event time of the source. That is so if a step
+// uses its front, it has the option time.invalid: keep, and no operator can find one of its records
+// late.
 func (s *source) servesOnlyTTLs() bool {
 	return s.backlogGroup != nil && s.time.KeepsInvalid && !s.mayBeLate
 }
@@ -66,10 +69,10 @@ func (p *partition) cannotCatchUp() bool {
 	return p.source.servesOnlyTTLs() && !p.hasUnread() && !p.awaitsRelay()
 }
 
-// isTableWithOldTimes reports whether the event times of a table lie well before the Kafka
-// timestamps of its changes. A row that has the creation time 2019 and was updated today is an
-// example. Such changes do not end a quiet period, so that the table becomes idle and follows the
-// times of the streams.
+// isTableWithOldTimes reports whether the event times of a table lie before the Kafka timestamps of
+// its changes, by more than the disorder plus a minute (minSpike). A row that has the creation time
+// 2019 and was updated today is an example. Such changes do not end a quiet period, so that the
+// table becomes idle and follows the times of the streams.
 func (p *partition) isTableWithOldTimes() bool {
 	s := p.source
 	return s.table && p.cannotCatchUp() && p.clock.Greatest < p.greatestKafkaTime-s.disorder-minSpike

@@ -64,7 +64,8 @@ func (s *Shell) command(ctx context.Context, part query.Part, c *syntax.Command)
 	return errQuit
 }
 
-// The kinds of the names that SHOW TABLES lists.
+// The kinds of the names that SHOW TABLES lists. tableKind and viewKind are defined by CREATE in
+// this session. jobKind is a view that the running job at --address serves.
 const (
 	topicKind = "topic"
 	fileKind  = "file"
@@ -73,10 +74,11 @@ const (
 	jobKind   = "view of the job"
 )
 
-// isRemote reports whether the columns of a kind are looked up only for a statement that names it.
+// isRemote reports whether a name of this kind lives in Kafka or in the running job. Its columns
+// are fetched only when a statement mentions the name.
 func isRemote(kind string) bool { return kind == topicKind || kind == jobKind }
 
-// declaredKinds has the kind of a table or a view of the session, by the command that drops it.
+// declaredKinds maps DROP TABLE and DROP VIEW to the kind of name that each removes.
 var declaredKinds = map[syntax.Action]string{syntax.DropTable: tableKind, syntax.DropView: viewKind}
 
 // tables returns the kind of each name that a query can read. After an error it lacks the topics,
@@ -184,7 +186,9 @@ func (s *Shell) showFunctions(builtIn []string) error {
 // columns returns the columns of all definitions and files, and of name if that is remote.
 func (s *Shell) columns(ctx context.Context, name, kind string) (map[string][]check.DescribedColumn, error) {
 	last := query.Part{Name: name}
-	if isRemote(kind) { // a declaration would make a stream of a compacted topic
+	// A view that selects from the name makes Describe fetch its columns. A CREATE TABLE would do so
+	// too, but would read a compacted topic as a stream, whereas a query reads it as a table.
+	if isRemote(kind) {
 		last.Text = syntax.Source(fmt.Sprintf("CREATE VIEW %s AS SELECT * FROM %[1]s", syntax.QuoteName(name)))
 	}
 	o := s.script(s.definitions, last)
@@ -224,7 +228,7 @@ func (s *Shell) describe(ctx context.Context, part query.Part, given syntax.Name
 // drop runs DROP TABLE or DROP VIEW. It refuses if the remaining definitions would become invalid,
 // which means that a view reads the dropped name.
 func (s *Shell) drop(ctx context.Context, part query.Part, c *syntax.Command) error {
-	kinds, _ := s.tables(ctx) // the topics serve only a message
+	kinds, _ := s.tables(ctx) // DROP works without brokers; the topics only improve its error
 	name, unknown := resolve(c.Name, kinds)
 	switch kind := kinds[name]; {
 	case kind == declaredKinds[c.Action]:

@@ -81,7 +81,8 @@ var plainOptions = []string{
 	"table.exec.source.idle-timeout", "table.local-time-zone", modeKey,
 }
 
-// optionKey also finds the options in hints, and credentials the URLs with a user.
+// optionKey matches 'key' = 'value' anywhere, in a WITH clause as well as in a query hint.
+// credentials matches a URL that contains a user name, and so perhaps a password.
 var (
 	optionKey   = regexp.MustCompile(`'([^']*)' ?= ?'`)
 	credentials = regexp.MustCompile(`://[^'/]*@`)
@@ -96,7 +97,7 @@ func mayHoldSecret(line syntax.Source) bool {
 	if command == nil {
 		statements, bad = syntax.Parse(line)
 	}
-	for _, s := range statements { // SET needs no quotes
+	for _, s := range statements { // optionKey misses a SET that is written without quotes
 		if set, ok := s.(*syntax.Option); ok && !slices.Contains(plainOptions, set.Key) {
 			return true
 		}

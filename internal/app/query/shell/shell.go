@@ -45,8 +45,9 @@ type Shell struct {
 	patience time.Duration
 }
 
-// New returns a shell that runs queries with the given options, apart from Parts. Without brokers,
-// it prints the final rows, because all inputs end.
+// New returns a shell that runs queries with the given options, apart from Parts. Without brokers
+// there is no topic to follow, so it sets Final: a query prints its result once, at the end of its
+// input, instead of every change.
 func New(o query.Options) *Shell {
 	o.Final = o.Final || o.Cluster == nil
 	return &Shell{options: o, final: o.Final, patience: completionPatience}
@@ -90,6 +91,7 @@ func (s *Shell) execute(ctx context.Context, part query.Part) error {
 	}
 	switch st := statements[0].(type) {
 	case *syntax.Insert:
+		// A table in memory lasts for only one script, so its INSERT must precede each later query.
 		if query.InsertsInMemory(ctx, s.script(s.definitions, part)) {
 			return s.amend(ctx, part, st.Table)
 		}
@@ -121,7 +123,7 @@ func (s *Shell) create(ctx context.Context, d definition, mayExist bool) error {
 
 // amend keeps an INSERT or an ALTER until its table is dropped.
 func (s *Shell) amend(ctx context.Context, part query.Part, table syntax.Name) error {
-	kinds, _ := s.tables(ctx) // the check reports brokers that do not respond
+	kinds, _ := s.tables(ctx) // if the brokers do not respond, redefine reports that
 	name, unknown := resolve(table, kinds)
 	if unknown != nil {
 		return mistake(part, unknown)
@@ -157,7 +159,8 @@ func (s *Shell) set(ctx context.Context, part query.Part, o *syntax.Option) erro
 	}
 }
 
-// without returns the definitions that a command leaves. An empty name matches all.
+// without returns a copy of the definitions, less those that the command action, such as DROP TABLE,
+// removes for name. An empty name matches all.
 func (s *Shell) without(action syntax.Action, name string) []definition {
 	return slices.DeleteFunc(slices.Clone(s.definitions), func(d definition) bool {
 		return d.removedBy == action && (name == "" || d.name == name)

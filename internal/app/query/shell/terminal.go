@@ -103,6 +103,6 @@ func (t *terminal) run(ctx context.Context, text syntax.Source) error {
 		t.editor.AppendHistory(line)
 		t.history.save(line)
 	}
-	t.completer = completer{}
+	t.completer = completer{} // the statement may change the names that Tab has cached
 	return t.execute(ctx, query.Part{Name: "statement", Text: text})
 }

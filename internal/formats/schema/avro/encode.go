@@ -21,7 +21,8 @@ var (
 // encoder turns JSON into the binary encoding by walking the nodes of the schema.
 type encoder struct {
 	root *node
-	// prefix is the index of root in a top-level union, if Named has selected it.
+	// prefix is set if root is one branch of a top-level union, chosen by message.Named. It is the
+	// encoded index of that branch, with which each payload must begin.
 	prefix []byte
 	// slots is a stack with the JSON value of each field of the records that are being encoded.
 	// JSON may have its members in any order, so they are first sorted into the order of the
@@ -29,7 +30,8 @@ type encoder struct {
 	slots [][]byte
 	// limit is the greatest length of the output.
 	limit int
-	// retries is the number of bytes that unions may still spend on trying further branches.
+	// A union tries one branch after another, and reads its JSON value again for each. retries is
+	// the number of bytes that may still be read again in this way; see retryFactor.
 	retries int
 }
 

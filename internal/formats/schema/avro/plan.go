@@ -77,9 +77,12 @@ func (m *message) NewDecoder(o schema.DecodeOptions) (schema.Decoder, error) {
 	return &decoder{root: root, key: o.Key}, p.fillDefaults()
 }
 
-// root compiles the top-level value. Its records are not shared with the same records further down,
-// because only the top level is limited to the wanted fields. A nil fields means all. If no type of
-// reader has the name of the writer's record, a single record that resembles it takes its place.
+// root compiles the top-level value. fields lists the top-level fields to decode, and nil means
+// all. A recursive schema may use the top-level record again further down, where all its fields are
+// needed. The top-level step therefore stays out of p.steps, so that it is not reused there.
+//
+// If no alternative of reader has the name of the writer's record, the record may have been
+// renamed; see planner.renamed for the type that reads it then.
 func (p *planner) root(writer, reader *node, fields []string) *step {
 	if writer.kind == kindUnion {
 		s := &step{writer: writer, form: kindUnion}
@@ -156,7 +159,8 @@ func (p *planner) step(writer, reader *node) *step {
 //   - There is no reader, or the type is an enum or contains other types.
 //   - The writer has a logical type, and the reader has one too or has another kind. Only the
 //     writer's scale or unit is right for its bytes.
-//   - The writer has a string and the reader a decimal. The text is no unscaled integer.
+//   - The writer has a string and the reader a decimal. Its text must not be read as the bytes
+//     of an unscaled integer.
 //   - The writer has a whole number and the reader a float.
 func formOf(writer, reader *node) (kind, annotation) {
 	switch {
@@ -164,7 +168,7 @@ func formOf(writer, reader *node) (kind, annotation) {
 	case writer.logical != logicalNone && (reader.logical != logicalNone || reader.kind != writer.kind):
 	case writer.kind == kindString && reader.logical.isDecimal():
 	case writer.kind <= kindLong && reader.kind > kindLong:
-		// A whole number is a float in JSON too, and keeps all its digits.
+		// In JSON a whole number is valid where a float is expected. Converting it could lose digits.
 	default:
 		return reader.kind, reader.annotation
 	}

@@ -23,8 +23,8 @@ var (
 		"put the inner one into a record")
 )
 
-// derivedTypes gives the Protobuf type of a kind, and the file that declares it. Decimals are
-// Confluent's because its Python client does not know google/type/decimal.proto.
+// derivedTypes gives the Protobuf type of a kind, and the file that declares it. Decimals use
+// Confluent's type, because Confluent's Python client does not know google/type/decimal.proto.
 var derivedTypes = map[schema.Kind]struct{ name, file string }{
 	schema.Bool:           {"bool", ""},
 	schema.Int:            {"int64", ""},
@@ -40,7 +40,8 @@ var derivedTypes = map[schema.Kind]struct{ name, file string }{
 	schema.Any:            {".google.protobuf.Value", "google/protobuf/struct.proto"},
 }
 
-// Derive implements schema.Format. It returns proto3 text. A type that is not a record becomes a
+// Derive implements schema.Format. It returns proto3 text. earlier is the latest registered version
+// of the message, or nil, and its fields keep their numbers. A type that is not a record becomes a
 // message with the one field "value".
 func (f format) Derive(name string, t *schema.Type, earlier schema.Message) (string, error) {
 	full := protoreflect.FullName(name)
@@ -156,7 +157,8 @@ func (m *draft) number(name string) protowire.Number {
 }
 
 // nestedName returns the name for the message of a field, and that message's earlier version. The
-// name stays if it can, because registries take a new name for a new type.
+// earlier name is kept if possible, because a schema registry treats a renamed message as a change
+// of the field's type.
 func (m *draft) nestedName(field string) (name protoreflect.Name, earlier protoreflect.MessageDescriptor) {
 	if f := m.earlierField(field); f != nil {
 		earlier = element(f).Message()
@@ -255,6 +257,7 @@ func (d *deriver) field(m *draft, f schema.Field) (string, error) {
 		return "", err
 	}
 	options := ""
+	// A map gets no options. They would apply to the map's own field, and not to its values.
 	if f.Type.Kind != schema.Map {
 		options = d.options(t)
 	}

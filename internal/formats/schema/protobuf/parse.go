@@ -38,7 +38,8 @@ func (format) Parse(source schema.Source) (schema.Schema, error) {
 	texts, size := map[string]string{}, len(source.Text)
 	for _, r := range source.References {
 		size += len(r.Text)
-		// The compiler needs its own descriptor.proto, and the files beside it never differ.
+		// Ignore a reference to a file that protocompile has built in. It needs its own version of
+		// descriptor.proto, and the other google/protobuf files are the same everywhere.
 		if !isBuiltIn(r.Name) {
 			texts[r.Name] = r.Text
 		}
@@ -79,7 +80,8 @@ func compile(name string, texts map[string]string) (*file, error) {
 		case err != nil:
 			return protocompile.SearchResult{}, err
 		case parsed.AST() == nil:
-			// The file is a descriptor, or text that spells out its map entries; see readText.
+			// The file is a descriptor, or text that declares the entry messages of its maps explicitly;
+			// see readText. Those then count in message indexes; see file.counted.
 			if path == name {
 				root.hasEntries = true
 			}
@@ -92,7 +94,7 @@ func compile(name string, texts map[string]string) (*file, error) {
 		MaxParallelism: 1,
 	}
 	files, err := compiler.Compile(context.Background(), name)
-	// The compiler puts words of its own before a syntax error.
+	// protocompile wraps a syntax error in a prefix. Return only the error with its position.
 	if positioned, ok := errors.AsType[reporter.ErrorWithPos](err); ok {
 		return nil, positioned
 	}
@@ -143,9 +145,10 @@ func read(path, text string) (parser.Result, error) {
 
 var confluentOption = regexp.MustCompile(`\((confluent\.\w+_meta)\)`)
 
-// readText is more lenient than protoc, for text from Confluent's registry. Map entries may be
-// spelled out. Confluent's options need no import, and a package such as io.confluent.shop does not
-// hide them.
+// readText is more lenient than protoc, for text from Confluent's registry. In place of map<K, V>,
+// the text may declare the map's entry message itself, with the option map_entry. It may also use
+// Confluent's options without importing them. readText makes their names absolute, because in a
+// package such as io.confluent.shop, confluent.field_meta would resolve to io.confluent.field_meta.
 func readText(path, text string) (parser.Result, error) {
 	if confluentOption.MatchString(text) {
 		text = confluentOption.ReplaceAllString(text, "(.$1)")

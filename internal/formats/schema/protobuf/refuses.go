@@ -63,8 +63,9 @@ func (r *reasons) checkValue(path string, f protoreflect.FieldDescriptor, t *sch
 	}
 }
 
-// checkMessage adds the reasons why values of type t do not fit m. limits applies if m is a decimal.
-// A google.protobuf.Value takes every type.
+// checkMessage adds the reasons why values of type t do not fit m. limits applies if m is a
+// decimal. A message of bareShape, such as a wrapper, stands for its only field. A
+// google.protobuf.Value (valueShape) takes every type.
 func (r *reasons) checkMessage(path string, m protoreflect.MessageDescriptor, limits digits, t *schema.Type) {
 	switch s := shapeOf(m); {
 	case s == bareShape:
@@ -96,7 +97,9 @@ func (r *reasons) checkRecord(path string, m protoreflect.MessageDescriptor, t *
 
 var decimalKinds = []schema.Kind{schema.Int, schema.Float, schema.Decimal, schema.String}
 
-// shapeKinds lists the kinds that a shape takes. The encoder checks the content of each value.
+// shapeKinds lists the kinds that a shape takes. A record into recordShape is left to checkRecord.
+// A map fits that shape too, because its keys can name the fields. Whether a given key or string
+// fits is only known when the encoder checks each value.
 var shapeKinds = map[shape][]schema.Kind{
 	recordShape:        {schema.Map},
 	timestampShape:     {schema.Timestamp, schema.String},
@@ -107,9 +110,10 @@ var shapeKinds = map[shape][]schema.Kind{
 	binaryDecimalShape: decimalKinds,
 }
 
-// classTakes reports whether a scalar field of class c can hold values of type t. An enum takes a
-// number or a name. A float does not take a decimal, which it would round. The kinds without a case,
-// such as timestamps and UUIDs, are strings in JSON.
+// classTakes reports whether a scalar field of class c can hold values of type t. A class is a
+// group of Protobuf types with the same JSON form. An enum takes a number or a name. A float does
+// not take a decimal, which it would round. The kinds without a case, such as timestamps and UUIDs,
+// are strings in JSON.
 func classTakes(c class, t *schema.Type) bool {
 	switch t.Kind {
 	case schema.Bool:

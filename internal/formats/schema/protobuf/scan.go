@@ -42,7 +42,8 @@ func (d *decoder) following(p part) (part, bool) {
 
 // scan finds the wanted fields of the message that lies at the given part of the payload. If the
 // message occurs several times, its occurrences are merged. scan pushes a slot for each field and
-// oneof of p onto d.slots, and returns those slots. They stay readable when d.slots grows.
+// oneof of p onto d.slots, and returns those slots. The scan of a nested message may reallocate
+// d.slots, but the returned slice keeps its contents.
 func (d *decoder) scan(p *plan, at part, depth int) ([]slot, error) {
 	base := len(d.slots)
 	d.slots = slices.Grow(d.slots, p.slots)[:base+p.slots]
@@ -84,8 +85,8 @@ func (d *decoder) scanPart(p *plan, slots []slot, data []byte, at, depth int) er
 	return nil
 }
 
-// skipShort is the fast path for unwanted fields whose tag and length or varint have one byte each.
-// It returns the index of the first other field.
+// skipShort is the fast path for unwanted fields that have a one-byte tag, followed by a one-byte
+// varint value or a one-byte length. It returns the index of the first other field.
 func (p *plan) skipShort(data []byte, at int) int {
 	for at+1 < len(data) {
 		tag, first := data[at], data[at+1]
@@ -105,8 +106,10 @@ func (p *plan) skipShort(data []byte, at int) int {
 	return at
 }
 
-// note adds an occurrence to the slot of field i. A value of another wire type is an error, though
-// Protobuf would skip it: the schema is the writer's, and a skipped amount would read as zero.
+// note adds an occurrence to the slot of field i. A value whose wire type differs from the schema's
+// is an error, although Protobuf libraries would skip it. The payload was written with this very
+// schema, so it must be damaged, and skipping a field such as an amount would silently make it
+// zero.
 func (d *decoder) note(p *plan, slots []slot, i int, wire protowire.Type, at part) error {
 	f, s := &p.fields[i], &slots[i]
 	if wire != f.wire {

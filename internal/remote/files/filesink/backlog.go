@@ -36,8 +36,9 @@ type period struct {
 	choices []*layout
 }
 
-// newLayout returns the layout of t. For Parquet it builds the schema, which logs rounded quotients
-// and the fields that are left out.
+// newLayout returns the layout of t. For Parquet it builds the schema, and makes it log when it
+// rounds a quotient to fit a column. If t.Declared is true, a field without a column is left out and
+// logged. Otherwise its record is refused.
 func (s *Sink) newLayout(t *files.Target) *layout {
 	var leftOut func([]byte)
 	if t.Declared {
@@ -78,6 +79,8 @@ func (s *Sink) loadPeriods(ctx context.Context, topic string) error {
 	return nil
 }
 
+// choices returns the layouts to try, in order, for a record that was produced under the layout
+// earlier. The current layout is always among them; see files.Target.Choices.
 func (s *Sink) choices(earlier files.Layout) (choices []*layout) {
 	for _, t := range s.Target.Choices(earlier) {
 		if t == s.Target {

@@ -36,7 +36,9 @@ type Notes interface {
 // Any other store lacks the log, and would get the records again.
 func (s *Sink) identify(ctx context.Context, topic string) error {
 	key := topic + " " + strings.TrimRight(s.Target.Path, "/")
-	noted, err := s.Notes.Get(ctx, key) // first, because the ID is created before its note
+	// Another instance may be in adopt, which creates the ID and then its note. If the ID were read
+	// first, it could still be missing while the note is found, which looks like a replaced directory.
+	noted, err := s.Notes.Get(ctx, key)
 	if err != nil {
 		return err
 	}

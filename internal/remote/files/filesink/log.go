@@ -32,7 +32,8 @@ const (
 	// lastNumber is the highest number of a commit. A commit's name is its distance from lastNumber, so
 	// a listing starts with the latest commit.
 	lastNumber int64 = 999_999_999_999
-	// maxCommitBytes is above the size of any commit of a spool within maxIndexBytes.
+	// maxCommitBytes limits the read of a commit. No valid commit is that large: it lists one file
+	// for each directory, and a roll begins once the directories take maxIndexBytes (spool.full).
 	maxCommitBytes = 4 * maxIndexBytes
 	// listLimit is the number of names in one listing.
 	listLimit = 1000
@@ -157,9 +158,10 @@ func (l commitLog) publish(ctx context.Context, c *commit) error {
 	return l.sweep(ctx, c.Number)
 }
 
-// sweep removes the files that failed or competing writers have staged for the commit with the
-// number published, or for an earlier one. The files of those commits have been moved away, so the
-// remaining ones belong to no commit. One call looks at up to listLimit files.
+// sweep removes the files that failed or competing writers have left staged. published is the
+// number of a commit whose files have been moved to their real names, as have those of all earlier
+// commits. Any file that is still staged under such a number therefore belongs to no commit. One
+// call looks at up to listLimit files.
 func (l commitLog) sweep(ctx context.Context, published int64) error {
 	names, err := l.store.List(ctx, l.dir+"/staged", listLimit)
 	if err != nil {

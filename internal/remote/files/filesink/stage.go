@@ -22,11 +22,12 @@ type encoder interface {
 // lineEncoder writes JSON Lines.
 type lineEncoder struct{ to *bufio.Writer }
 
-// Add implements encoder. In valid JSON, a line break can only be space between tokens.
+// Add implements encoder. It removes the line breaks from object, so that it takes one line. That
+// is safe, because valid JSON has line breaks only as whitespace between tokens.
 func (e lineEncoder) Add(object []byte) error {
 	rest := object
 	for i := bytes.IndexAny(rest, "\r\n"); i >= 0; i = bytes.IndexAny(rest, "\r\n") {
-		_, _ = e.to.Write(rest[:i]) // WriteByte returns the error too
+		_, _ = e.to.Write(rest[:i]) // bufio keeps the error, and WriteByte below returns it
 		rest = rest[i+1:]
 	}
 	_, _ = e.to.Write(rest)
@@ -41,7 +42,7 @@ type rowEncoder struct{ to *bufio.Writer }
 
 // Add implements encoder.
 func (e rowEncoder) Add(row []byte) error {
-	_, _ = e.to.Write(row) // WriteByte returns the error too
+	_, _ = e.to.Write(row) // bufio keeps the error, and WriteByte below returns it
 	return e.to.WriteByte('\n')
 }
 

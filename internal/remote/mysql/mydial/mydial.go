@@ -16,7 +16,7 @@ import (
 )
 
 const (
-	// closeWait limits the time for the last message of a connection.
+	// closeWait limits how long Close may take to tell the server that the session ends.
 	closeWait = time.Second
 	// probeTimeout limits a Probe.
 	probeTimeout = 5 * time.Second
@@ -33,7 +33,7 @@ type Conn struct {
 	// for a MySQL before 8.0.17, because those versions have none.
 	ExactCollation string
 	// ClockZone is the time zone in which a DATETIME, which has no zone of its own, is read and
-	// written. It is the zone of the URL's settings, or the server's if the URL asks for that.
+	// written. It is mysql.Settings.Zone, which comes from the URL, or the server's zone if that is nil.
 	ClockZone *time.Location
 	// Zone is the session's zone: the offset that ClockZone had at the start. An offset needs no zone
 	// tables on the server, and has no ambiguous hour.
@@ -167,7 +167,8 @@ func (c *Conn) cut() {
 	}
 }
 
-// Probe opens a session and closes it. It returns nil if the server answers, even with an error.
+// Probe opens a session and closes it. It returns nil if the server answers, even with an error,
+// which then has a server error number (Number).
 func Probe(ctx context.Context, url mysql.URL) error {
 	c, err := Connect(ctx, url, probeTimeout)
 	if err == nil {

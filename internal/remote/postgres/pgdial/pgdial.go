@@ -18,16 +18,16 @@ import (
 )
 
 const (
-	// closeWait limits the time for the last message of a connection.
+	// closeWait limits the time for sending the Terminate message when a connection is closed.
 	closeWait = time.Second
 	// maxMessageBytes limits a message of the server or the driver.
 	maxMessageBytes = 1024
 )
 
-// Connect opens a connection. timeout is the time that the caller has for its work, of which each
-// host gets a third to answer. If the URL has a loginTimeout, the hosts share that or timeout,
-// whichever is shorter. A connect_timeout overrides either share. adjust may change the settings
-// before they are used.
+// Connect opens a connection. timeout is the time that the caller has for its work. By default,
+// each host of the URL gets a third of it to answer. If the URL has a loginTimeout, the shorter of
+// that and timeout is divided evenly among the hosts instead. A connect_timeout in the URL sets the
+// time per host directly. adjust may change the settings before they are used.
 //
 // Connect parses the URL each time, so that a changed password file or certificate applies. Its
 // errors have no secret.
@@ -59,8 +59,8 @@ func Connect(
 	return pg, nil
 }
 
-// describe replaces an error of the driver, which holds the password in a field and has a line for
-// each address.
+// describe turns an error of the driver into a plain one with a single line. It does not wrap the
+// driver's error, because that holds the password in a field.
 func describe(err error) error {
 	text := Shorten(strings.Join(strings.Fields(err.Error()), " "))
 	if errors.As(err, new(*tls.CertificateVerificationError)) {

@@ -9,7 +9,8 @@ import (
 	"github.com/weirstream/weir/internal/remote/postgres"
 )
 
-// probeTimeout gives each host 5 s to answer, unless the URL has a connect_timeout.
+// probeTimeout is the timeout for Connect, which gives each host a third of it (5 s) to answer,
+// unless the URL has a connect_timeout.
 const probeTimeout = 15 * time.Second
 
 // Probe opens a connection and closes it. It returns nil if the server answers, even with an error.

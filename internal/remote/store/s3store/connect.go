@@ -29,8 +29,8 @@ type S3Credentials struct {
 // amazon is the default endpoint.
 const amazon = "https://s3.amazonaws.com"
 
-// connect returns a client that sends its requests through w. It makes no request itself. A way of
-// addressing that the map lacks gives minio's zero value, which is automatic.
+// connect returns a client that sends its requests through w. It makes no request itself.
+// AddressAuto needs no entry in the map below, because minio's zero value means automatic lookup.
 func connect(o S3Options, w *wire) (*minio.Core, error) {
 	if o.Endpoint == "" {
 		o.Endpoint = amazon
@@ -84,7 +84,7 @@ func Prepare(ctx context.Context, s *S3, logger *slog.Logger) error {
 }
 
 // probe tests write access, and sets s.unconditional if the server lacks conditional writes. It
-// writes the marker twice at most, on the condition that its name is free. A server with
+// tries up to two writes of the marker, each on the condition that its name is free. A server with
 // conditional writes rejects one of the two. A server without them either accepts both, or answers
 // that the condition is not implemented.
 func (s *S3) probe(ctx context.Context) error {

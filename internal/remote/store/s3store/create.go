@@ -22,7 +22,7 @@ const (
 	// partSize is the size in bytes above which a file uses a multipart upload, and the usual size
 	// of a part. The minimum of S3 is 5 MiB.
 	partSize = 16 << 20
-	// maxParts is what S3 takes for one object.
+	// maxParts is the limit of S3 on the parts of one object.
 	maxParts = 10000
 	// partsAtOnce bounds the parallel uploads of one file.
 	partsAtOnce = 4
@@ -43,7 +43,7 @@ var (
 	errAbsent = errors.New("the object is not there at the moment")
 )
 
-// upload is a file on its way to the store.
+// upload is a file that is being written to the store.
 type upload struct {
 	name string
 	from io.ReaderAt
@@ -59,8 +59,8 @@ type part struct {
 	sha256 string
 }
 
-// newUpload reads the content once. The SHA-256 of each part goes with its request, and the server
-// refuses what arrives with another.
+// newUpload reads the content once, to compute its digest and the SHA-256 of each part. That hash
+// is sent with the part, so the server rejects a part that was damaged in transit.
 func newUpload(ctx context.Context, name string, from io.ReaderAt, size int64) (*upload, error) {
 	u := &upload{name: name, from: from}
 	step := max(partSize, (size+maxParts-1)/maxParts)
@@ -98,7 +98,9 @@ func (s *S3) create(ctx context.Context, name string, from io.ReaderAt, size int
 	if s.unconditional.Load() {
 		return u.blob, s.createUnguarded(ctx, u)
 	}
-	if len(u.parts) > 1 { // check first: the condition is only evaluated after all parts
+	// The server evaluates If-None-Match only after all parts are uploaded. Checking the name first
+	// avoids a large upload in vain.
+	if len(u.parts) > 1 {
 		if err := s.same(ctx, u.blob); !errors.Is(err, errAbsent) {
 			return u.blob, err
 		}
@@ -237,7 +239,7 @@ func (s *S3) uploadParts(ctx context.Context, u *upload, o minio.PutObjectOption
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), abortTime)
 	defer cancel()
-	_ = s.abort(ctx, u.name, id) // else Sweep does
+	_ = s.abort(ctx, u.name, id) // if this fails, Sweep aborts the upload later
 	return err
 }
 

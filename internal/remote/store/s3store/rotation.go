@@ -6,8 +6,8 @@ import (
 	"github.com/weirstream/weir/internal/remote/secret"
 )
 
-// keyPair provides the configured keys, and follows their files. credentials.Credentials
-// serializes the calls, and calls IsExpired before each request.
+// keyPair provides the configured keys, and picks up new keys when the files that hold them change.
+// credentials.Credentials serializes the calls, and calls IsExpired before each request.
 type keyPair struct {
 	source S3Credentials
 	last   credentials.Value
@@ -33,12 +33,14 @@ func (k *keyPair) Retrieve() (credentials.Value, error) { return k.RetrieveWithC
 // IsExpired implements credentials.Provider.
 func (k *keyPair) IsExpired() bool { return k.last != k.current() }
 
-// rotatedFile provides a profile of checkpoint.s3.credentials_file, and follows that file. While
-// the file has no complete key pair for the profile, the last good one stays in use.
+// rotatedFile provides a profile of checkpoint.s3.credentials_file, and reads it again when that
+// file changes. While the file has no complete key pair for the profile, the last good one stays in
+// use.
 type rotatedFile struct {
 	profile credentialFile
 	content *secret.File[string]
-	// seen is the content before the last successful retrieval, and last is the result of that.
+	// last has the keys of the last successful retrieval, and seen is the file's content as read just
+	// before it. A change during the retrieval thus causes another one.
 	seen string
 	last credentials.Value
 }
@@ -53,7 +55,7 @@ func newRotatedFile(path, profile string) *rotatedFile {
 
 // RetrieveWithCredContext implements credentials.Provider.
 func (f *rotatedFile) RetrieveWithCredContext(c *credentials.CredContext) (credentials.Value, error) {
-	content, _ := f.content.Get() // the profile reports a file that cannot be read
+	content, _ := f.content.Get() // if the file is unreadable, the next line fails too
 	v, err := f.profile.RetrieveWithCredContext(c)
 	switch {
 	case err == nil && v.AccessKeyID != "" && v.SecretAccessKey != "":
@@ -71,6 +73,6 @@ func (f *rotatedFile) Retrieve() (credentials.Value, error) { return f.RetrieveW
 
 // IsExpired implements credentials.Provider.
 func (f *rotatedFile) IsExpired() bool {
-	content, _ := f.content.Get() // as above
+	content, _ := f.content.Get() // RetrieveWithCredContext deals with an unreadable file
 	return content != f.seen || f.profile.IsExpired()
 }

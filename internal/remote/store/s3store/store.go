@@ -1,6 +1,7 @@
 // Package s3store is the checkpoint store in an S3 bucket. Package checkpoint exports its types
-// under the same names, so their fields and methods are public API. Bucket is the same client for
-// the files of a sink.
+// under the same names, so their fields and methods are public API. Operations that only Weir
+// needs, such as Versioned, are therefore functions and not methods. The type Bucket uses the same
+// client to write the files of a sink.
 package s3store
 
 import (
@@ -25,22 +26,24 @@ import (
 
 // S3Options say how a bucket is reached. Package config describes each as checkpoint.s3.
 type S3Options struct {
-	// Bucket and Prefix say where the store is; Prefix has neither a first nor a last slash, and may be empty.
+	// Bucket and Prefix say where the store is; Prefix has no leading or trailing slash, and may be
+	// empty.
 	Bucket, Prefix string
-	// Endpoint is the URL of the server, Amazon's where it is empty; Region that of the bucket,
-	// asked of the server where it is empty.
+	// Endpoint is the URL of the server, and defaults to Amazon S3. Region is the bucket's region. If
+	// it is empty, the client asks the server.
 	Endpoint, Region string
 	Addressing       Addressing
 	Credentials      S3Credentials
 	Encryption       Encryption
-	// KMSKey is the key for EncryptKMS; the bucket's own where it is empty.
+	// KMSKey is the key for EncryptKMS. If it is empty, the bucket's default key is used.
 	KMSKey string
-	// CA is a file with the authorities that sign the server's certificate, PEM; the system's where it is empty.
+	// CA is a PEM file with the certificate authorities to trust. If it is empty, those of the system
+	// are used.
 	CA string
 	// Silence is the idle timeout of a request: how long it may transfer no byte in either
 	// direction.
 	Silence time.Duration
-	// UploadRate is the most bytes a second that all uploads take together; 0 is no limit.
+	// UploadRate limits the bytes per second of all uploads together. 0 means no limit.
 	UploadRate int64
 	// Network is nil except in Weir's own tests.
 	Network tcp.Network
@@ -49,7 +52,7 @@ type S3Options struct {
 // URL returns the location of a store as s3://BUCKET/PREFIX.
 func URL(o *S3Options) string { return strings.TrimSuffix("s3://"+o.Bucket+"/"+o.Prefix, "/") }
 
-// Addressing says where the name of the bucket goes.
+// Addressing says whether a request names the bucket in the URL's host or in its path.
 type Addressing string
 
 // The ways to name a bucket.
@@ -70,8 +73,8 @@ const (
 	EncryptKMS  Encryption = "aws:kms"
 )
 
-// S3 is a Store in a bucket of an S3 server. An object is there whole or not at all, and it is made
-// under the condition that its name is free (If-None-Match).
+// S3 is a Store in a bucket of an S3 server. An object appears atomically, and is only created if
+// no object has its name yet (If-None-Match).
 type S3 struct {
 	core    *minio.Core
 	options S3Options
@@ -83,7 +86,7 @@ type S3 struct {
 	unconditional atomic.Bool
 	// versioned is true once a write has returned a version ID.
 	versioned atomic.Bool
-	// role is a pointer, which keeps S3 comparable.
+	// role contains a func. Embedding it by value would make the public type S3 incomparable.
 	*role
 }
 
@@ -96,7 +99,7 @@ type role struct {
 	marker, markerText string
 }
 
-// NewS3 returns the store in a bucket, without looking whether that is there.
+// NewS3 returns the store in a bucket, without checking that the bucket exists.
 func NewS3(o S3Options) (*S3, error) {
 	s := &S3{options: o, prefix: o.Prefix}
 	s.role = &role{
@@ -149,7 +152,7 @@ func (s *S3) CreateFrom(ctx context.Context, name, path string) (record.Blob, er
 	return s.create(ctx, name, f, info.Size())
 }
 
-// Open implements checkpoint.Store. ctx holds for the reading as well.
+// Open implements checkpoint.Store. Cancelling ctx also ends later reads from the result.
 func (s *S3) Open(ctx context.Context, name string) (io.ReadCloser, error) {
 	if !s.validName(name) {
 		return nil, fmt.Errorf("%q is no name for a checkpoint file", name)
@@ -185,7 +188,7 @@ func (s *S3) List(ctx context.Context, folder string) (names []string, err error
 	return ListPrefixed(ctx, s, folder, "")
 }
 
-// ListPrefixed lists the files in a folder whose name below it begins with prefix.
+// ListPrefixed lists the files under folder whose path, relative to folder, begins with prefix.
 func ListPrefixed(ctx context.Context, s *S3, folder, prefix string) (names []string, err error) {
 	if !s.validName(folder) {
 		return nil, fmt.Errorf("%q is not a valid name for a directory of checkpoints", folder)

@@ -13,8 +13,9 @@ import (
 	"github.com/weirstream/weir/internal/sql/types"
 )
 
-// warnOfSharedSession warns if keys divide the rows of a SESSION without PARTITION BY. The sessions are
-// formed before GROUP BY, so the rows of one key extend the session of all others.
+// warnOfSharedSession warns if a query groups the rows of a SESSION that has no PARTITION BY by
+// columns of its input. keys are the expressions of GROUP BY. The sessions are formed before GROUP
+// BY, so the rows of one key extend the session of all others.
 func warnOfSharedSession(b *clause.Builder, in *relation.Relation, keys []*expr.Expr) {
 	// Follow the keys back through the views that only select and filter.
 	for ; in.Query != nil && in.Query.Group == nil; in = in.Query.Input {
@@ -28,6 +29,7 @@ func warnOfSharedSession(b *clause.Builder, in *relation.Relation, keys []*expr.
 	w := sessions.Window
 	var names []string
 	for _, c := range columnsIn(keys, sessions.Rows.Columns) {
+		// The session's own time column is not suggested for PARTITION BY.
 		if c.Name != w.By.Column {
 			names = append(names, syntax.QuoteName(c.Name))
 		}

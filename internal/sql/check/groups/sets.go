@@ -28,8 +28,10 @@ type setPlanner struct {
 // several times. It numbers the occurrences, so that each gives results of its own.
 const repeatCall = "repetition"
 
-// groupingBit returns the expression that reads GROUPING of one column. A column that all sets have
-// has no flag in the key, and gives the constant 0.
+// groupingBit returns the expression that reads e, which is GROUPING of one column. g.reads has the
+// columns and the flags of the key, by their text. g.broken means that the key has an error, which
+// is reported already. A column that all sets have has no flag in the key, and gives the constant
+// 0.
 func (g *grouping) groupingBit(e *expr.Expr) *expr.Expr {
 	switch column := e.Args[0]; {
 	case g.reads[e.Text] != nil:
@@ -100,9 +102,10 @@ func (g setPlanner) flags(keys []*expr.Expr, w *eventtime.Window) (flags []*expr
 	return flags
 }
 
-// copyRows inserts two steps before the group of r. A query applies WHERE, and computes the values
-// that the key and the aggregates need. An UNNEST then copies each row once for each set. The key
-// and the arguments of the group are rewritten to read those copies.
+// copyRows inserts two steps between the input of r and its aggregation (group). First a query
+// applies WHERE, and computes the values that the key and the aggregates need. An UNNEST then
+// copies each row once for each set. The key and the arguments of the group are rewritten to read
+// those copies.
 func (g setPlanner) copyRows(r *relation.Relation, group *relation.Group) {
 	if group.Key.Has(expr.HasError) {
 		return
@@ -137,6 +140,7 @@ func (g setPlanner) copyRows(r *relation.Relation, group *relation.Group) {
 	if group.Retime != nil {
 		group.Retime.From = carry(group.Retime.From)
 	}
+	// If the key and the aggregates read no input value, the query still needs one column.
 	if rows.Columns = relation.SortedByField(rows.Columns); rows.Columns == nil {
 		carry(expr.IntLiteral(1))
 	}
@@ -162,6 +166,7 @@ func (g setPlanner) part(e *expr.Expr, carry func(*expr.Expr) *expr.Expr) *expr.
 	case e.Op == expr.AggregateCall && e.Name == repeatCall:
 		numbers, _ := g.repetitions()
 		return g.Apply(g.at, "ITEM", g.Apply(g.at, "ARRAY", numbers...), copyNumber())
+	// Any other AggregateCall in a key is a flag GROUPING(column), which is 1 if the set lacks it.
 	case e.Op == expr.AggregateCall:
 		return g.Apply(g.at, "CASE", lacks(e.Args[0]), expr.IntLiteral(1), expr.IntLiteral(0))
 	case g.sets.Lacking(e) == nil:
@@ -171,7 +176,8 @@ func (g setPlanner) part(e *expr.Expr, carry func(*expr.Expr) *expr.Expr) *expr.
 }
 
 // total describes the grand totals, which are the results of the empty grouping sets. SQL has those
-// rows even for an empty input. In their keys, each column is null and each GROUPING flag is 1.
+// rows even for an empty input. In their keys, each column is null and each GROUPING flag is 1. So
+// a result is a grand total if the least of its flags is 1 (Total.Is).
 func (g setPlanner) total(key *expr.Expr) *relation.Total {
 	var parts []*expr.Expr
 	flags := []*expr.Expr{expr.IntLiteral(1), expr.IntLiteral(1)} // LEAST needs two arguments

@@ -20,7 +20,8 @@ func Check(b *clause.Builder, s *syntax.Insert, t *tabledef.Table, r *relation.R
 	checkTopicChoice(b, s.Table.Pos, t)
 	r = enforceNotNull(b, s, t, r)
 	if !r.Updating && t.KeyIndexes != nil {
-		// An operator sets its new key first, and the columns of the query may read the old one.
+		// An operator sets its new key before it computes its columns, but the columns of the query
+		// may read the old key. So a separate operator after the query sets the key of t.
 		r = b.SelectAll(r, "-keyed")
 		b.Project(r, r.Query.Input.Columns)
 	}
@@ -73,9 +74,10 @@ func write(
 	return &relation.Output{Relation: r, Target: t, Key: key, Metadata: attributes}
 }
 
-// toColumn casts a value to the type of its column. A timestamp with only milliseconds normally
-// stays a number, even if the column has more digits (types.Type.Fine). For Avro it must become
-// Fine anyway, because Avro would read a number in the unit of its schema.
+// toColumn casts a value to the type of its column. A timestamp is held as a number of
+// milliseconds, or as text if it has more digits (types.Type.Fine). A number normally stays a
+// number, even if the column has more digits. For Avro it must become text then, because Avro would
+// take the number to be in the unit of its schema, such as microseconds.
 func toColumn(b *clause.Builder, value *expr.Expr, to types.Type, format string) *expr.Expr {
 	if format != connector.Avro {
 		to = to.Holding(value.Type)
@@ -138,8 +140,9 @@ func Written(b *clause.Builder, e *expr.Expr, iso bool) *expr.Expr {
 	return b.Apply(e.Pos, "JSON_TIME", e, expr.StringLiteral(" "))
 }
 
-// derivedSchemaTakes reports whether a derived Avro schema takes values of type t as they are held.
-// It takes days, milliseconds and RFC 3339, but needs bytes in base64.
+// derivedSchemaTakes reports whether an Avro schema that Weir derives from the columns accepts values
+// of type t without conversion to their JSON form. It accepts dates and times as Weir holds them:
+// as days, as milliseconds or as RFC 3339 text. Only bytes must be converted, to base64.
 func derivedSchemaTakes(t types.Type) bool { return !t.Holds(types.Bytes) }
 
 // CheckTrial checks an INSERT of r into blackhole or print, which take changing rows with any key.

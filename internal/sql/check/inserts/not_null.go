@@ -13,8 +13,8 @@ import (
 )
 
 // enforceNotNull returns r with a filter that drops or refuses each row that has a null for a NOT
-// NULL column of t, as the session's setting asks. A PRIMARY KEY implies NOT NULL. Without that
-// setting, it returns r unchanged.
+// NULL column of t, as the setting table.exec.sink.not-null-enforcer asks. A PRIMARY KEY implies
+// NOT NULL. Without that setting, it returns r unchanged.
 func enforceNotNull(b *clause.Builder, s *syntax.Insert, t *tabledef.Table, r *relation.Relation) *relation.Relation {
 	if b.Session.OnNull == "" {
 		return r

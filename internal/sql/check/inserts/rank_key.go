@@ -13,8 +13,8 @@ import (
 
 // A top-N has the position of a row in its key, and a regular join the identities of both rows.
 // Neither is usually the PRIMARY KEY of the target table. This file adds the steps with which
-// release 0.3.0 (commit 23b9540) gives such rows that key. They stay, because running jobs have
-// their state; see withReleasedKeyStep.
+// release 0.3.0 (commit 23b9540) gives such rows that key. These steps must remain, because the
+// checkpoints of running jobs contain their state; see withReleasedKeyStep.
 
 // withOwnKey handles a top-N whose target t identifies a row by the row's own columns, such as an
 // order's ID, and not by its position. It returns the rows under that key, and nil for other
@@ -28,7 +28,8 @@ func withOwnKey(
 			key = append(key, assigned[i])
 		}
 	}
-	// A stream needs no such step, and neither does a key that can be read from the present one.
+	// A stream needs no such step. Neither does a query from whose current key all columns of the
+	// PRIMARY KEY can be computed (FromKey).
 	if !r.Updating || !slices.ContainsFunc(key, func(c relation.Column) bool { return c.FromKey == nil }) {
 		return nil
 	}
@@ -38,7 +39,9 @@ func withOwnKey(
 	case k == nil:
 		return nil
 	case k.Input.Updating && k.Input.Key.IsAmong(candidates):
-	case !k.Input.Updating && k.Ties != "": // no column has the position
+	// With RANK and DENSE_RANK, tied rows have the same number, so the user cannot select a column
+	// that tells them apart.
+	case !k.Input.Updating && k.Ties != "":
 		b.Warnf(s.Table.Pos, "the rows of a stream have no unique key; "+
 			"if ranked rows share a PRIMARY KEY of %s, it gets only one of them", t.Name)
 	default:
@@ -50,8 +53,9 @@ func withOwnKey(
 	return result
 }
 
-// rankedColumns follows columns of r back to a top-N, and returns the columns of its input that they
-// copy. The rank is nil if anything but WHERE and SELECT lies between.
+// rankedColumns follows columns of r back to a top-N. It returns that top-N, and the columns of its
+// input that they copy. It returns nil if there is no top-N, or if anything but WHERE and SELECT
+// lies between it and r.
 func rankedColumns(r *relation.Relation, columns []relation.Column) (*relation.Rank, []relation.Column) {
 	for ; r.Query != nil && r.Query.Group == nil; r = r.Query.Input {
 		columns = slices.DeleteFunc(slices.Clone(r.Query.Input.Columns), func(in relation.Column) bool {

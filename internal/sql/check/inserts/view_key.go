@@ -25,7 +25,8 @@ func KeyColumns(r *relation.Relation) (columns []int, reason string) {
 // reason why there are none. It prefers a column for each part of r's own key. If the query leaves
 // a part out, such as the position in a top-N, other columns may still identify its rows.
 func keyOfTable(r *relation.Relation) (columns []int, reason string) {
-	// An aggregate without GROUP BY has one row, so any constant column can serve as its key.
+	// An aggregate without GROUP BY has one row, so any constant column can serve as its key. The
+	// key is empty, so only a constant can be computed from it (FromKey).
 	if len(r.Key) == 0 {
 		i := slices.IndexFunc(r.Columns, func(c relation.Column) bool { return c.FromKey != nil })
 		if i < 0 {
@@ -35,7 +36,9 @@ func keyOfTable(r *relation.Relation) (columns []int, reason string) {
 	}
 
 	equal := analysis.EqualitiesOf(r)
-	for _, part := range slices.Backward(r.Key) { // the reason names the position in a top-N first
+	// The position in a top-N is the last part of its key. Going backward makes the error name that
+	// part if several are missing.
+	for _, part := range slices.Backward(r.Key) {
 		isPart := func(e *expr.Expr) bool { return expr.SameText(e, part.FromKey) }
 		holds := func(c relation.Column) bool { return slices.ContainsFunc(equal.KeyPartsIn(r.Key, c), isPart) }
 		i := slices.IndexFunc(r.Columns, holds)
@@ -50,7 +53,8 @@ func keyOfTable(r *relation.Relation) (columns []int, reason string) {
 	return columns, ""
 }
 
-// keyOfWindows returns the columns that copy the key and the bounds of a group by windows, or nil.
+// keyOfWindows returns the indexes of the columns that identify a row of a windowed aggregate, or
+// nil. r may be that aggregate, or a query on top of it that selects those columns.
 func keyOfWindows(r *relation.Relation) (columns []int) {
 	if r.Query == nil {
 		return nil
@@ -74,8 +78,8 @@ func keyOfWindows(r *relation.Relation) (columns []int) {
 func keyOfGroup(r *relation.Relation) (columns []int) {
 	g := r.Query.Group
 	w := g.Window
-	// A group that is closed by a plain time column has a window without bounds. With grouping
-	// sets, the columns alone need not tell the sets apart.
+	// A GROUP BY on a time column, without a window function, gets an internal window that has no
+	// start or end to select. With grouping sets, rows of different sets may have equal key columns.
 	if w == nil || w.Start == nil || g.Sets != nil {
 		return nil
 	}

@@ -9,8 +9,12 @@ import (
 	"github.com/weirstream/weir/internal/sql/syntax"
 )
 
-// StampRows makes the changing rows of in keep the timestamp of their last change, which is then
-// their PROCTIME(). A row that is taken back must have the value that it had when it was new.
+// StampRows gives PROCTIME() a stable value for an input whose rows can be updated or deleted. Such
+// a change retracts the old row, which must have the same values as when it was added. A time that
+// is computed again would differ.
+//
+// So StampRows adds a step that computes the time once for each change, and stores it with the row
+// (Query.Once). It then changes in to read its columns and PROCTIME() from that step.
 func StampRows(b *clause.Builder, q clause.Context, at syntax.Pos, in *clause.Input) {
 	r := &relation.Relation{Name: q.Name, Previously: q.Previously, Pos: at, Facts: in.Facts}
 	r.Query = &relation.Query{Input: in.Relation, Once: true}
@@ -29,8 +33,8 @@ func StampRows(b *clause.Builder, q clause.Context, at syntax.Pos, in *clause.In
 	in.Names.Columns, in.Names.Stamp = columns, stamp.Read
 }
 
-// carryStamp makes s store and pass on stamp, the PROCTIME() of its changing rows. It returns the
-// expression that reads that value afterward.
+// carryStamp makes s, one side of a join, store and pass on stamp, the PROCTIME() of its changing
+// rows. It returns the expression that reads that value afterward.
 func carryStamp(s *relation.Side, stamp *expr.Expr) *expr.Expr {
 	field := s.Fields.Claim("proctime")
 	s.Used[field] = relation.Column{Field: field, Value: stamp}

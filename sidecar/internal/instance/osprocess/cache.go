@@ -14,8 +14,9 @@ import (
 // that is less. The instance may take about twice its cache.
 const totalShare, availableShare = 8, 4
 
-// maxMachineCache bounds the cache that nobody has asked for. A restore may have to read half of
-// the cache's size entry by entry.
+// maxMachineCache bounds a cache that is sized from the machine's memory. A larger cache makes a
+// restore slower, because it may have to replay changes of up to half the cache's size, one entry
+// at a time (statestore.Options.DeltaBytes).
 const maxMachineCache = 2 << 30
 
 // host describes the memory around the process.
@@ -29,7 +30,8 @@ type host struct {
 }
 
 // StateCache returns state.cache if it is set, and otherwise a size that fits the memory at hand.
-// limit is the result of MemoryLimit. The size is an upper bound: tables grow only with the state.
+// limit is the result of MemoryLimit. The size is an upper bound: the cache takes memory only as
+// the state grows.
 func StateCache(c *config.Config, limit config.Size) config.Size {
 	return readHost(os.DirFS("/"), os.Getenv, cgroupLimit()).stateCache(c, limit)
 }
@@ -44,13 +46,16 @@ func (h host) stateCache(c *config.Config, limit config.Size) config.Size {
 	case c.Origin("state.cache").Layer != "default", c.Memory.Limit > 0:
 		return cache
 	case limit > 0 && h.inherited:
-		// A parent's limit may be nearly the whole machine, as that of all pods on a node is.
+		// A parent's limit is shared with other processes. It may be nearly the whole machine, as
+		// for the cgroup that contains all pods of a node, so the result for no limit is a bound
+		// too.
 		least := c.CacheWithin(1) // what the job needs under any limit
 		return max(least, min(cache/2, h.stateCache(c, 0)))
 	case limit > 0, h.pod, h.total == 0:
 		return cache
 	}
-	// Available memory may be low for a moment only, so it does not lower the fixed default.
+	// Available memory may be low for a moment only. So only a small total, and never a small
+	// available memory, brings the result below the default of state.cache.
 	least := min(cache, h.total/availableShare)
 	return max(least, min(h.total/totalShare, h.available/availableShare, maxMachineCache))
 }

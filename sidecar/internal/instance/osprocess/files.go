@@ -36,9 +36,9 @@ func FileLimit() (n int, known bool) {
 	return int(min(limit.Cur, 1<<30)), err == nil //nolint:gosec // bounded
 }
 
-// Upper estimates of the open files outside databases: the connections to each broker, those to
-// each other instance, unauthenticated connections to the peer port, and everything else, such as
-// logs and HTTP.
+// Upper estimates of the open files that do not belong to the Pebble databases of state stores: the
+// connections to each broker, those to each other instance, unauthenticated connections to the peer
+// port, and everything else, such as logs and HTTP.
 const (
 	brokerFiles   = 8
 	memberFiles   = 8
@@ -48,7 +48,8 @@ const (
 
 // OpenFiles counts the things for which an instance opens files.
 type OpenFiles struct {
-	// Stores counts the state stores that have one or more databases.
+	// Stores counts the state stores that have a Pebble database on disk, or are likely to need one
+	// soon. Brokers counts the Kafka brokers.
 	Stores, Brokers int
 	// Members counts the other instances.
 	Members int

@@ -57,10 +57,11 @@ const (
 	leastGarbage, mostGarbage = 16 << 20, 32 << 20
 )
 
-// Records between operators do have pointers, so many steps and subtasks make a collection expensive.
-// The heap may then grow by garbagePerScanned times what a collection scans. That holds only for a
-// busy process, which allocates so much within busySpan. It takes at most roomShare of the memory
-// that the limit leaves.
+// Records between operators do have pointers, so many steps and subtasks make a collection
+// expensive. The heap may then grow by garbagePerScanned times what a collection scans. That growth
+// has two limits. It is at most what the process allocates in busySpan, so that an idle process
+// stays small. It is also at most roomShare of the memory between the live heap and the memory
+// limit.
 const (
 	garbagePerScanned = 8
 	busySpan          = 4 * time.Second

@@ -14,8 +14,8 @@ type attempt struct {
 	reason, nextReason string
 }
 
-// SetAttempt records the number and the start time of a new attempt. A coordinator calls it twice
-// for each number.
+// SetAttempt records the number and the start time of a new attempt. A further call with the same
+// number only updates the start time.
 func (t *Tracker) SetAttempt(n record.Attempt, began time.Time) {
 	t.mu.Lock()
 	defer t.mu.Unlock()

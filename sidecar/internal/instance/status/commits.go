@@ -16,8 +16,9 @@ type Commits struct {
 }
 
 // NoteCommit records a committed checkpoint and wakes the waiters, unless that checkpoint or a
-// later one is known already. Calls can be out of order, because those that follow the cleanup of
-// the checkpoint store arrive some time after the commit.
+// later one is known already. Calls can be out of order, because several components report each
+// commit, and a report that waits for the cleanup of the checkpoint store can arrive after the next
+// commit.
 func (c *Commits) NoteCommit(ref checkpoint.Ref) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

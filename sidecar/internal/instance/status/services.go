@@ -11,7 +11,8 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
-// FillServices adds the calls that the operators of some subtasks have made to s.
+// FillServices adds to s the counts of the calls to external services that the operators of the
+// given subtasks have made.
 func FillServices(s *jobstatus.Status, plan *topology.Plan, subtasks []*task.Stats) {
 	for _, stats := range subtasks {
 		for i := range stats.Steps {
@@ -26,12 +27,15 @@ func FillServices(s *jobstatus.Status, plan *topology.Plan, subtasks []*task.Sta
 	}
 }
 
-// AddService adds the calls of an operator or a delivering sink to s, whose Instance must be set.
+// AddService adds to s the calls of an operator, or of a sink that delivers its records to a
+// destination outside Kafka. s.Instance must be set.
 func AddService(s *jobstatus.Status, name string, stats *service.Stats) {
 	addCounts(s, name, stats.Counts())
 }
 
-// AddOutage adds an outage that probes have found to s, whose Instance must be set.
+// AddOutage adds to s an outage that a probe has found. Probes are the checks with which an
+// instance tests whether it reaches a service. An error that has no kind counts as temporary
+// (service.NotNow). s.Instance must be set.
 func AddOutage(s *jobstatus.Status, name string, since time.Time, err error) {
 	cause, ok := errors.AsType[*service.Error](err)
 	if !ok {
@@ -41,8 +45,8 @@ func AddOutage(s *jobstatus.Status, name string, since time.Time, err error) {
 }
 
 // addCounts converts the counters of the service behind an operator or a sink into their form in
-// the status, and adds them to s. If the service is unavailable, that includes this instance's
-// outage.
+// the status, and adds them to s. If the service is unavailable, it also adds an outage under the
+// name of this instance.
 func addCounts(s *jobstatus.Status, name string, c service.Counts) {
 	kinds := [...]jobstatus.CallFailure{
 		service.NotNow: jobstatus.CallNotNow, service.Misconfigured: jobstatus.CallMisconfigured,

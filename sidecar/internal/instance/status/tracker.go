@@ -39,7 +39,8 @@ type Deployment interface {
 // Tracker holds what an instance knows about itself. Any goroutine may use it.
 type Tracker struct {
 	Commits
-	// Files lists the files of sources that this instance refuses while it coordinates.
+	// Files lists the problems with sources that read a table from a file. Only the coordinator reads
+	// such files, and it notes here those that it cannot use; see package tablefiles.
 	Files tablefiles.Problems
 
 	logger   *slog.Logger
@@ -210,7 +211,8 @@ func (t *Tracker) NoteRetry(err error) {
 	t.logger.Debug("retrying a Kafka request", "error", err)
 }
 
-// SetRisks replaces the retention risks of the input. The caller must not modify list afterwards.
+// SetRisks replaces the result of the retention check, which tells for each source how soon Kafka
+// may delete input that a restore would read again. The caller must not modify list afterwards.
 func (t *Tracker) SetRisks(list []jobstatus.InputRisk) { t.risks.set(list) }
 
 // Fill adds all that the tracker holds to s, and reports whether this instance coordinates an
@@ -232,7 +234,9 @@ func (t *Tracker) Fill(s *jobstatus.Status) (coordinates bool) {
 		if w := coordinated.GroupWarning(); w != "" {
 			s.Warnings = append(s.Warnings, w)
 		}
-	} else if shown != nil { // results also age between attempts
+	} else if shown != nil {
+		// Between attempts, show the last commit, so that the status still tells how old the
+		// results are.
 		last := *shown
 		s.Checkpoints.Committed = &last
 	}

@@ -30,15 +30,16 @@ type warning struct {
 	// until is when the warning stops affecting the verdict, the job's health in the status. The
 	// status then lists it as past. It is zero for a warning that lasts.
 	until time.Time
-	// deferred is true if until will be set once the instance runs. It is zero meanwhile.
+	// deferred is true if until is still zero, and will be set once the instance is Running.
 	deferred bool
 	// topic is the output whose rows the warning is about, or "".
 	topic string
 }
 
-// Warn logs a warning about an event, and keeps it for the status. It affects the verdict for
-// jobstatus.Recently. During a restore the verdict shows no warnings, so that time begins once the
-// instance runs. A further call with the same text extends the time, and logs nothing.
+// Warn logs a warning about an event, and keeps it for the status. It affects the verdict for five
+// minutes (jobstatus.Recently). The verdict shows no warnings during a restore, so that period only
+// starts once the instance is Running. A further call with the same text restarts the period, and
+// logs nothing.
 func (t *Tracker) Warn(text string) {
 	t.warnings.add(slog.LevelWarn, warning{text: text, deferred: true})
 }
@@ -106,7 +107,8 @@ func (w *warnings) setState(s jobstatus.State) {
 	w.beginDeferred()
 }
 
-// beginDeferred starts the time of the deferred warnings if the instance runs. The caller holds mu.
+// beginDeferred gives each deferred warning its expiry time, if the instance is Running. The caller
+// holds mu.
 func (w *warnings) beginDeferred() {
 	for i, k := range w.kept {
 		if w.running && k.deferred {

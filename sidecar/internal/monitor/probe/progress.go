@@ -24,7 +24,7 @@ type Progress struct {
 	// worked is the time of the last status without any stall, and delivered that of the last one
 	// without a stalled destination.
 	worked, delivered time.Time
-	// unreachable has the targets that some instance lacks.
+	// unreachable names the targets, such as brokers, that at least one instance cannot reach.
 	unreachable []string
 }
 
@@ -54,9 +54,9 @@ func (p *Progress) Observe(job *jobstatus.Status) {
 	}
 }
 
-// sourceStalls reports whether a source partition has an error or an overdue fetch. If only a
-// source needs a silent broker, commits go on. Without the overdue fetch, the probes would then
-// begin only after kafka.request_timeout.
+// sourceStalls reports whether a source partition has an error or an overdue fetch. If a broker
+// that serves only sources stops responding, commits go on, and the fetch fails only after
+// kafka.request_timeout. Counting an overdue fetch lets the probes begin before that.
 func sourceStalls(s jobstatus.SourcePartition) bool { return s.Error != "" || s.FetchOverdue }
 
 // deliveryStalls reports whether a partition of a sink has an error, or has waited too long for a

@@ -7,9 +7,9 @@ import (
 	"github.com/weirstream/weir/internal/report/jobstatus"
 )
 
-// The job counts dropped and rejected records since the start of the attempt, but the verdict
-// depends only on those of the last few minutes. This file notes when each total has grown, and
-// adds up the recent increases.
+// The job counts dropped and rejected records since the start of the attempt, but the verdict on
+// the job's health (package jobstatus) depends only on those of the last few minutes. This file
+// notes when each total has grown, and adds up the recent increases.
 
 // burstLength is the period whose records share one entry, which bounds the entries of a counter.
 const burstLength = 10 * time.Second

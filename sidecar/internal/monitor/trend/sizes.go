@@ -62,7 +62,9 @@ func (s *stateSizes) fillGrowth(now time.Time, states []jobstatus.OperatorState)
 
 		state.GrowthBytes = state.StoredBytes - history[0].bytes
 		period := now.Sub(history[0].at)
-		if state.GrowthBytes == 0 { // an idle store keeps its status, which then need not be sent again
+		// Without growth, round the period down. The status of an idle store then changes only once
+		// in each historyStep, and need not be sent again in between.
+		if state.GrowthBytes == 0 {
 			period = period.Truncate(historyStep)
 		}
 		state.GrowthSeconds = period.Seconds()

@@ -10,7 +10,8 @@ import (
 const (
 	// A disk is low if less than lowPercent of it and less than lowBytes are free.
 	lowPercent, lowBytes = 10, 5 << 30
-	// It is also low if less than fillingPercent is free, and that lasts less than fillingWithin.
+	// It is also low if less than fillingPercent is free, and at its current rate it will be full
+	// within fillingWithin.
 	fillingPercent, fillingWithin = 40, 4 * time.Hour
 	// ratePeriod is the period over which the loss of free space is measured.
 	ratePeriod = 5 * time.Minute
@@ -50,9 +51,9 @@ func (v *Volume) sample(now time.Time) (d jobstatus.Disk, known bool) {
 	return d, true
 }
 
-// fillRate returns the bytes per second that the disk keeps losing: the least of the last two
-// periods and of the whole history. A single large file is therefore no trend, and neither is space
-// that compactions give back.
+// fillRate returns the bytes per second that the disk keeps losing. It takes the lowest of three
+// rates: over the last ratePeriod, over the one before, and over the whole history. So a single
+// large file does not count as a trend, and neither does space that compactions use and give back.
 func (v *Volume) fillRate(latest point) float64 {
 	middle, _ := v.free.before(latest.at.Add(-ratePeriod))
 	first, found := v.free.before(middle.at.Add(-ratePeriod))

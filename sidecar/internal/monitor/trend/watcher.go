@@ -2,7 +2,8 @@
 // whether the input, a watermark or a sink has stopped, how state grows, and when a disk will be full.
 //
 // Each instance watches its own counters, state and disks, and the coordinator adds them up.
-// Watermarks depend on all partitions, so the status of the job has the coordinator's stalls.
+// Stalled watermarks are not added up. A watermark depends on all partitions, so the job's status
+// shows only the stalls that the coordinator has found in the combined status.
 package trend
 
 import (

@@ -9,8 +9,9 @@ import (
 // longRoll is how long an instance may have another revision than the job before that is a warning.
 const longRoll = 5 * time.Minute
 
-// exclusionLog logs the exclusion of one instance. Each roll excludes instances for their revision,
-// so that is a warning only once it lasts. The zero value is ready, and any goroutine may use it.
+// exclusionLog logs the exclusion of one instance. During a roll it is normal that an instance gets
+// no subtasks because it has another revision than the job. Such an exclusion therefore becomes a
+// warning only after longRoll. The zero value is ready, and any goroutine may use it.
 type exclusionLog struct {
 	mu sync.Mutex
 	// since is when the exclusion began, or zero.

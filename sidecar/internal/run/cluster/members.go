@@ -10,10 +10,11 @@ import (
 
 // This file holds the coordinator's decisions about participants, as pure functions.
 
-// memberStatus describes an instance that is connected to the coordinator. taken is true if it is a
-// worker of the current attempt, and leaves if it wants to leave the job. other is true if it
-// cannot take part: its pipeline differs from the coordinator's, it is on the blocklist, or it
-// cannot reach something that the job needs.
+// memberStatus describes an instance that is connected to the coordinator.
+//   - taken is true if it is a worker of the current attempt.
+//   - leaves is true if it wants to leave the job.
+//   - other is true if it cannot take part: its pipeline differs from the coordinator's, it is on
+//     the blocklist, or it cannot reach something that the job needs.
 type memberStatus struct {
 	id                   string
 	taken, leaves, other bool
@@ -22,10 +23,11 @@ type memberStatus struct {
 // expectedMembers returns the other instances that a coordinator waits for before an attempt.
 // Instances that are not expected may still join.
 //
-// A new coordinator that took part in the last attempt expects its participants. Any other expects
-// all servers, because more of them may have been left out; this includes the start of a job. The
-// previous coordinator is presumed gone. coordinated is the last attempt that this process
-// coordinated. If that is the latest attempt, all live instances are already connected.
+// coordinated is the last attempt that this process coordinated. If that is the latest attempt, all
+// live instances are already connected, so none is expected. Otherwise this coordinator is new. If
+// it took part in the last attempt, it expects the other participants. If it did not, as at the
+// start of a job, other live instances may be missing from that list too, so it expects all servers.
+// It never expects the previous coordinator (state.Leader), which is presumed gone.
 func expectedMembers(own string, coordinated record.Attempt, state raftcoord.State, servers []string) []string {
 	var ids []string
 	switch {
@@ -44,7 +46,7 @@ func expectedMembers(own string, coordinated record.Attempt, state raftcoord.Sta
 // tookPart says whether an instance took part in the last attempt.
 func tookPart(id string, state raftcoord.State) bool { return slices.Contains(state.Participants, id) }
 
-// allConnected says whether all that are expected are connected.
+// allConnected says whether every expected instance is in here, the list of connected ones.
 func allConnected(expected []string, here []memberStatus) bool {
 	return !slices.ContainsFunc(expected, func(id string) bool {
 		return !slices.ContainsFunc(here, func(p memberStatus) bool { return p.id == id })

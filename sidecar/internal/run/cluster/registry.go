@@ -89,7 +89,7 @@ func (r *registry) serve(c *peer.Conn) {
 	}
 	switch {
 	case ctx.Err() != nil, r.term() != ctx: // the instance goes to the next coordinator
-	case m.leaves() && m.present() == nil:
+	case m.leaves() && m.present() == nil: // it has asked to leave, and has no subtasks left
 		r.logger.Info("an instance has stopped gracefully", "instance", m.id)
 	default:
 		r.logger.Warn("an instance has disconnected", "instance", m.id, "because", err)
@@ -144,8 +144,9 @@ func (r *registry) announceAfter(d time.Duration) {
 	r.mu.alarm = time.AfterFunc(d, r.announce)
 }
 
-// missing counts the servers other than own that are not connected. Those that answer Raft's
-// heartbeats and have not connected during this term are connecting, and the rest are absent.
+// missing counts the servers other than own that are not connected. A server counts as
+// connecting, and so is worth waiting for, if it answers Raft's heartbeats and has not connected yet
+// during this term. The others count as absent.
 func (r *registry) missing(own string, servers []raftcoord.Server, connected []*remote) (connecting, absent int) {
 	answers := map[string]bool{} // an instance has two servers while a new disk replaces an old one
 	for _, s := range servers {
@@ -182,8 +183,9 @@ func (r *registry) present() ([]*remote, <-chan struct{}) {
 // Raft reports failed heartbeats only when asked.
 const recheckInterval = 20 * time.Millisecond
 
-// gather returns the instances that take part in the next attempt. It waits until enough accepts
-// the connected instances, or until wait has elapsed. Instances that want to leave are released.
+// gather returns the instances that take part in the next attempt. It waits until the function
+// enough returns true for the connected instances, or until wait has elapsed. An instance that wants
+// to leave is told that it may, and is left out.
 func (r *registry) gather(ctx context.Context, wait time.Duration, enough func([]*remote) bool) ([]*remote, error) {
 	timeout := time.NewTimer(wait)
 	defer timeout.Stop()

@@ -34,7 +34,8 @@ func largeParts(s *jobstatus.Status) map[string]reflect.Value {
 // viewEncoder encodes one status for any number of connections. One goroutine uses it.
 type viewEncoder struct {
 	status *jobstatus.Status
-	// texts has the results so far, by the previous status.
+	// texts caches the results of the method after by its argument, so that connections which last
+	// got the same status share one encoding.
 	texts map[*jobstatus.Status][]byte
 }
 
@@ -70,7 +71,8 @@ type viewSender struct {
 	previous *jobstatus.Status
 }
 
-// send passes a status to enqueue, which must not block. level is that of the peer.
+// send passes a status to enqueue, which must not block. level is the peer's protocol level. A peer
+// below peer.LevelUnchanged cannot fill in omitted parts, so it always gets the whole status.
 func (v *viewSender) send(e viewEncoder, level int, enqueue func(control.Message)) {
 	v.mu.Lock()
 	defer v.mu.Unlock()

@@ -36,15 +36,15 @@ type Comparison struct {
 	Assumptions []string `json:"assumptions,omitempty"`
 	// Refusals are the errors that would prevent a start.
 	Refusals []error `json:"-"`
-	// Names has the words of the script for the steps in Changes. It is for Weir's commands.
+	// Names translates the steps in Changes to the names in the SQL script, for the CLI's output.
 	Names *scriptnames.Names `json:"-"`
 }
 
 // ErrAgainst means that the target of a comparison is invalid.
 var ErrAgainst = errors.New("expected checkpoint (the last committed one) or savepoint:NAME")
 
-// CompareSavepoint compares the pipeline with a savepoint. It needs the brokers only to
-// read input again.
+// CompareSavepoint compares the pipeline with a savepoint. It contacts the brokers only if the
+// pipeline cannot use some in-flight records, whose input records must then be read again.
 func CompareSavepoint(
 	ctx context.Context, s settings.Settings, catalog *checkpoint.Catalog, name string,
 ) (*Comparison, error) {
@@ -84,7 +84,8 @@ func CompareUpgrade(
 }
 
 // compareUpgrade does the work of CompareUpgrade, and also returns the transitions. s must be a
-// result of stored.Continuing.
+// result of stored.Continuing, which chooses the variant of the job graph, such as the join order,
+// that fits the stored state.
 func compareUpgrade(
 	ctx context.Context, s *settings.Settings, catalog *checkpoint.Catalog, from stored.Checkpoint,
 ) (*Comparison, []topology.Transition, error) {
@@ -162,7 +163,8 @@ func CompareRollback(
 	return c, nil
 }
 
-// compareSavepoint also checks the in-flight records. Unlike those of a checkpoint, they never go away.
+// compareSavepoint compares the pipeline with a savepoint, and always checks its in-flight records.
+// A running job can replace a checkpoint by one without such records, but a savepoint never changes.
 func compareSavepoint(
 	ctx context.Context, s *settings.Settings, from stored.Savepoint, cursors []record.Position,
 ) (*Comparison, error) {
@@ -194,6 +196,7 @@ func (c *Comparison) checkInFlight(
 		return err
 	}
 
+	// Check modifies the list of files, so it gets a copy.
 	own := records
 	own.Files = slices.Clone(records.Files)
 	_, err = own.Check(ctx, s, plan)

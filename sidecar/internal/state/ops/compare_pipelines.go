@@ -22,11 +22,12 @@ func ComparePipelines(before, now *topology.Graph, name string) (*Comparison, er
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", name, err)
 	}
-	// Assume that the job started empty, with the optimizer's rules that change what is stored.
+	// Shortcuts are optimizations that change what an operator stores. Assume that the deployed job
+	// started without state, and so has taken them.
 	plan.ChooseFeatures(nil, func(f topology.StateFeature) bool { return f == topology.FeatureShortcuts })
 	now = topology.GraphFor(now, []byte(plan.Blueprint().Text()))
-	// The edit may remove sorting steps that passed their records on at once. Assume that they hold
-	// none.
+	// The edit may remove sorting steps that normally pass each record on as it arrives, and buffer
+	// records only in special cases such as a backlog. Assume that they hold none.
 	empty := topology.RemovedArrivalSteps(plan.Blueprint(), now.Blueprint())
 	from := assumedCheckpoint{name, plan.Blueprint().Text(), inputs.AssumedPositions(before, now), empty}
 	var cursors []record.Position

@@ -43,7 +43,8 @@ func (x Export) Run(ctx context.Context, name string, ref checkpoint.Ref) (saved
 	}
 	e := &export{Export: x}
 	defer func() { err = errors.Join(err, e.cleanUp(ctx)) }()
-	// A pin in From keeps the checkpoint. A pin in To protects the new files from a sweep.
+	// A pin in From keeps the checkpoint. A pin in To keeps the new files from being deleted as
+	// unreferenced before the savepoint is published.
 	for _, catalog := range slices.Compact([]*checkpoint.Catalog{x.From, x.To}) {
 		pin, err := catalog.Pin(ctx, ref, time.Now())
 		if err != nil {
@@ -83,7 +84,7 @@ func (e *export) cleanUp(ctx context.Context) (err error) {
 
 // savepoint copies the checkpoint at ref, which is pinned already, and publishes the copy under
 // name. It refuses a checkpoint from which no job could continue correctly: that of a bounded run
-// with event time, and that of a repair under way.
+// with event time, which closes all windows at its end, and that of a repair under way.
 func (e *export) savepoint(ctx context.Context, name string, ref checkpoint.Ref) (*checkpoint.Saved, error) {
 	m, err := e.From.Read(ctx, ref.Location, "")
 	if err != nil {
@@ -116,8 +117,8 @@ func (e *export) savepoint(ctx context.Context, name string, ref checkpoint.Ref)
 			return cmp.Or(cmp.Compare(a.Source, b.Source), cmp.Compare(a.Partition, b.Partition))
 		}),
 	}
-	// Written is of use in a savepoint only with the end offsets of upsert topics, from which a
-	// rollback corrects them.
+	// m.Written describes the output topics. A savepoint needs it only if it has the end offsets of
+	// upsert topics, because a rollback corrects those topics from these offsets on.
 	if m.Written.HasEnds() {
 		s.Written = m.Written
 	}

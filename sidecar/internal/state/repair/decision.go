@@ -9,12 +9,14 @@ import (
 )
 
 // This file decides what a rebuild does to one output: compute it in full, correct it only from
-// some time on, keep it as it is, or compute it although history is lost. It uses only the facts
-// that scope.go has gathered.
+// some time on, keep it as it is, or compute it although history is lost. These four treatments are
+// Complete, FromHorizon, Kept and Lossy in package checkpoint. The decision uses only the facts that
+// scope.go has gathered.
 //
 // A reach describes the results that some missing input can affect. If the orders up to noon on
 // March 2 are deleted, their reach in a daily total ends with March 2. In an all-time total it
-// never ends, and Reach.Obstacle then says why.
+// never ends, and Reach.Obstacle then says why. A reach is Stateful if a result can depend on
+// several input records, and Timeless if the results belong to no time, like the rows of a table.
 
 // evidence is what is known about one output of a rebuild.
 type evidence struct {
@@ -25,14 +27,14 @@ type evidence struct {
 	exists, unchanged bool
 	// named is true if the user has accepted lost history for this very topic.
 	named bool
-	// keep is true if the request lists the topic as one to leave alone. The field also is true if
+	// keep is true if the request lists the topic as one to leave alone. The field "also" is true if
 	// the user has named the topic with --also, to have it corrected although its query is unchanged.
 	keep, also bool
 	// hasStart is true if a source has a start time.
 	hasStart bool
 	// lost describes the results that depend on input which the replay lacks. excluded describes
-	// those that depend on the input before --since. The field both covers the two kinds of input
-	// together. Each is nil without such input.
+	// those that depend on the input before --since. The field "both" covers the two kinds of
+	// input together. Each is nil without such input.
 	lost, excluded, both *topology.Reach
 	// cause says why input is lost.
 	cause string
@@ -42,7 +44,9 @@ type evidence struct {
 
 // decide returns the treatment of the output. Whatever no rule proves safe is Lossy.
 func (e *evidence) decide() checkpoint.Decision {
-	if e.keep && e.unchanged && (e.lost == nil || e.lost.Obstacle == "") { // otherwise --also cannot correct it
+	// This reason advises --also. If lost input has an Obstacle, --also could not correct the topic,
+	// so withLostInput decides and gives the reason.
+	if e.keep && e.unchanged && (e.lost == nil || e.lost.Obstacle == "") {
 		return e.decision(checkpoint.Kept, nil, "the query is unchanged; --also "+e.topic+" includes it")
 	}
 	if e.lost == nil {
@@ -52,20 +56,22 @@ func (e *evidence) decide() checkpoint.Decision {
 }
 
 // withLostInput decides for an output whose input is partly gone. An unchanged query is kept unless
-// the user asks for it. Later rows can be corrected if all windows that need the lost records have
-// closed.
+// the user asks to correct it. Later rows can be corrected if all windows that need the lost records
+// have closed.
 func (e *evidence) withLostInput() checkpoint.Decision {
 	// closed is true if no open window needs a lost record. proven is true if, moreover, no result
 	// after the reach depends on one.
 	closed := !e.lost.Stateful || e.watermark > e.lost.Time+e.lost.Wait
 	proven := closed && e.lost.Obstacle == ""
-	// The user asks for an unchanged query by accepting its lost history by name. If the later rows
-	// of an upsert topic are proven, --since, a source's start time or --also is enough.
+	// The user asks to correct an unchanged query by accepting its lost history by name. If the
+	// later rows of an upsert topic are proven, --since, a source's start time or --also is enough.
 	asked := e.named || proven && e.upserts && (e.excluded != nil || e.hasStart || e.also)
 	switch {
 	case e.unchanged && !asked:
 		return e.decision(checkpoint.Kept, nil, e.cause+", and the query is unchanged")
-	case !e.lost.Stateful && !(e.exists && e.upserts): // no result is wrong, or can replace a later one
+	// Each result depends on a single record, so the replay computes no wrong one. Only in an
+	// existing upsert topic could it do harm, by replacing the later result of a lost record.
+	case !e.lost.Stateful && !(e.exists && e.upserts):
 		return e.decision(checkpoint.FromHorizon, e.excluded, e.cause)
 	case e.lost.Obstacle != "":
 		return e.decision(checkpoint.Lossy, e.protected(), e.cause+", and "+e.lost.Obstacle)

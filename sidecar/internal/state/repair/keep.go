@@ -13,7 +13,9 @@ import (
 // A repair need not replay every query. A kept query takes its state from the last checkpoint
 // before the repair, and its topic is not corrected. This file checks that this is safe: the stored
 // state must fit the new pipeline, and it must stand for exactly the input at which the replay
-// ends. A topology.Division lists the kept topics and the operators that have their state.
+// ends. A topology.Division lists the kept topics and the operators whose state is kept for them
+// (Owners). A topology.Transition says how the stored state of one operator carries over to the new
+// pipeline.
 
 // KeepError is the refusal of a repair because a query cannot keep its state.
 type KeepError struct {
@@ -53,9 +55,11 @@ func (j *Job) Keep(plan *Rebuild, request *checkpoint.Rebuild) error {
 	}
 
 	for _, topic := range d.Topics {
-		// A kept query may share a step with totals with a replayed one, and the replay could then
-		// change those totals. That does not happen if the query is kept because it lacks input.
-		isCovered := !slices.Contains(request.Keep, topic) && j.readsAny(topic, plan.Incomplete) // Divide keeps its totals
+		// A kept query and a replayed one may read the same aggregate. The replay could give that
+		// aggregate other totals, with which the rows of the kept topic would disagree. The exception
+		// (isCovered) is a query that is kept because part of its input is gone: Divide keeps every
+		// step of it that reads such input, even a shared one.
+		isCovered := !slices.Contains(request.Keep, topic) && j.readsAny(topic, plan.Incomplete)
 		if reason := d.SharedTotals(now, topic); reason != "" && !isCovered {
 			return cannotKeep(topic, reason)
 		}
@@ -85,9 +89,9 @@ func (j *Job) withOpenWindow(err error, scope *checkpoint.Scope) error {
 // CannotPause is the reason against keeping any query if the former pipeline does not finish its work.
 const CannotPause = "the former pipeline cannot pause"
 
-// stillRepairs reports whether r has not yet given a topic its state and its rows. A topic that r
-// corrects has both once the corrections are done, and a topic that r keeps has both after the
-// replay. r may be nil.
+// stillRepairs reports whether the earlier repair r still has work to do for a topic. If r corrects
+// the topic, that is so until the corrections are done. If r keeps the topic, it is so until the
+// replay has ended. r may be nil.
 func stillRepairs(r *checkpoint.Repair, topic string) bool {
 	corrects := slices.ContainsFunc(r.Corrected(), func(c checkpoint.Correction) bool { return c.Topic == topic })
 	return r.In(checkpoint.Replaying) && (corrects || slices.Contains(r.Kept, topic)) || corrects && !r.Done
@@ -123,8 +127,8 @@ func (j *Job) requirePause(plan *Rebuild, request *checkpoint.Rebuild, sharesSta
 	}
 	plan.Exact = true
 
-	// checkPause works on a copy, so that it cannot clear the Unfinished that an append topic has
-	// caused.
+	// plan.Unfinished means that the job must pause first to write its due results. An append topic
+	// may have set it already. checkPause gets a copy of the plan, so that it cannot clear that.
 	ofKept := *plan
 	if err := j.checkPause(&ofKept, sharesState); err != nil || !ofKept.Unfinished {
 		return err

@@ -14,8 +14,8 @@ import (
 // kept: they continue with their current state, and their topics are not corrected. This file
 // chooses the queries to keep. keep.go then checks whether their state allows that.
 
-// Selection tells which queries a repair leaves alone. The command makes it, because only the
-// command can ask for the consent that a replay of further queries needs.
+// Selection tells which queries a repair leaves alone. The CLI command makes this choice, and not
+// the coordinator, because a replay of further queries can need the user's consent.
 type Selection struct {
 	// Keep has the topics that keep their state and rows.
 	Keep []string
@@ -115,14 +115,15 @@ func namesLostHistory(request *checkpoint.Rebuild, topic string) bool {
 }
 
 // undoneRepairs returns a risk for each replayed topic that was repaired after the savepoint was
-// taken. Restoring the savepoint would bring back the wrong state from before that repair. A repair
-// that began right at the checkpoint in intended is no risk, because the user means to undo it.
+// taken. Restoring the savepoint would bring back the wrong state from before that repair. In a
+// rollback, intended is the checkpoint of the savepoint, and otherwise 0. A repair that began right
+// at that checkpoint is no risk, because the user means to undo it.
 func (j *Job) undoneRepairs(from *checkpoint.Savepoint, kept []string, intended record.CheckpointID) (risks []Risk) {
 	for _, t := range j.sinkTopics() {
 		topic := t.written.Topic
 		span, isRepaired := j.Last.Written.Query(topic).RepairOf(from.Checkpoint)
-		// The savepoint brings back old state only for a replayed topic that it has, and whose query
-		// has state or rows to replace.
+		// The savepoint brings back old state only if the topic is among the savepoint's outputs,
+		// is replayed, and has state or rows that a replay replaces (hasPast).
 		isRestored := t.hasPast() && includes(from.Outputs, t.Topic) && !slices.Contains(kept, topic)
 		if isRestored && isRepaired && span.To != intended {
 			risks = append(risks, Risk{Kind: LaterRepair, Text: fmt.Sprintf("topic %s was repaired after savepoint %s, "+

@@ -14,7 +14,8 @@ import (
 )
 
 const (
-	// maxProducers limits Written.Producers. A producer ID lasts for about 32,000 checkpoints.
+	// maxProducers limits Written.Producers, the Kafka producer IDs by which a repair recognizes the
+	// job's own records in a topic. A producer ID lasts for about 32,000 checkpoints.
 	maxProducers = 256
 	// settledCheckpoints is the number of checkpoints in a row that must find no work left before a
 	// pause or a replay is done. One is too few, because it may precede a watermark that one
@@ -76,7 +77,8 @@ func NewTracker(w *checkpoint.Written, r *checkpoint.Repair) *Tracker {
 	return t
 }
 
-// Report takes the report of a subtask, before the coordinator does.
+// Report notes the report of a subtask, if it acknowledges a checkpoint. Call it before passing the
+// report to the coordinator, which may then finish the checkpoint and call Complete at once.
 func (t *Tracker) Report(r *control.Report) {
 	if t == nil || !r.Acknowledges() {
 		return
@@ -184,8 +186,10 @@ func (all *reports) extend(w checkpoint.Written) *checkpoint.Written {
 
 // advance updates the repair with the reports of one checkpoint. ends has the offsets of the cut.
 //
-// The corrections are done when every topic is finished, and no tombstone makes a second pass
-// necessary. A pause or a replay is done when all sources have reached the cut, and
+// The corrections are done when every topic is finished, unless a tombstone may have deleted the
+// wrong row in a database, so that all rows must be written again (tombstones.go).
+//
+// A pause or a replay is done when all sources have reached the cut, and
 // settledCheckpoints checkpoints in a row have found no work left.
 func (s *summary) advance(all *reports, ends map[string][]int64) {
 	r := *s.repair

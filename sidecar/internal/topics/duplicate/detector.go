@@ -37,7 +37,9 @@ type Detector struct {
 // NewDetector returns a Detector that has not checked yet.
 func NewDetector(o Options) *Detector { return &Detector{opts: o} }
 
-// SetAlone with true skips the checks before the next attempt. With false they run again.
+// SetAlone(true) makes CheckTransactions and CheckStore skip their watch for another instance. That
+// is safe if this instance has just ended its attempt on purpose, as for a rebalance.
+// SetAlone(false) turns the watch on again.
 func (d *Detector) SetAlone(alone bool) { d.alone = alone }
 
 // CheckTransactions returns a *failure.AnotherInstanceError if another instance is active. hint is
@@ -61,7 +63,9 @@ func (d *Detector) CheckTransactions(ctx context.Context, txns *txsink.Transacti
 	}
 	m, err := d.manifest(ctx, last)
 	if err == nil && checkpoint.RunInstance(m.Run) == d.opts.Owner() {
-		return nil // the last active instance held the lease that this process now holds
+		// The last checkpoint is from this instance or its cluster. An earlier process of this
+		// instance cannot still run, because this one holds the lock on the state directory.
+		return nil
 	}
 	d.opts.Status.SetState(jobstatus.Recovering, "checking whether another instance is active")
 	what, err := Activity(ctx, s, txns, d.opts.Shutdown)
@@ -113,12 +117,14 @@ func (d *Detector) CheckStore(ctx context.Context, txns *txsink.Transactions) er
 	return nil
 }
 
-// storePolls is how often CheckStore looks at the store, where that may cost money.
+// storePolls is how often CheckStore lists the store during its watch. It is low, because requests
+// to a store such as S3 cost money.
 const storePolls = 10
 
-// CheckFenced returns a *failure.AnotherInstanceError if another instance is active after this one
-// may have been fenced the given number of times in a row. It waits for an instance that holds the
-// transactional IDs and is still restoring state.
+// CheckFenced is called after an attempt has failed in a way that suggests fencing. times counts
+// such failures in a row. It returns a *failure.AnotherInstanceError if another process has taken
+// the transactional IDs and is active. That process may still be restoring its state, so
+// CheckFenced waits for a sign of it.
 func (d *Detector) CheckFenced(ctx context.Context, txns *txsink.Transactions, times int) error {
 	taken, states, err := d.awaitTakeover(ctx, txns)
 	if err != nil || !complete(taken) {
@@ -129,9 +135,10 @@ func (d *Detector) CheckFenced(ctx context.Context, txns *txsink.Transactions, t
 	// fencing each other get ahead.
 	wait := min(WatchPeriod(s)<<min(times-1, watchDoublings), fencedWaitMax)
 	wait += rand.N(wait)
-	// TookBack means that this attempt may have fenced the other instance, its successor, in turn.
+	// TookBack means that a delayed request of this attempt may have fenced the other instance
+	// after its takeover. That instance then needs time to restart before it shows any activity.
 	if taken == txsink.TookBack {
-		wait += restartSilence(s) // the successor's attempt may have failed
+		wait += restartSilence(s)
 	}
 	const reason = "another process has taken over the transactional IDs; checking whether it is active"
 	s.Logger.Warn(reason, "for", wait.Round(time.Second))

@@ -12,8 +12,8 @@ import (
 
 var errNoResponse = errors.New("the check for another instance got no response within kafka.start_timeout")
 
-// ask makes a request with a deadline. Requests to the brokers are retried until their context ends,
-// so without it a check would outlast an outage in silence.
+// ask makes a request with a deadline. Requests to the brokers are retried until their context
+// ends, so without the deadline a check would hang for the length of an outage, and report nothing.
 func ask[T any](ctx context.Context, s *settings.Settings, request func(context.Context) (T, error)) (T, error) {
 	ctx, cancel := progress.WithTimeout(ctx, s.Timeouts.Start, errNoResponse)
 	defer cancel()

@@ -27,7 +27,7 @@ func (d *Detector) Yields(ctx context.Context, txns *txsink.Transactions, err er
 	return err == nil && complete(taken)
 }
 
-// errStandbyStopped ends a standby.
+// errStandbyStopped is returned by AwaitAlone if a shutdown ends its wait.
 var errStandbyStopped = errors.New("shutdown was requested while another cluster ran the job")
 
 const standbyReason = "another cluster or instance runs the job; " +
@@ -44,7 +44,8 @@ func (d *Detector) AwaitAlone(ctx context.Context, txns *txsink.Transactions) er
 	// The last request of this cluster may have fenced the other one, which then restarts.
 	period := restartSilence(s) + WatchPeriod(s)
 	for {
-		// Activity would return at once between two attempts of the other cluster.
+		// This does not use Activity, which returns at once if no transaction is open. That is also
+		// the case between two attempts of the other cluster.
 		before, err := ask(ctx, s, txns.States)
 		what := ""
 		if err == nil {

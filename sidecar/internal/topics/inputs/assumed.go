@@ -18,9 +18,13 @@ import (
 func placeholder(pattern string) string { return "/" + pattern + "/" }
 
 // AssumedPositions returns the positions that a checkpoint of the deployed pipeline (before) would
-// have, as far as it and the edited one (now) tell. A source with a pattern is assumed to have read
-// a placeholder topic, and each matching topic that the edited pipeline names. A changed pattern is
-// assumed to match one of its earlier topics. Watermarks are as high as they can be.
+// have. It knows only that pipeline and the edited one (now), so it makes these assumptions:
+//
+//   - A source with a pattern has read a placeholder topic, and each matching topic that the edited
+//     pipeline names.
+//   - If the edit has changed the pattern, the new one still matches a topic that the source has
+//     read. So the placeholder is that of the new pattern.
+//   - Each watermark has advanced as far as it can, to record.MaxTime.
 func AssumedPositions(before, now *topology.Graph) (positions []record.Position) {
 	named, _ := now.Topics()
 	for i := range before.Sources {

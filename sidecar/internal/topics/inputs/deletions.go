@@ -22,10 +22,10 @@ const deletionVersion = 1
 // stored format.
 type Deletion struct {
 	Version int `json:"version"`
-	// Source is the name in the positions.
+	// Source is the name that the topic's source has in stored positions, such as SOURCE/TOPIC.
 	Source  string         `json:"source"`
 	TopicID record.TopicID `json:"topic_id"`
-	// Since is when the topic was first missed.
+	// Since is when the job first found the topic missing.
 	Since time.Time `json:"since"`
 	// Ends has the last high watermark of each partition.
 	Ends map[int32]int64 `json:"ends"`
@@ -53,7 +53,9 @@ func (d *Deletion) ReadBy(positions []record.Position) bool {
 	return reached == len(d.Ends)
 }
 
-// WithoutDeleted leaves out the positions in topics that g would read, but that the plan lacks.
+// WithoutDeleted returns positions without those in deleted topics. planned has the sources of the
+// plan, which lists only the existing topics of a pattern. A topic counts as deleted if the pipeline
+// g would still read it, but planned lacks it.
 func WithoutDeleted(g *topology.Graph, planned []topology.Source, positions []record.Position) []record.Position {
 	exists := map[string]bool{}
 	for _, source := range planned {
@@ -108,7 +110,7 @@ func (all Deletions) Remove(ctx context.Context, source string) error {
 	return all.notes.Remove(ctx, source)
 }
 
-// KeepOnly removes the deletions of all other sources.
+// KeepOnly removes each Deletion whose Source is not in sources.
 func (all Deletions) KeepOnly(ctx context.Context, sources []string) error {
 	texts, err := all.notes.Texts(ctx)
 	for _, text := range texts {

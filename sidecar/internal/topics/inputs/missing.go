@@ -20,9 +20,11 @@ import (
 type Missing struct {
 	// First is the first offset that Kafka has, and Start the first that is read.
 	First, Start int64
-	// Dated is the offset of the first remaining record with a time, if First is above 0.
+	// Dated is the offset of the first remaining record from which a time could be read. It is set
+	// only if Kafka has deleted records, so that First is above 0.
 	Dated int64
-	// Deleted is the latest time that a record before First can have, as the next records tell.
+	// Deleted is the latest time that a record before First can have. It is estimated from the first
+	// records that remain.
 	Deleted int64
 	// Skipped is the latest time of the last records between First and Start.
 	Skipped int64
@@ -85,10 +87,13 @@ func MissingBefore(
 type dated struct{ event, written int64 }
 
 // latestBefore estimates the latest event time of the deleted records, in milliseconds, from the
-// first records that remain. That is the time of the very first one plus the allowed disorder. But
-// that record may itself be late. So usualStart replaces its time if that is much later. If most
-// records are live, which means written soon after their event time, the Kafka timestamp of the
-// first one is a lower bound too.
+// first records that remain. The estimate is the time of the very first one plus the allowed
+// disorder. But that record may itself be late, which would make the estimate too early. So two
+// other times can replace its time:
+//
+//   - The result of usualStart, if that is much later.
+//   - The first record's Kafka timestamp, if that is later and most records are live, which means
+//     written soon after their event time. The deleted records are then probably live too.
 func latestBefore(records []dated, disorder time.Duration) int64 {
 	tolerance := (disorder + punctual).Milliseconds()
 	latest := records[0].event
@@ -103,8 +108,9 @@ func latestBefore(records []dated, disorder time.Duration) int64 {
 	return latest + disorder.Milliseconds()
 }
 
-// recordsPerOutlier is how many records of a sample allow for one wrong time at its start. In a
-// sparse partition, the estimate moves past the same share of the sample.
+// recordsPerOutlier sets how many wrong times usualStart tolerates at the start of a sample: one for
+// each 50 records. The price is that its result is the time of a record about 1/50 into the sample.
+// In a partition with few records, that can be well after the first one.
 const recordsPerOutlier = 50
 
 // usualStart returns the median event time of the first few records. Neither a late record nor one

@@ -27,7 +27,8 @@ func newTimeReader(plan *topology.Plan, source int) (*timeReader, error) {
 	ctx := topology.OperatorContext{
 		Groups: plan.Groups, Now: time.Now, Wake: t.waker.Wake, Stamp: t.stamp,
 		TopicName: func(int32) string { return plan.Sources[source].Topic },
-		Reject:    func(*record.Record, error) error { return nil }, // the record would be in no window
+		// A rejected record would reach no window in the job, so it just gets no event time here.
+		Reject: func(*record.Record, error) error { return nil },
 	}
 
 	// The steps before the one that assigns event times form a single line, so follow the first

@@ -19,8 +19,10 @@ func Widths(g *topology.Graph, m *checkpoint.Manifest, now []checkpoint.Topic) t
 		// The topic is no output any more, has not grown, or was recreated and has no earlier
 		// records.
 		case i < 0, now[i].Partitions <= was.Partitions, now[i].ID.Replaces(was.ID):
-		// A job writes only to a number of partitions that divides its number of key groups.
-		case was.Partitions < 1, m.Groups%was.Partitions != 0: // topic_from could not write to the topic
+		// A job writes only to a number of partitions that divides its number of key groups. If the
+		// former count did not, the topic only matched the pattern of a sink with topic_from, and the
+		// job could not write to it. There is then no order to keep.
+		case was.Partitions < 1, m.Groups%was.Partitions != 0:
 		// No sink keeps a key in one partition, and the key groups fit the new count, so all can be
 		// used.
 		case ignoresKeys(g, was.Topic) && m.Groups%now[i].Partitions == 0:

@@ -32,9 +32,12 @@ type Deferred struct {
 }
 
 // Check verifies that the brokers have the APIs, topics, ACLs and settings that the job needs. It
-// defers a failure if the instance is a member of a cluster, and its pipeline adds a topic that does
-// not exist. The other instances can continue in that case, but they may need this instance's vote.
-// It waits for any other missing topic until ctx ends, and tells report why it waits.
+// waits for a missing topic until ctx ends, and tells report why it waits.
+//
+// The exception is a member of a Weir cluster whose pipeline was edited, and has a missing topic
+// that the newest checkpoint does not know. The other instances can go on with the old pipeline,
+// but they may need this instance's vote. Check then returns a Deferred in place of the error, so
+// that the instance can join them.
 func Check(
 	ctx context.Context, cluster *kafka.Cluster, catalog *checkpoint.Catalog, s *settings.Settings, report func(string),
 ) (*Deferred, error) {
@@ -44,8 +47,8 @@ func Check(
 	if err := filling.CreateTopics(ctx, cluster, s); err != nil {
 		return nil, err
 	}
-	// Once the check may be deferred, it stays so, and awaitReady does not wait for a missing
-	// topic.
+	// mayDefer remembers a true result. Otherwise awaitReady could stop waiting for a missing
+	// topic, and the later call of mayDefer could still decide not to defer its error.
 	defers := false
 	mayDefer := func() bool {
 		defers = defers || s.Cluster != nil && lacksAddedTopic(ctx, cluster, catalog, s)

@@ -26,7 +26,8 @@ const (
 // wait repeats a step of the start until kafka.start_timeout ends its context.
 type wait struct {
 	settings *settings.Settings
-	// what says what is waited for, in the log and to report.
+	// what describes the problem, such as "no broker is reachable yet". It begins each log line,
+	// and each reason that is passed to report.
 	what   string
 	report func(reason string)
 	// again reports whether the step is repeated after an error.
@@ -102,8 +103,9 @@ func awaitReady(
 		return err
 	}
 	_, outputs := s.Graph.Topics()
-	// A topic that the job both writes and reads is checked as an output, and is listed in
-	// ReadBack.
+	// A topic that the job both writes and reads is checked as an output, and is listed in ReadBack
+	// so that reading it is checked too. That includes the topic of a sink with a destination
+	// (ReadingBack), which the job reads in order to deliver its records.
 	read = slices.DeleteFunc(read, func(topic string) bool { return slices.Contains(outputs, topic) })
 	o := txsink.PreflightOptions{
 		Inputs: read, Outputs: outputs, Ledger: s.Ledger, TransactionTimeout: s.Timeouts.Transaction,

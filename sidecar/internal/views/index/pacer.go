@@ -54,7 +54,9 @@ func (p *pacer) pauseIfDue() {
 		p.resumed = now
 	}
 	if reads != p.reads {
-		slice = min(max(minSlice, p.waited/2), maxSlice) // other goroutines must not starve the loop
+		// A pause lasts long if other goroutines keep the core busy. A longer slice after it keeps
+		// them from starving the loop.
+		slice = min(max(minSlice, p.waited/2), maxSlice)
 	}
 	if now.Sub(p.resumed) < slice {
 		return

@@ -28,7 +28,8 @@ func (c *compilation) sinks() {
 		path, faults := "sinks."+s.Name, len(c.faults)
 		node := dag.SinkNode{SinkView: dag.SinkView{Name: s.Name, Topic: s.Topic, From: slices.Clone(s.From)}}
 		// Encoding has the options that tell how records are written, such as schemas and the
-		// partitioner. Route is topic_from, and Served is the section view, for HTTP reads.
+		// partitioner. Route comes from the option topic_from, which computes the topic of each
+		// record. Served is the "view" section, which makes the rows readable over HTTP.
 		node.Encoding = encode.Compile(c.schemas, s.Topic, s.Format, verb.Arg{Path: path, Items: s.Encoding})
 		node.Route = c.sinkTopics(path, s)
 		node.Served = s.View
@@ -79,7 +80,7 @@ func (c *compilation) sinkInput(
 	// record after the key change.
 	keyed := *in
 	if input.Key != nil {
-		keyed.Key = row.Column{} // the name of the former key
+		keyed.Key = row.Column{} // the name of the former key no longer refers to the key
 		keyed.Types = writtenTypes(&input)
 	}
 	input.Attributes = node.Encoding.CompileAttributes(verb.Arg{Path: path, Items: s.Encoding}, keyed,
@@ -113,8 +114,9 @@ func (c *compilation) format(path, name string) (f format.Format, ok bool) {
 // sinkSchemas loads the schemas of a sink. If the values need a schema, all inputs must have the
 // same value type.
 func (c *compilation) sinkSchemas(path string, node *dag.SinkNode) {
-	// keys and values get a type for each input by the rules of copied_types.go. static has what
-	// the inputs share by the rules of types.go.
+	// keys and values have the type of each input, from which the schemas are derived
+	// (copied_types.go). static has the inferred types (types.go) on which all inputs agree. A
+	// derived Avro schema takes the precision of computed decimals from static.
 	var keys, values []*schema.Type
 	static := writtenTypes(&node.Inputs[0])
 	for i := range node.From {

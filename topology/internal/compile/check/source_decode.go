@@ -21,11 +21,12 @@ func (c *compilation) sourceDecoding(path string, s written.SourceSpec, node *da
 	spec, faults := decode.Spec{
 		Topic: s.Topic, Format: s.Format, Args: verb.Arg{Path: path, Items: s.Decoding},
 	}, len(c.faults)
-	// A pattern may name another Kafka cluster.
+	// A source with a topic pattern has no single topic, but the pattern may name another Kafka
+	// cluster. spec.Topic then carries only that cluster, so that its schema registry is used.
 	if cluster, _ := subscription.CutCluster(s.TopicPattern); cluster != "" {
-		spec.Topic = subscription.InCluster(cluster, "") // selects the schema registry
+		spec.Topic = subscription.InCluster(cluster, "")
 	}
-	// So far, the shape has only what the option fields declares.
+	// So far, the shape has only the columns that the source declares under "fields".
 	spec.Declared, spec.Columns = node.Shape.Types.Value, node.Shape.Fields.Columns
 	for _, column := range node.Shape.Fields.Columns {
 		if column.Type == row.Decimal {
@@ -33,15 +34,17 @@ func (c *compilation) sourceDecoding(path string, s written.SourceSpec, node *da
 		}
 	}
 	node.Decoding = decode.Compile(c.schemas, spec)
-	// Made has the meaning of each name. Noting the decoding of keys and times there lets a later
-	// edit of it show as a change of the keys that depend on it.
+	// Shape.Made records how each name is computed, and checkpoints store that. The decoding of the
+	// record key is noted there, and further down that of the declared times. If an edit changes
+	// such a decoding, the restore can then tell that the keys which depend on it have changed.
 	if node.Decoding.DecodesKeys() {
 		node.Shape.Made = map[string]string{dag.RecordKey: node.Decoding.KeyMeans()}
 	}
 	// Add the fields of the schema. ValueType is nil if the schema is not known at compile time.
 	if node.Decoding.DecodesValues() && schemas.IsFormat(s.Format) {
 		if node.Decoding.ValueType == nil {
-			node.Shape.Fields = row.Schema{} // beside the declared fields there are unknown ones
+			// The records may have fields besides the declared ones, so the list would be incomplete.
+			node.Shape.Fields = row.Schema{}
 		}
 		schemas.Declare(&node.Shape, node.Decoding.ValueType)
 	}

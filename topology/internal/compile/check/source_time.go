@@ -21,7 +21,7 @@ import (
 // dag/source_time.go describes each key. on_late has no default: if a record can be too late for a
 // window, the user must say what becomes of it.
 
-// sourceTime compiles the section time of a source, if it has one. node.Time gets the settings of
+// sourceTime compiles the "time" section of a source, if it has one. node.Time gets the settings of
 // the watermark, and node.Extraction gets the expression that reads a record's time.
 func (c *compilation) sourceTime(path string, given verb.Arg, node *dag.SourceNode) {
 	if !given.Given() {
@@ -59,8 +59,8 @@ func (c *compilation) sourceTime(path string, given verb.Arg, node *dag.SourceNo
 	node.Shape.Timed = true
 }
 
-// duration parses a duration of whole milliseconds, and reports one below least. It returns
-// otherwise for an absent option.
+// duration parses the option a, and records a fault unless it is a whole number of milliseconds and
+// no shorter than least. If the option is absent, the result is the default given as "otherwise".
 func (c *compilation) duration(a verb.Arg, otherwise, least time.Duration) time.Duration {
 	if !a.Given() {
 		return otherwise

@@ -7,8 +7,8 @@ package dag
 //
 // ../doc.go defines "blueprint".
 
-// BacklogStep returns the step of o in which records wait only because of a TTL, or "" if it has none.
-// It names no step in which they always wait for the watermark.
+// BacklogStep returns the step of o in which records wait only because of a TTL, or "" if it has
+// none. A step in which all records wait for the watermark anyway does not count.
 //
 // For an operator called total, the result is "total" if the verb has a queue of its own, as a
 // count with a TTL has. It is "total.order", the stage Order, for a count without a TTL, which
@@ -25,7 +25,8 @@ func (g *Graph) BacklogStep(o *OperatorNode) string {
 
 	// SortingRole tells which step would sort: the stage Order, the verb, or neither.
 	switch role := g.SortingRole(o); {
-	// o must keep the order of arrival, as a lookup must; see expiry.go.
+	// o never sorts, because it must process its records in their order of arrival. A lookup is an
+	// example; see SortingRole.
 	case role == "":
 		return ""
 	// The verb has its own queue. Even if the stage Order sorts now, that queue may have records

@@ -14,8 +14,9 @@ import (
 //
 // ../doc.go defines "top".
 
-// KeyCarry makes the key that rows had before a key change their last column. A row of an aggregate
-// does not contain its key, so a verb that shows whole rows could not tell whose they are.
+// KeyCarry appends the former key to each row, as its last column, when the row gets a new key. A
+// row of an aggregate does not contain its key, so a verb that shows whole rows could not tell
+// whose they are.
 type KeyCarry struct {
 	// Key reads the former key by its name. From and To are the columns without and with that key.
 	Key      *expression.Program

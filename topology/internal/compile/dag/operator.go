@@ -27,7 +27,8 @@ type Operator = verb.Operator
 type Timed = verb.Timed
 
 // Parted is an Operator with chunked output. Its results may be much larger than its input, as with
-// an aggregate that keeps long strings.
+// an aggregate that keeps long strings. Package task calls ProcessPart in place of Process if an
+// operator has it, which bounds the memory for the results of one batch.
 type Parted interface {
 	Operator
 	// ProcessPart processes records only until the results reach about the given number of bytes.
@@ -37,7 +38,8 @@ type Parted interface {
 }
 
 // Gated is an Operator that follows a source and that may have to wait before it can process a
-// batch, as a decoder waits for a schema from the registry.
+// batch, as a decoder waits for a schema from the registry. Package task uses these methods only
+// for a step that the plan marks as Gated.
 type Gated interface {
 	Operator
 	// Ready reports whether Process can take the records. It never blocks. After false, the operator
@@ -56,13 +58,15 @@ type OperatorContext struct {
 	State func(name string) (Table, error)
 	// Owns reports whether a key group belongs to the subtask.
 	Owns func(record.KeyGroup) bool
-	// Fronts promises that watermarks also tell how far Kafka has been read; see record.Front. Only
-	// then does the operator sort a backlog.
+	// Fronts is true if each watermark comes with a record.Front, which tells up to what time the
+	// records in Kafka have been read. Only then does the operator sort a backlog.
 	Fronts bool
-	// WithoutKafka is true if the records come from files or a test. A TTL then ignores when they arrive.
+	// WithoutKafka is true if the records come from files or a test. They then have no meaningful
+	// time of arrival, so a TTL does not use that time.
 	WithoutKafka bool
-	// LookupClock measures for how long a lookup remembers former rows. It is nil unless streams wait
-	// for their tables.
+	// LookupClock is the clock by which a lookup forgets former rows of its table. The lookup keeps
+	// them for a while, so that a record which had to wait still sees the row of its own time. It is
+	// nil unless streams wait for their tables to be read.
 	LookupClock func() time.Duration
 	// Now is the wall clock.
 	Now func() time.Time
@@ -80,14 +84,16 @@ type OperatorContext struct {
 	// Stamp gives a record of the batch that a source has just delivered its due time, and advances
 	// the watermark of its partition. hasTime is false for a tombstone without an event time.
 	Stamp func(r *record.Record, hasTime bool)
-	// Early precedes Stamp for a record whose event time is more than Timing.ClockTolerance after its
-	// Kafka timestamp, which r still has. It may be nil.
+	// Early is called before Stamp for a record whose event time is more than Timing.ClockTolerance
+	// after its Kafka timestamp. At that point, r.Timestamp is still the Kafka timestamp. It may be
+	// nil.
 	Early func(r *record.Record, eventTime int64)
 	// DeadLetters reports whether a record of a source becomes a dead letter if a function fails on
 	// it.
 	DeadLetters func(source int32) bool
 	// Merges lets the verb leave out all but the last result of each key between two barriers. For
-	// the stage Sequence, it tells that an earlier step does so.
+	// the stage Sequence, which keeps the times of each key's rows ascending, it means that a step
+	// upstream does so; see stage.NewSequence.
 	Merges bool
 	// These go to the verb; verb.Context describes each. They let it repeat requests, wake the
 	// subtask, trace its calls and count what it drops.
@@ -96,8 +102,9 @@ type OperatorContext struct {
 	NoRetries bool
 	Tracer    *tracing.Tracer
 	Notices   *notice.Counters
-	// KeyRetries reports the keys that wait for a retry. Failing holds the errors of a table's rows
-	// until the checkpoint. Both may be nil.
+	// KeyRetries reports the keys that wait for a retry. Failing delays the error for a row of a
+	// table until the next checkpoint, so that an update of the row can still cancel it. Both may be
+	// nil.
 	KeyRetries *keyretry.Monitor
 	Failing    *failing.Rows
 	// Aligned promises that no barrier of the attempt overtakes records.
@@ -119,7 +126,8 @@ type Table = verb.Table
 // Builder builds the operator of a step for one subtask.
 type Builder = func(OperatorContext) (Operator, error)
 
-// Configure returns a builder that calls set on the setup of the step, and then build.
+// Configure returns a builder that first lets set fill in the StepSetup, which has the planner's
+// decisions for the step, and then calls build.
 func Configure(build Builder, set func(*StepSetup)) Builder {
 	return func(ctx OperatorContext) (Operator, error) {
 		set(&ctx.setup)

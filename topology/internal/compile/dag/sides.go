@@ -106,8 +106,9 @@ func (o *OperatorNode) BuildSide(side int, input string) func(OperatorContext) (
 // without sorting them. That stage follows a foreign-key join, and unites the results for the old
 // and the new foreign key of a row.
 //
-// The stage skips the sorting if the join does. A lookup never sorts, so after a lookup the stage
-// also skips it if the stage Rows, which stores the results, does.
+// The stage does not sort if the join has been told not to (Pace.Immediate). A lookup never sorts
+// anyway, so for a lookup a second flag counts too: Merge does not sort if the stage Rows, which
+// stores the results, does not (Pace.ImmediateRows).
 func (o *OperatorNode) MergesOnArrival() bool {
 	return o.Pace.Immediate || o.looksUp() && o.Pace.ImmediateRows
 }

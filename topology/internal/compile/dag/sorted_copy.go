@@ -7,13 +7,14 @@ import (
 )
 
 // One reader of a table may need its changes in the order of time, and another may want them at
-// once. A buffer downstream of the table cannot serve the first: on arrival, a table never emits a
-// version that a newer one has overtaken, and each change takes back the row of the previous
-// arrival. The steps that make the table therefore run twice. Each reader gets exactly the steps
-// that it would have alone.
+// once. Sorting the table's output afterwards would not give the first reader the right changes. A
+// table that processes records on arrival never emits a version of a row that arrives after a newer
+// one. Also, the old row in each of its changes is the one that arrived before, which need not be
+// the previous one in time. The steps that make the table therefore run twice. Each reader gets
+// exactly the steps that it would have alone.
 //
-// The graph has one node for both. The planner adds the sorted copy, and package migrate gives it
-// its state.
+// The graph has one node for both runs. The planner adds the sorted copy, and package migrate gives
+// it its state.
 //
 // A table of exchange rates may go to a sink, and also to a join that needs the rate at the time of
 // each order:
@@ -127,9 +128,9 @@ func (g *Graph) CopyHasOtherRows(name string) bool {
 	return false
 }
 
-// OnlySorted reports whether a source or an operator runs once, in the order of time. That is the
-// table rates above, once an edit has removed the sink. It then continues with the state of its
-// former sorted copy.
+// OnlySorted reports whether a source or an operator runs once, in the order of time. In the
+// example at the top of this file, that holds for rates once an edit has removed the sink. The
+// table then continues with the state of its former sorted copy.
 func (g *Graph) OnlySorted(name string) bool {
 	if o := g.Operator(name); o != nil {
 		return o.SortedInputs() != nil

@@ -7,8 +7,8 @@ import "cmp"
 // needs it. Package topology compares the Wiring with that at compile time, and calls Rewire if it
 // differs.
 
-// Wiring lists the public fields of g that the facts about streams and the rules depend on. The
-// elements are comparable.
+// Wiring lists the public fields of g that the facts about streams and the optimizer's rules depend
+// on. The elements are comparable.
 func (g *Graph) Wiring() (wiring []any) {
 	add := func(from []string, fields ...any) {
 		wiring = append(wiring, fields...)
@@ -50,8 +50,9 @@ func policyOf(p *ErrorPolicy) any {
 	return p.Policy
 }
 
-// Rewire derives the facts about streams again after a change of the Wiring. It turns the rules off,
-// because their marks hold only for the graph as it was compiled.
+// Rewire derives the facts about streams again after a change of the Wiring. It discards the
+// decisions of the optimizer's rules (Marks and Shortcuts), because they hold only for the graph as
+// it was compiled.
 func (g *Graph) Rewire() {
 	sources, operators := g.Sources, g.Operators
 	g.Sources, g.Operators, g.Marks, g.Edited = nil, nil, nil, true

@@ -66,7 +66,7 @@ func (d Division) rekeysForKeptReaders(b *blueprint.Blueprint, o *dag.OperatorNo
 	isComputed := func(table string) bool { return b.Source(stepname.Owner(table)) == nil }
 	feedsSink := func(k blueprint.SinkBlueprint) bool { return slices.Contains(k.From, o.Name) }
 	// o must read only tables of sources, whose rows the replay does not change. No sink may read
-	// o, and below each reader must be a kept join.
+	// o. The loop below then checks that each operator that reads o is a kept join.
 	if len(tables) == 0 || slices.ContainsFunc(tables, isComputed) || slices.ContainsFunc(b.Sinks, feedsSink) {
 		return false
 	}
@@ -89,8 +89,9 @@ func readsAny(b *blueprint.Blueprint, stream string, sources []string) bool {
 	return slices.ContainsFunc(sources, func(source string) bool { return blueprint.Reaches(b, source, []string{stream}) })
 }
 
-// Uncovered returns a step with state that reads an incomplete source and feeds no sink, or "". No
-// decision about an output protects that state.
+// Uncovered returns a step with state that reads an incomplete source and feeds no sink, or "".
+// Only the state that feeds a kept output is preserved, so the replay would lose the history in
+// such a step.
 func (d Division) Uncovered(b *blueprint.Blueprint, incomplete []string) string {
 	others := d.feedingOthers(b)
 	for _, o := range b.Operators {
@@ -146,8 +147,9 @@ func feeding(b *blueprint.Blueprint, topics ...string) map[string]bool {
 // Keeps reports whether a step restores the former state.
 func (d Division) Keeps(step string) bool { return slices.Contains(d.Owners, stepname.Owner(step)) }
 
-// Replayed returns the graph that is compared with the replayed state. It lacks the shortcuts that
-// would run a kept operator and an equal replayed one as one (SameAs), because their states differ.
+// Replayed returns the graph that is compared with the replayed state. The optimizer can run two
+// equal operators as one; that is a shortcut with SameAs. The result lacks those shortcuts that
+// pair a kept operator with a replayed one, because their states differ.
 func Replayed(g *dag.Graph, d Division) *dag.Graph {
 	apart := *g
 	apart.Shortcuts = slices.DeleteFunc(slices.Clone(g.Shortcuts), func(s *dag.Shortcut) bool {
@@ -157,8 +159,8 @@ func Replayed(g *dag.Graph, d Division) *dag.Graph {
 }
 
 // Continued returns the graph that is compared with the former state. It has only the operators and
-// sinks of the kept queries, so that a change of another query cannot affect the verdict on a
-// shared step.
+// sinks of the kept queries, so that a change of another query cannot affect whether a shared step
+// may keep its state.
 func Continued(g *dag.Graph, d Division) *dag.Graph {
 	needed := feeding(blueprint.Of(g), d.Topics...)
 	unneeded := func(name string) bool { return !needed[stepname.Owner(name)] }

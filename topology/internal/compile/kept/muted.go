@@ -14,9 +14,9 @@ import (
 //
 // ../doc.go defines "sorted copy".
 
-// Muted returns the targets of p (steps, edges and outputs) whose records reach only kept topics
-// and kept state. A replay gives them no records, so that their steps neither fail nor call a
-// service.
+// Muted returns the targets of p (steps, edges and outputs) whose records reach only kept topics,
+// and steps that will restore their former state. A replay gives them no records, so that their
+// steps neither fail nor call a service.
 func Muted(p *physical.Plan, d Division) map[physical.Target]bool {
 	if len(d.Topics) == 0 {
 		return nil

@@ -12,7 +12,8 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/physical"
 )
 
-// A step that serves a kept output and a replayed one continues from the replay. The functions in
+// A step that serves both a kept output and a replayed one continues from the replay: after the
+// repair, it has the state that the replay has computed, not its former state. The functions in
 // this file find the steps for which that would disturb the kept output.
 //
 // Two queries can share their first steps:
@@ -31,12 +32,13 @@ func (d Division) shared(b *blueprint.Blueprint, topic string) []string {
 
 // SharedTotals returns why the rows of a kept topic could disagree with the replayed state, or "".
 // If two queries read one view with totals, the replay may give that view other totals. It also
-// objects to any step of b that has state and feeds no sink.
+// returns a reason if any step of b has state and feeds no sink.
 func (d Division) SharedTotals(b *blueprint.Blueprint, topic string) string {
 	g := blueprint.GraphOf(b)
 	for _, o := range causesOf(g, topic) {
-		// o is replayed, and has a table or the totals of an aggregate over a stream (State). With
-		// UniqueKey, it only gives rows a new key.
+		// The replay can change the rows of o if o stores a table, or the totals of an aggregate
+		// over a stream (State). An operator with UniqueKey is exempt: it computes nothing, and
+		// only gives each row a new key.
 		if !d.Keeps(o.Name) && o.Keyed && (o.Out.Table || o.State != nil) && !o.Compiled.Traits.UniqueKey {
 			return "it reads " + g.Names.Subject(o.Name) + ", which would be computed again for another query"
 		}
@@ -141,15 +143,19 @@ func (d Division) Needed(saved, now *blueprint.Blueprint, list []migrate.Transit
 	})
 }
 
-// MayNeed reports whether a kept query may need the in-flight records for a destination of the stored
-// plan b. It is false only for the steps and the topics that are known to belong to other queries.
+// MayNeed reports whether a kept query may need certain in-flight records of a checkpoint with the
+// plan b. destination is the name under which they are stored, which tells the step or topic that
+// gets them. It is false only for the steps and the topics that are known to belong to other
+// queries.
 //
 // It errs toward true, because dropping a needed record would lose data.
 func (d Division) MayNeed(b *blueprint.Blueprint, destination string) bool {
 	needed := feeding(b, d.Topics...)
 	for _, o := range b.Operators {
+		// SameAs names an equal step that runs in place of o. That step may belong to another
+		// query, whose records the kept query then needs too.
 		if o.SameAs != "" && needed[stepname.Owner(o.Name)] {
-			return true // the steps of another query then run for the kept one too
+			return true
 		}
 	}
 

@@ -75,7 +75,7 @@ func (q *queries) sameStream(was, is string, read fields) bool {
 }
 
 // sameSource reports whether both pipelines have the source, with the same topics or file, format
-// and decoding of keys. Options covers its other settings.
+// and decoding of keys. The function Options describes its other settings, which a blueprint lacks.
 func sameSource(before, now *blueprint.Blueprint, name string) bool {
 	was, is := before.Source(name), now.Source(name)
 	return was != nil && is != nil && *was == *is && blueprint.DecodedKey(before, name) == blueprint.DecodedKey(now, name)
@@ -141,7 +141,8 @@ func (f fields) before(s *steps.Step) (read fields) {
 // inputs.
 func appendFields(read fields, t steps.Tree) fields {
 	switch {
-	// An Unchecked tree has not been analyzed, and may read any field.
+	// An Unchecked tree has not been analyzed, and may read any field. dag.WholeValue is the name
+	// under which an expression reads the record's entire value, and so all its fields.
 	case t.Op == steps.Unchecked, t.Op == steps.Attribute && t.Name == dag.WholeValue:
 		read = append(read, anyField)
 	case t.Op == steps.Field, t.Op == steps.NamedKey:

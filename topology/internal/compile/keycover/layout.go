@@ -69,7 +69,8 @@ func ofRankedRows(g *dag.Graph, o *dag.OperatorNode) unique.Key {
 }
 
 // ofSource returns the layout of a source's keys: the columns of its primary_key, or else the
-// declared type of its Kafka keys. A part with IsColumn has the type that its readers state.
+// declared type of its Kafka keys. A column of primary_key gets IsColumn in place of a type, which
+// means that any type as which an expression reads it counts as right.
 func ofSource(s *dag.SourceNode) unique.Key {
 	columns := s.Decoding.PrimaryKey()
 	switch len(columns) {
@@ -99,7 +100,7 @@ func ofProgram(key *expression.Program, in scalar.Record) unique.Key {
 }
 
 // ofSQL returns the layout of a key in SQL. ROW(a, b) has a part for each argument, and a constant
-// has none. The type decides for any other expression.
+// has none. Any other expression gets the layout of its type.
 func ofSQL(e *expr.Expr) unique.Key {
 	if e.Constant() || e.Type.Kind == types.Null {
 		return unique.List()

@@ -8,8 +8,9 @@ import (
 )
 
 // The graph always has all operators. This file leaves out the steps that the chosen shortcuts make
-// needless. If b is the same as a, the readers of b get the results of a, and a filter that only
-// fed b goes too. Package shortcut shows such plans before and after.
+// needless. If operator b computes the same results as operator a, only a runs, and the readers of
+// b get its results. A filter that only fed b is left out too. Package shortcut shows such plans
+// before and after.
 //
 // ../doc.go defines "stamp".
 
@@ -27,7 +28,9 @@ func (p *planner) operators() {
 			shared.shape = o.Out
 			p.streams[o.Name] = &shared
 		} else if s := p.plan.Shortcuts().StarOf(o.Name); s != nil {
-			if o.Name == s.Operator { // the dimensions of all its joins are planned by now
+			// A star is a chain of joins that is planned as one unit (star.go). That happens at
+			// s.Operator, by when the right tables of all its joins are planned.
+			if o.Name == s.Operator {
 				p.star(s.Star)
 			}
 		} else if !unneeded[o.Name] && !sortsEncoded(o) {
@@ -36,8 +39,8 @@ func (p *planner) operators() {
 	}
 }
 
-// bypass plans a top that stores nothing, because no two rows of its input table share a key. Only
-// its key change runs, and its reader moves the rows to their subtasks.
+// bypass plans a top that need not run: no two rows of its input table share a key, so every row is
+// among the first N. Only its key change runs, and its reader moves the rows to their subtasks.
 func (p *planner) bypass(o *dag.OperatorNode) {
 	p.owner = o.Owner()
 	out := p.rekey(o.Name, o.Key, p.inputs(o)[0], o.KeyValidation)
@@ -45,7 +48,8 @@ func (p *planner) bypass(o *dag.OperatorNode) {
 	p.streams[o.Name] = out
 }
 
-// serving returns o, or a copy that makes stamps if an operator that shares its results needs them.
+// serving returns the node to plan for o. If o also runs in place of another operator, and that one
+// must put stamps on its results, the node is a copy of o that does so. Otherwise it is o.
 func (p *planner) serving(o *dag.OperatorNode) *dag.OperatorNode {
 	for _, s := range p.plan.Shortcuts() {
 		if s.SameAs == o.Name && p.graph.Operator(s.Operator).NeedsStamps() {
@@ -88,7 +92,7 @@ func (p *planner) unneeded() map[string]bool {
 
 // pruned makes a step drop the fields that a shortcut does not store. build is the builder of the
 // step where one input of a join or a table arrives. The shortcut's list of fields to keep replaces
-// any list from package rewrite (marks.go).
+// any list that package rewrite has put into Marks.Keep for the same step (marks.go).
 //
 // Nothing is dropped if the shortcut is turned off (Off), or conflicts with another (Allow). A join
 // that runs for two queries, for example, must keep the fields of both.

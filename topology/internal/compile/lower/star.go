@@ -16,7 +16,7 @@ import (
 // current row of its dimension. The table of results of the last join, called home, combines the
 // order with the answers.
 //
-// If the two joins are called a and b, they have these steps. The maps between them have none.
+// If the two joins are called a and b, they have these steps. A map between the joins gets no step.
 //
 //	orders.rows -> a.in -+-> a.ask -> a.left -> (exchange) -> a -> (exchange) -+
 //	                     +-> b.ask -> b.left -> (exchange) -> b -> (exchange) -+-> b.rows
@@ -47,7 +47,8 @@ func (p *planner) star(l *star.Layout) {
 }
 
 // fact adds the step through which the left table of the first join enters the star. A backfill
-// delivers its rows there, and a shortcut skips some there.
+// delivers its rows to this step. If a shortcut lets the first join skip some left rows, this step
+// drops them.
 func (p *planner) fact(first *dag.OperatorNode) *stream {
 	p.owner = first.Owner()
 	side := &first.Sides[verb.Left]
@@ -79,8 +80,9 @@ func (p *planner) dimension(l *star.Layout, i int, fact *stream) *stream {
 	return answers
 }
 
-// withoutRejects makes each error of a step end the attempt. A key of a star fails only beyond 16 MiB. If
-// its question were dropped, the fact would wait forever.
+// withoutRejects makes each error of a step end the attempt, instead of applying on_error. If that
+// dropped a question, the row of the fact would wait for its answer forever. Such an error is rare:
+// computing a foreign key in a star fails only if the key exceeds 16 MiB.
 func withoutRejects(build dag.Builder) dag.Builder {
 	return func(ctx dag.OperatorContext) (dag.Operator, error) {
 		ctx.Reject = func(_ *record.Record, cause error) error { return step.Fatal(cause) }

@@ -17,8 +17,8 @@ import (
 // time down is at most 9:00, and so is a key made of that column. This file carries such upper
 // bounds through maps, lists and key changes.
 
-// bounds has the greatest values that the affected records can have, by the result of nameOf. A
-// null value is unknown.
+// bounds maps the name of a field or an expression (see nameOf) to the greatest value that it can
+// have in an affected record. A null value means that no bound is known.
 type bounds map[string]row.Value
 
 // These prefixes keep the parts of the key and whole expressions apart from the names of fields.
@@ -50,8 +50,8 @@ func (b bounds) hasKey() bool {
 }
 
 // setTime notes that e is the event time, and so is at most latest, in milliseconds. e may be nil.
-// A Fine timestamp has more than three digits and is held as text. Its bound is the last nanosecond
-// of that millisecond.
+// A timestamp whose type is Fine is more precise than a millisecond, and is held as text. Its bound
+// is the last nanosecond of the millisecond latest.
 func (b bounds) setTime(e *expr.Expr, latest int64) {
 	if e == nil || !e.Type.IsTimestamp() {
 		return
@@ -93,7 +93,8 @@ func (b bounds) merge(other bounds) bounds {
 }
 
 // through returns the bounds of the results of an operator with one input. A lost record can change
-// which rows a top emits for its key. So a top keeps only the bounds of the fields in that key.
+// which rows a top-N operator emits for its key. So such an operator keeps only the bounds of the
+// fields in that key.
 func (b bounds) through(o *dag.OperatorNode, s *steps.Step) bounds {
 	out := bounds{}
 	switch {
@@ -141,9 +142,10 @@ func (b bounds) keyFields(key *expr.Expr) bounds {
 	return out
 }
 
-// unnest returns the bounds of the rows that e lists. e may be nil. The arguments of UNNEST_ROWS
-// are a list, a flag, and then the name and the value of each copied column. Each row has its item
-// of the list in the column element.
+// unnest returns the bounds of the rows that a flat map with the expression e emits. e may be nil.
+// Only UNNEST_ROWS gives bounds. It makes a row of each item of a list, with the item in the column
+// "element". Its arguments are the list, whether an empty list gives a row of nulls, and then the
+// name and the value of each column that is copied into every row.
 func (b bounds) unnest(e *expr.Expr) bounds {
 	if e == nil || !e.Calls("UNNEST_ROWS") {
 		return bounds{}

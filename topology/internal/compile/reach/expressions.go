@@ -22,7 +22,8 @@ var unknown row.Value
 // clockChange is the most by which a time zone puts its clocks back, in milliseconds.
 const clockChange = 2 * 60 * 60 * 1000
 
-// sortedPatterns give texts that sort as their times do. So does each prefix that ends with a field.
+// sortedPatterns are the DATE_FORMAT patterns whose texts sort as their times do. A pattern that is
+// cut off after a whole field, such as yyyy-MM, sorts in the same way.
 var sortedPatterns = []string{"yyyy-MM-dd HH:mm:ss.SSS", "yyyy-MM-dd'T'HH:mm:ss.SSS", "yyyyMMddHHmmss"}
 
 // of returns an upper bound for e in the affected records, or unknown. e may be nil.
@@ -48,13 +49,14 @@ func (b bounds) of(e *expr.Expr) row.Value {
 	}
 	if addsMonths(e) {
 		// A month after January 30, 23:00 is later than a month after January 31, 1:00. Both are on the
-		// last day of February. So the bound also allows for the end of the previous day.
+		// last day of February. So the result for the end of the previous day may be the greater one.
 		midnight := time.UnixMilli(operand.Int()).Truncate(24 * time.Hour)
 		earlier := apply(e, row.OfInt(midnight.UnixMilli()-1))
 		return row.OfInt(max(value.Int(), earlier.Int()))
 	}
-	// Local time falls when daylight saving time ends: 2:59 comes before the second 2:10. So the bound
-	// also allows for the UTC offset that applied shortly before.
+	// When daylight saving time ends, the clocks go back: 2:59 is followed by 2:00. An earlier record
+	// can then have a later local time. So the bound is also computed with the UTC offset that
+	// applied shortly before, and the greater result is used.
 	earlier := apply(e, row.OfInt(operand.Int()-clockChange))
 	return row.OfInt(max(value.Int(), earlier.Int()+clockChange))
 }
@@ -76,7 +78,7 @@ func rises(e *expr.Expr) bool {
 	return e.Calls("+", "-", "FLOOR", "CEIL", "WINDOW_START", "JSON_TIME", "TO_LOCAL", "FROM_LOCAL")
 }
 
-// addsMonths reports whether e, which rises, moves a timestamp by months or years.
+// addsMonths reports whether e moves a timestamp by months or years. rises(e) must be true.
 func addsMonths(e *expr.Expr) bool {
 	return e.Calls("+", "-") && e.Type.IsTimestamp() && e.Args[1].Type.Kind == types.Months
 }

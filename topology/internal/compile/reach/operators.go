@@ -22,7 +22,7 @@ type windowed interface{ StreamWindows() *window.Options }
 
 // joinState is the verb.State of a join.
 type joinState interface {
-	// LooksUp reports whether each result stems from a record of the left side.
+	// LooksUp reports whether the join is a lookup, in which only left records cause results.
 	LooksUp() bool
 	// HasInterval reports whether the join limits the time between the rows that it matches.
 	HasInterval() bool
@@ -60,22 +60,24 @@ func (t *tracer) operator(o *dag.OperatorNode, floor int64) *Reach {
 	case o.Keyed:
 		r.Stateful = true
 		r.keyed(o, s, in)
-	// An added verb with AnyResults promises nothing about its results.
+	// A custom verb, which an embedding program has added, may give its results any time unless its
+	// traits promise otherwise.
 	case s.Kind == steps.Added && o.Compiled.Traits.Results == verb.AnyResults:
 		r.block("operator " + o.Name + " may change the times of its records")
 	}
 	return r
 }
 
-// keepsKey reports whether the results of o have the key that its verb sees. A top that appends a
-// number to the key of each row (Numbered) does not keep it.
+// keepsKey reports whether the results of o have the same key as the records that o processes. That
+// is not so if the step gives its results another key, or if a top-N operator appends a number to
+// the key of each row (Numbered).
 func keepsKey(o *dag.OperatorNode, s *steps.Step) bool {
 	return s.ResultKey == "" && !o.Compiled.Traits.Ranked.Numbered
 }
 
 // retime applies an operator that gives records another event time. The new time is at most
-// move.Later after the old one, and the watermark is held back by move.Earlier. A bound for the
-// expression of the new time may narrow that.
+// move.Later after the old one, and the watermark is held back by move.Earlier. If the bounds of
+// the input, in, give a tighter limit for the expression of the new time, r.Time gets that limit.
 func (r *Reach) retime(move *verb.Retiming, in bounds) {
 	r.Wait += move.Earlier.Milliseconds()
 	r.Time += move.Later.Milliseconds()
@@ -161,8 +163,8 @@ func (t *tracer) join(o *dag.OperatorNode, floor int64) *Reach {
 	// lost. So the bounds of the columns treat all records of both sides up to that time as
 	// affected.
 	r.Time += state.Span()
-	// partners is that time, plus the span by which the inputs hold the watermark back. It serves
-	// as the floor for both sides.
+	// partners is the floor that makes those records count as affected. A floor is a time at the
+	// sources, and an operator before the join may have moved a record's time back by up to Wait.
 	partners := r.Time + t.union(o.Inputs(), r.Time).Wait
 	r.bounds = ofSides(t.union(inputs[verb.Left], partners), t.union(inputs[verb.Right], partners)).project(columns)
 	return r

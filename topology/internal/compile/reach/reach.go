@@ -25,19 +25,20 @@ import (
 
 // Reach describes the affected results of a stream or a topic.
 type Reach struct {
-	// Time is the latest timestamp of an affected result. Wait is how far the operators on the way
-	// hold the watermark back. The last affected result is written once the watermarks of the
-	// sources have passed Time + Wait.
+	// Time is the latest timestamp of an affected result. Wait is how far the operators between
+	// the sources and these results hold the watermark back. The last affected result is written
+	// once the watermarks of the sources have passed Time + Wait.
 	Time, Wait int64
 	// Stateful is true if a result can depend on several records of an incomplete source.
 	Stateful bool
 	// Obstacle says why later results may be affected too. Time is then only an estimate.
 	Obstacle string
-	// Timeless is true if the results belong to no time, so that Time means nothing.
+	// Timeless is true if the timestamp of a result says nothing about whether it is affected, as
+	// for a total without a window. Time is then meaningless.
 	Timeless bool
 	// Column names a column of the result's key that grows with time, such as window_start. Last is
-	// its greatest affected value, or "" if none is known. Column is "" if the whole key is that
-	// value.
+	// its greatest affected value, or "" if none is known. If the key is a single value and not
+	// an object with columns, Column is "" and Last is the bound of the whole key.
 	Column, Last string
 
 	// bounds has the upper bound of each column that grows with time; see bounds.go.
@@ -48,7 +49,8 @@ type Reach struct {
 // source, the latest time of a lost record, or record.EndOfTime if that is unknown.
 //
 // The parameter floor is a time up to which the records of every source count as lost too, unless
-// the source is a table. It is record.NoTime if only the records in missing are lost.
+// the source is a table. A rebuild with --since uses it to exclude older input. It is
+// record.NoTime if only the records in missing are lost.
 func OfTopic(g *dag.Graph, topic string, missing map[string]int64, floor int64) (all *Reach) {
 	t := tracer{graph: g, missing: missing, known: map[question]*Reach{}}
 	for i := range g.Sinks {
@@ -65,9 +67,9 @@ func OfTopic(g *dag.Graph, topic string, missing map[string]int64, floor int64) 
 	return all
 }
 
-// written returns the reach of what a sink makes of one input. An affected row is recognized by its
-// key or by its timestamp. So a sink that replaces the timestamp is an obstacle, unless its key has
-// a bound.
+// written returns the reach of the rows that sink k writes for its input in, whose reach is r. A
+// rebuild recognizes an affected row in the topic by its key or by its timestamp. So a sink that
+// replaces the timestamp is an obstacle, unless its key has a bound.
 func written(r Reach, k *dag.SinkNode, in *dag.SinkInput) *Reach {
 	if in.Key != nil {
 		r.Column, r.Last = r.bounds.ofKey(steps.ComputedBy(in.Key.Program))

@@ -21,9 +21,10 @@ type Conversion struct {
 	// Before is the converted stored plan, and Now is the new one. In both, each operator has a
 	// typed step, which describes what it computes with expression trees instead of prose.
 	Before, Now *blueprint.Blueprint
-	// WithoutRepeats is the stored plan after all conversions but that of addRepeatedCalls. The
-	// name under which in-flight records are stored quotes the key of their step. That last
-	// conversion may reword a key, so such a name must be matched against this plan.
+	// WithoutRepeats is the stored plan after all conversions but that of addRepeatedCalls. A
+	// checkpoint stores in-flight records under a name that contains the text of their step's key,
+	// as in "operator total by shop". addRepeatedCalls may change that text in Before, so such a
+	// name must be matched against this plan.
 	WithoutRepeats *blueprint.Blueprint
 
 	sameSteps SameSteps

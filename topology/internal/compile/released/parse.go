@@ -44,7 +44,7 @@ func VersionOf(text []byte) (int, error) {
 }
 
 // KeepsMillis reports whether the job of a stored plan cuts its timestamps to milliseconds. Each
-// job of version 0 does. A later plan has InMillis if its job does.
+// job of version 0 does. In later versions, the field InMillis of the plan tells.
 func KeepsMillis(text []byte) bool {
 	b, err := Parse(text)
 	if err != nil {
@@ -68,7 +68,7 @@ func inCurrentVersion(text []byte) ([]byte, error) {
 	}
 
 	plan, err := document.Parse(text)
-	if err != nil || plan == nil {
+	if err != nil || plan == nil { // plan is nil for the JSON text null, which has nothing to convert
 		return text, err
 	}
 	for _, v := range versions[stored:] {

@@ -32,17 +32,20 @@ type version struct {
 	// all versions, and each recognizes the old steps by itself. A current plan can still have such
 	// steps, if the job runs a pipeline file that an old EXPLAIN has written.
 	steps []func(*Conversion)
-	// entries has the conversion for each value that document gives to the state_form of an operator.
+	// entries has the conversions of stored state. The function document marks each operator that
+	// needs one with a number in its JSON member state_form, and that number is the key here.
 	entries map[int]func() verb.Comparison
 	// keepsMillis is true if every job has cut its timestamps to milliseconds. Nothing can restore the
 	// digits, so such a job continues with a graph that cuts them too.
 	keepsMillis bool
 }
 
-// versions has an element for each plan version. A released element never changes its meaning.
+// versions has an element for each plan version. Once a release has written plans of a version, the
+// meaning of that version must not change.
 //
-// An operator converts its own entries if that takes its private encoding. The comments name those
-// files. Each element converts from its version to the next.
+// Some conversions of entries need an encoding that is private to an operator, so they are in that
+// operator's package. The comments below name those files. Each element converts from its version
+// to the next.
 var versions = [...]version{
 	// Releases 3763dbf, 049076b, 23b9540 and d4beb77. Their plans have no version, and describe the
 	// operators only in prose.
@@ -64,12 +67,15 @@ var versions = [...]version{
 
 	// Release 28af074. A record can have its Kafka timestamp beside its event time.
 	//
-	//   - runtime/stage/move.go counts the moves of a foreign key that lack an identity.
+	//   - runtime/stage/move.go only counts the changes of a row's foreign key, since these lack
+	//     the hash that version 3 adds.
 	2: {},
 
-	// Release be179e9. Both halves of the move of a foreign key have its identity.
+	// Release be179e9. When the foreign key of a row changes, the subtasks of the old and the new
+	// key each report that move. Both reports now carry the same hash of the two keys.
 	3: {},
 
-	// The current version. Joins can store their state as a star.
+	// The current version. Several foreign-key joins of one table can form a star, which stores the
+	// rows of that table only once.
 	4: {},
 }

@@ -42,7 +42,8 @@ func (g *graph) asScanningJoin(o *dag.OperatorNode) *scanningJoin {
 	}
 
 	j := &scanningJoin{storingJoin: anyJoin(o)}
-	// For an inner join of two tables, a condition also counts if it follows a further join by key.
+	// If o is an inner join of two tables, the search for later conditions also looks downstream of
+	// a further join of two tables by primary or foreign key.
 	j.passesTables = state.PairsTables()
 	if on := j.on(); on != nil {
 		if on.SQL() == nil || !on.SQL().Repeatable() {
@@ -50,7 +51,9 @@ func (g *graph) asScanningJoin(o *dag.OperatorNode) *scanningJoin {
 		}
 		j.inOn = on.SQL().Conjuncts()
 	}
-	// Testing a later condition early hides no error of select if select only copies fields.
+	// The join may test a later condition early only if join.select just copies fields. A computed
+	// field could fail for a pair that the test leaves out, and that error would vanish. With
+	// Unpacks, the later filters see a stream of the table's changes, which an early test would alter.
 	if len(j.copies) == len(j.Outputs) && !o.Unpacks {
 		j.later = slices.DeleteFunc(g.conditions(j.storingJoin), func(c condition) bool { return c.inOn })
 	}
@@ -83,7 +86,8 @@ func indexJoins(g *graph) {
 		conditions := j.inOn
 		for _, c := range j.later {
 			// The index may use a later condition only if the join emits nothing but matches, and no table
-			// stores them. Leaving out a pair then changes no state.
+			// stores them. Leaving out a pair then changes no state. A condition with afterError
+			// follows an expression that can fail, and testing it first would hide that error.
 			if j.state.StreamsPairs() && !c.afterError {
 				conditions = append(conditions, c.Expr)
 			}
@@ -108,9 +112,12 @@ func (j *scanningJoin) offering(plan *pairing.Plan, lacks skip.Rows, off bool) o
 }
 
 // keyLookup replaces the broadcast of a lookup by the key that its equalities give. Records with
-// different lookup keys can then overtake each other. Where that matters, the lookup gets lanes. A
-// later edit can make the order matter, and the waiting records are then sorted by their offsets.
-// So the lookup also gets lanes if that would not restore their order; see order.go.
+// different lookup keys can then overtake each other. If a step downstream depends on their order,
+// the lookup gets lanes, which keep that order.
+//
+// A later edit can add such a step. The records that wait in the lookup are then put back in order
+// by sorting them by their source offsets. If their offsets cannot restore the order, the lookup
+// gets lanes from the start; see order.go.
 //
 // Below, code is not the key of shops, so each order would be compared with all shops.
 //
@@ -239,8 +246,9 @@ func compareInJoin(g *graph, o *dag.OperatorNode) (offers []offer) {
 // downstream. If WHERE changes from n > 100 to n > 50, the join must find the pairs that it has
 // skipped; see migrate/rules/join_has_the_pairs_it_needs.go.
 //
-// It needs all its rows for that, so none may expire (Revisable). Neither j nor a copy of it may
-// sort by time, because older results could then wait downstream of it.
+// It needs all its rows for that, so none may expire (Revisable). Neither j nor a sorted copy of it
+// may sort by time. Results from before the edit could then still be queued in a later step when
+// the join forms its pairs again, and the rule in that file does not revise such a join.
 func (j *scanningJoin) followsEdits() bool {
 	// j does not sort if it has no event time, if it has order: arrival, or if the compiler has
 	// left the sorting out (Pace.Immediate).
@@ -274,8 +282,9 @@ func keepsNull(e *expr.Expr) bool {
 }
 
 // readsRightOnlyIn reports whether j feeds some filters and then a map, in which nothing reads the
-// right side except for the condition only. With price > average as that condition, the result of
-// the map does not contain the average. It stays the same for as long as a row meets the condition.
+// right side except for one condition, the parameter only. If that is price > average, the result
+// of the map does not contain the average. So the result stays the same for as long as a row meets
+// the condition.
 func (g *graph) readsRightOnlyIn(j *scanningJoin, only *expr.Expr) bool {
 	// readsMore reports whether e may depend on the right side, although it is not the allowed
 	// condition. renamed has names such as right.average, and is nil if e reads anything but
@@ -288,8 +297,8 @@ func (g *graph) readsRightOnlyIn(j *scanningJoin, only *expr.Expr) bool {
 	for o := g.onlyReader(j.OperatorNode); isFilter(o) || isMap(o); o = g.onlyReader(o) {
 		for _, e := range o.Expressions {
 			p := e.Program
-			// An expression that is not SQL cannot be examined, and neither is the condition of a
-			// guard.
+			// Only SQL can be examined for the fields that it reads. An expression with a guard is
+			// refused too, because the guard's condition, which is not examined, may read the right side.
 			if p.SQL() == nil || p != p.Unguarded() || slices.ContainsFunc(p.SQL().Conjuncts(), readsMore) {
 				return false
 			}

@@ -10,7 +10,8 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/rewrite"
 )
 
-// readingMore names the edits that these rules rule out. weir plan prints it.
+// readingMore describes the later edits that would need a field which the rules in this file have
+// dropped, so that the operator would lose its state. weir plan prints it.
 const readingMore = "reading another field of those rows, or adding a topic for dead letters or late records,"
 
 // pruneBeforeJoin drops the fields that a join only copies into columns which nothing uses. The rule
@@ -55,8 +56,9 @@ func pruneBeforeJoin(g *graph, o *dag.OperatorNode) []offer {
 	}
 
 	fields := make([][]string, len(o.Sides))
-	// saves is true if fewer fields remain than prune_state alone would store. hides is true if a mere
-	// change of a dropped field matters, as by renewing a TTL. A nil list stands for all fields.
+	// saves is true if fewer fields remain than prune_state alone would store. hides is true if an
+	// update that changes only a dropped field has an effect, such as renewing a TTL. Dropping the
+	// field would hide that update, so the offer is then Off. A nil list stands for all fields.
 	var saves, hides bool
 	for side := range o.Sides {
 		used := g.used.byVerb(o, side, g.used.streams[o.Name])
@@ -73,8 +75,9 @@ func pruneBeforeJoin(g *graph, o *dag.OperatorNode) []offer {
 	return []offer{{s, readingMore}}
 }
 
-// joinsBefore returns the joins whose results reach o. If one of them drops fields, o must take its
-// own shortcut too (Shortcut.Follows), so that checkpoints show what its rows lack.
+// joinsBefore returns the joins whose results reach o. If one of them drops fields, the rows that o
+// stores lack those fields too. o then takes this rule's shortcut in any case (Shortcut.Follows),
+// because otherwise its checkpoints would claim that its rows are complete.
 func (g *graph) joinsBefore(o *dag.OperatorNode) (joins []string) {
 	streams := inputs(o)
 	for i := range slices.Backward(g.Operators) {
@@ -91,8 +94,8 @@ func (g *graph) joinsBefore(o *dag.OperatorNode) (joins []string) {
 	return joins
 }
 
-// pruneTable drops the fields of a source's table that nothing uses. A table without a reader exists
-// for state reads, and stays whole.
+// pruneTable drops the fields of a source's table that nothing uses. A table that no operator or
+// sink reads is there for users to query in the running job, so it keeps all its fields.
 //
 // Example of prune_table:
 //
@@ -120,7 +123,8 @@ func pruneTable(g *graph, s *dag.SourceNode) []offer {
 		return nil
 	}
 
-	// used.go finds the used and the watched columns. fields is nil if all are used.
+	// A column is used if its value can affect a result, and watched if it is used or a mere change
+	// of it has an effect; see used.go. fields is nil if all columns are used.
 	used := g.used.byTable(s.Name, g.used.streams[s.Name])
 	fields := used.With(s.Decoding.PrimaryKey()...).Names()
 	if fields == nil {
@@ -131,7 +135,7 @@ func pruneTable(g *graph, s *dag.SourceNode) []offer {
 	return []offer{{dag.Shortcut{Operator: s.Name + stepname.Rows, Fields: [][]string{fields}, Off: hides}, readingMore}}
 }
 
-// describeFields words the stored fields of each input, as in "only [id] of the left rows".
+// describeFields describes the stored fields of each input, as in "only [id] of the left rows".
 func describeFields(inputs [][]string) string {
 	var parts []string
 	for side, fields := range inputs {

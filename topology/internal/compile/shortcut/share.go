@@ -12,7 +12,8 @@ import (
 )
 
 // shareEqual gives an operator with state the results of an earlier one that does the same. Both must
-// be parts of one query, so that adding or removing another query changes nothing for them.
+// be parts of one query, so that adding or removing another query changes nothing for them. The
+// rule needs the setting compiler.share_operators.
 //
 // Below, the same subquery is written twice, and runs once.
 //
@@ -82,7 +83,8 @@ func (g *graph) equal(a, b string) bool {
 
 // origins follows two equal streams back to the stream that they share, or to operators with state.
 // Two equal operators with state may have stored different things, so their streams are only sure
-// to be equal if both run as one. Shortcut.Needs demands that.
+// to be equal if one takes the results of the other. The caller puts the pair into Shortcut.Needs,
+// which makes that a condition of the shortcut.
 func (g *graph) origins(a, b string) [2]string {
 	for a != b && !g.Operator(a).Keyed {
 		a, b = g.Operator(a).From[0], g.Operator(b).From[0]
@@ -90,9 +92,9 @@ func (g *graph) origins(a, b string) [2]string {
 	return [2]string{a, b}
 }
 
-// isRepeatable reports whether a second copy of o is known to give the same results. That takes a
-// built-in verb without branches or tables, one input for each side, and no SQL such as a random
-// number. o may be nil.
+// isRepeatable reports whether a second copy of o is known to give the same results. For that,
+// o must have a built-in verb without branches, read and store no table, and have one input for
+// each side. Its SQL must be repeatable too, which a random number is not. o may be nil.
 func isRepeatable(o *dag.OperatorNode) bool {
 	// A node without a Spec is a branch, which is a further, named output of a verb. Extension
 	// marks a verb that the compiler cannot see into.
@@ -167,7 +169,8 @@ func (g *graph) marks(o *dag.OperatorNode) (all []dag.Marks) {
 }
 
 // writesRejected reports whether o or a stateless operator before it may write dead letters or late
-// records. Each of those names its operator.
+// records. Such a record names the operator that has rejected it, so another operator cannot write
+// it in that one's place.
 func (g *graph) writesRejected(o *dag.OperatorNode) bool {
 	return o.WritesRejected() || slices.ContainsFunc(inputs(o), func(name string) bool {
 		before := g.Operator(name)

@@ -5,11 +5,13 @@
 //
 // The rules that skip rows read only expressions of the form sql("..."), whose types are all known.
 //
-// A join that skips rows, for example, has other state than one that stores all. So a job normally
-// takes a shortcut only for an operator that starts empty, or that has taken it before;
-// migrate/setup/shortcuts.go has the exceptions. The function of each rule has an example with its
-// plan before and after. An offer that is Off is not for a new operator. It exists because stored
-// state may have been built with the shortcut.
+// State that was built with a shortcut differs from state that was built without it: a join that
+// skips rows, for example, has not stored them. So a job normally takes a shortcut only for an
+// operator that starts empty, or that has taken it before; migrate/setup/shortcuts.go has the
+// exceptions. An operator that starts empty does not take a shortcut that is marked Off. Such a
+// shortcut is still offered, because an operator whose stored state was built with it needs it.
+//
+// The function of each rule has an example with its plan before and after.
 //
 // # Terms
 //
@@ -79,10 +81,10 @@ type offer struct {
 	rulesOut string
 }
 
-// Offer sets g.Shortcuts, and explains those that a new job takes. NoRules only marks a shortcut as
-// Off, because stored state may still depend on it. The rules in prune.go offer nothing without
-// PruneState. Offer also applies the optimizations that change no state, such as indexJoins,
-// directly to the operators.
+// Offer sets g.Shortcuts, and adds a note for weir plan about each one that a new job takes. With
+// options.NoRules, the shortcuts are still listed but marked Off, because stored state may depend on
+// them. The rules in prune.go offer nothing without options.PruneState. Offer also applies the
+// optimizations that change no state, such as indexJoins, directly to the operators.
 func Offer(g *dag.Graph, options rewrite.Options) {
 	indexed := newGraph(g)
 	if options.PruneState {
@@ -90,7 +92,8 @@ func Offer(g *dag.Graph, options rewrite.Options) {
 	}
 
 	for i := range g.Operators {
-		// A top lends its rows if its table stores no copy of them.
+		// A top whose table stores no copy of its rows (Lends) may merge the changes of a row, if its
+		// sink needs only the last one. NetColumns permits that, and has the columns of that sink.
 		if o := &g.Operators[i]; o.Lends() && !options.NoRules {
 			o.NetColumns = indexed.netColumns(o)
 		}

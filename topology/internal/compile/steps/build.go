@@ -69,10 +69,11 @@ func Of(g *dag.Graph, o *dag.OperatorNode) *Step {
 	b.addArguments()
 	s.Origins = b.origins()
 
-	// The step also records whether the operator takes records as they arrive. Only a running
-	// aggregate has o.State, and it then keeps no result waiting either. A verb with state that
-	// does not declare Arrival still counts if its arguments have order: arrival, unless the verb
-	// writes its own description (Does).
+	// Arrival records that the operator takes records as they arrive, without waiting for the
+	// watermark. A verb with state that does not declare this still counts if its arguments have
+	// order: arrival, unless the verb writes its own description (Does). Immediate adds that no
+	// result waits either. That holds for an aggregate on arrival, and only an aggregate has
+	// o.State.
 	s.Immediate = o.State != nil && o.Compiled.Arrival
 	s.Arrival = o.Compiled.Arrival || o.Keyed && o.Compiled.Does == "" && ordering.AsksForArrival(o.Spec.Args)
 	return s
@@ -92,7 +93,7 @@ func storedInputs(o *dag.OperatorNode) (inputs []keyed.Values) {
 // resultKey tells which key the results of o have. They get a new one if the verb makes its own
 // keys, or in a regular join of tables, where the key names a row of each side. They get the key of
 // the left input back in a foreign-key join and in a broadcast lookup. Otherwise they keep the key
-// that the verb sees.
+// by which the operator's input is partitioned, and the result is "".
 func resultKey(o *dag.OperatorNode) ResultKey {
 	switch two := o.Compiled.TwoInputs; {
 	case o.Compiled.KeyMeans != "", two != nil && two.ByPair:
@@ -178,7 +179,7 @@ var timingKeys = []string{ordering.Option, "ttl", "final", expiry.DeadlineOption
 // The result is verb.RoleNone, which keeps the argument out of the step, in these cases:
 //
 //   - It is a secret, or the name of a join's second input.
-//   - The verb says that it affects no stored value.
+//   - The verb's state says that it affects no stored value (dag.Abridger).
 //   - The verb describes itself, and the argument can change without a loss of state.
 func (b builder) roleOf(path string, key *verb.Property, inherited verb.Role) verb.Role {
 	role, declared := b.verb.Roles[path]
@@ -202,9 +203,9 @@ func (b builder) namesSecondInput(path string) bool {
 	return b.verb.Second != nil && path == b.verb.Name+"."+b.verb.Second.Name
 }
 
-// listsColumns reports whether each entry of a stands for one whole field of the results: either a
-// named expression (RoleColumns) or a field to drop (RoleDrops). That holds for map: {a: x}, and
-// not for a verb that sets a nested field such as a.b.
+// listsColumns reports whether each entry of the argument a stands for one whole field of the
+// results: either a named expression (RoleColumns) or a field to drop (RoleDrops). That holds for
+// map: {a: x}, and not for a verb that sets a nested field such as a.b.
 func (b builder) listsColumns(a verb.Arg, role verb.Role) bool {
 	isPath := func(e verb.Edit) bool { return edit.Path(e.Path).String() != e.Path[0] }
 	named := role == verb.RoleColumns && len(a.Items) > 0 && a.Items[0].Name != ""
@@ -217,7 +218,9 @@ func (b builder) addColumns(entries []verb.Arg, role verb.Role) {
 		if role == verb.RoleDrops {
 			c = Value{Name: c.Text}
 		}
-		if path, err := edit.ParsePath(c.Name); err == nil && b.step.Passes { // the name may be quoted
+		// A verb that edits its input (Passes) names its fields by paths, in which a name may be
+		// quoted. The column gets the plain name.
+		if path, err := edit.ParsePath(c.Name); err == nil && b.step.Passes {
 			c.Name = path[0]
 		}
 		b.step.Columns = append(b.step.Columns, c)

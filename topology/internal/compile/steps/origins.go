@@ -13,13 +13,14 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// This file records how an operator computes each of its results. Suppose that a match has the
-// results shop: last(A.shop) and total: sum(A.price), and a count downstream is keyed by shop. An
-// edit of total must not count as a new key for that count.
+// This file records how an operator computes each of its results. Suppose that an operator with the
+// verb match has the results shop: last(A.shop) and total: sum(A.price), and a count downstream is
+// keyed by shop. An edit of total must not count as a new key for that count.
 //
-// So a step stores a tree for each of its results, called its origin (unrelated to the origin in a
-// stamp), and package provenance follows those trees. If a verb states no origin, each result
-// counts as dependent on all its arguments, except for the columns that Step.Columns defines.
+// So a step stores a tree for each of its results, called its origin (unrelated to the origin of a
+// record in the glossary), and package provenance follows those trees. If a verb states no origin,
+// each result counts as dependent on all its arguments, except for the columns that Step.Columns
+// defines.
 //
 // node(Call, NAME, ...) is often a mere label here: these trees are compared, and not evaluated.
 // Kind Added marks the step of an added verb. Such a step is also Hidden if the verb writes its own
@@ -87,10 +88,11 @@ func (b builder) origins() (o Origins) {
 	return o
 }
 
-// origin returns the tree of the result name from what its verb has declared. A built-in verb may
-// give a Recipe. Otherwise Means describes the computation in words, such as "median of price", and
-// From has the expressions in those words, here price. The zero Tree means that the origin is
-// unknown, or must not be stored.
+// origin returns the tree of the result that is called name, which is dag.WholeValue for a result
+// without columns. declared is what the verb has stated about it. A built-in verb may give a
+// Recipe, which states the computation as a tree. Otherwise Means describes the computation in
+// words, such as "median of price", and From has the expressions in those words, here price. The
+// zero Tree means that the origin is unknown, or must not be stored.
 func (b builder) origin(name string, declared *verb.Origin) Tree {
 	switch {
 	case declared != nil && declared.Recipe != nil:
@@ -98,7 +100,8 @@ func (b builder) origin(name string, declared *verb.Origin) Tree {
 	// The expressions may contain a credential, so the origin stays unknown.
 	case !b.mayStore(dag.Meaning(&b.node.Out, name)):
 	case declared == nil || declared.Means == "":
-		// The Options of a Hidden step may be incomplete, so the tree lists the arguments.
+		// Without a declared origin, the result counts as dependent on the step's Options. Those of
+		// a Hidden step may be incomplete, so the tree lists all arguments, the value and the key.
 		if b.step.Hidden {
 			return node(Call, name, b.allArguments(), node(Attribute, dag.WholeValue), node(Attribute, dag.RecordKey))
 		}
@@ -132,7 +135,8 @@ func (b builder) editOrigin(e verb.Edit) Tree {
 func (b builder) keyOrigin() Tree {
 	means, value := b.node.Compiled.KeyMeans, b.node.Compiled.Output.Origin
 	switch {
-	// The verb makes no key, or it is one whose workings the compiler knows (no Extension).
+	// No tree is needed if the verb makes no key, or if the compiler knows how it does. Only an
+	// Extension runs code that the compiler cannot see into.
 	case means == "", b.node.Op != dag.Extension:
 	case value != nil && value.Recipe != nil: // one function makes the key and the value
 		return node(Call, dag.RecordKey, b.recipe(value.Recipe))
@@ -174,7 +178,8 @@ func (b builder) allArguments() Tree {
 // Each operand is another recipe.
 func (b builder) recipe(r *recipe.Recipe) Tree {
 	switch {
-	// No result has the type of this expression, so its stored type is irrelevant.
+	// The verb only compares the value of this expression, and never stores it as a result. The
+	// type with which it would be stored therefore does not matter.
 	case r.OnlyCompared:
 		return b.operand(r.Expression, verb.RoleResults)
 	case r.Expression != nil:

@@ -21,8 +21,8 @@ import (
 //
 // A guard only excuses the errors of an expression, so the tree leaves it out.
 
-// Tree is an expression of either language without its spelling and its guards. Checkpoints store it,
-// so other names for its nodes need a new plan version.
+// Tree is an expression of either language without its spelling and its guards. Checkpoints store
+// it, so renaming an Op or the Name of a node requires a new version of the stored plan's format.
 type Tree struct {
 	Op   Op     `json:"op"`
 	Name string `json:"name,omitempty"`
@@ -38,7 +38,8 @@ type Op string
 const (
 	// Field reads a field of the value. In a join, its name begins with the side, as in left.id.
 	Field Op = "field"
-	// NamedKey reads the key by the name of the field that it was set from.
+	// NamedKey reads the record's key under the name of the field that the key was set from. After
+	// key: shop, the name shop reads the key.
 	NamedKey Op = "key"
 	// Attribute reads a part that every record has, such as key, timestamp or the whole value.
 	Attribute Op = "attribute"
@@ -76,14 +77,15 @@ func (t Tree) Copied() string {
 }
 
 // ReadsKey reports whether t may depend on the key of a record. To be safe, each Attribute other
-// than the whole value counts, and so does an Unchecked node.
+// than the whole value (dag.WholeValue) counts, and so does an Unchecked node.
 func (t Tree) ReadsKey() bool {
 	isKey := t.Op == NamedKey || t.Op == Attribute && t.Name != dag.WholeValue
 	return isKey || t.Op == Unchecked || slices.ContainsFunc(t.Args, Tree.ReadsKey)
 }
 
-// Replace returns a copy of t with some nodes replaced. It calls with for each node, from the root
-// down. If with returns true, the returned tree takes the place of the node and all below it.
+// Replace returns a copy of t with some nodes replaced. The callback with is called for each node,
+// from the root down. If it returns true, the returned tree takes the place of the node and all
+// below it.
 func (t Tree) Replace(with func(Tree) (Tree, bool)) Tree {
 	if other, replaced := with(t); replaced {
 		return other
@@ -136,8 +138,8 @@ func (t Tree) depth() int {
 	return below + 1
 }
 
-// treeOfProgram converts a compiled expression. A SQL tree shows a name that reads the key as a
-// field, so that node becomes a NamedKey.
+// treeOfProgram converts a compiled expression. A SQL tree has no node for a NamedKey, and shows it
+// as a field. The compiled program knows which name that is, and its nodes become NamedKey here.
 func treeOfProgram(p *expression.Program) Tree {
 	if p.SQL() == nil {
 		return treeOfScalar(p.Scalar().Root, false)
@@ -174,7 +176,8 @@ func treeOfSQL(e *expr.Expr) Tree {
 }
 
 // treeOfScalar converts n, which may be nil. opaque is true if the general interpreter may run n.
-// There value.total ignores the declared type of total, so the two get different trees.
+// In that interpreter, value.total ignores the declared type of the field total, so value.total and
+// total get different trees.
 func treeOfScalar(n scalar.Node, opaque bool) Tree {
 	switch n := n.(type) {
 	case scalar.Const:
@@ -190,8 +193,8 @@ func treeOfScalar(n scalar.Node, opaque bool) Tree {
 }
 
 // treeOfCall converts a call in the language of pipeline files. It unwraps a guard and sql("...").
-// opaque is as for treeOfScalar. The call "shared" marks the second use of an operand, as of b in a
-// < b < c.
+// opaque is as for treeOfScalar. In a < b < c, the operand b is used twice. The call "shared" marks
+// such a second use.
 func treeOfCall(c scalar.Call, opaque bool) Tree {
 	t := node(Call, c.Fn)
 	switch {

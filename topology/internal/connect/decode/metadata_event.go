@@ -10,8 +10,8 @@ import (
 
 // The attributes of a Debezium change event that the option metadata can copy into a field; see
 // metadata.go. change_time is when the database made the change, and change_read_time is when the
-// connector read it. change_source is the event's whole member source, and change_connect_schema is
-// the schema inside a JSON event.
+// connector read it. change_source is the event's "source" object, in which Debezium describes where
+// the change was made. change_connect_schema is the Kafka Connect schema inside a JSON event.
 const (
 	changeTime          = "change_time"
 	changeReadTime      = "change_read_time"
@@ -22,8 +22,8 @@ const (
 	changeConnectSchema = "change_connect_schema"
 )
 
-// sourceMembers tells which member of an event's object source has each attribute. Each entry is a
-// list of one name, as lazyjson.Fields takes it.
+// sourceMembers maps an attribute to the member of the event's "source" object that holds it. Each
+// entry is a list of one name, because lazyjson.Fields takes a list.
 var sourceMembers = map[string][]string{changeDatabase: {"db"}, changeSchema: {"schema"}, changeTable: {"table"}}
 
 func isOfEvent(attribute string) bool { return strings.HasPrefix(attribute, "change_") }
@@ -43,7 +43,8 @@ func (o *Operator) appendOfEvent(dst []byte, r *record.Record, attribute string)
 			return lazyjson.AppendQuoted(dst, text)
 		}
 	default:
-		_ = lazyjson.Fields(event.Source(), sourceMembers[attribute], value[:]) // it fails only without a source
+		// Fields fails only if the event has no "source" object. The attribute is then null.
+		_ = lazyjson.Fields(event.Source(), sourceMembers[attribute], value[:])
 	}
 
 	if value[0] == nil {

@@ -56,21 +56,23 @@ func (s *Source) compileNulling(r *schemas.Resolver, a verb.Arg) {
 	}
 }
 
-// nullUnfit returns value, which is the JSON of r, with null in the fields that do not fit.
+// nullUnfit returns value, which is the JSON of r, with null in each field of null_unless whose
+// value does not fit the declared type.
 func (o *Operator) nullUnfit(r *record.Record, value []byte) ([]byte, error) {
 	if value == nil || o.source.nulling == nil {
 		return value, nil
 	}
 
 	// The fast path is for a JSON object in which all fields fit. A CSV row does not take it,
-	// because a short row must be counted too.
+	// because a row that lacks its last columns must be counted in the notice too.
 	if o.csv == nil && o.source.nulling.Keeps(value, o.fields) {
 		return value, nil
 	}
 
 	// Repair needs valid JSON. Locate, without names to find, only validates.
 	object, err := lazyjson.Trim(value), o.validator.Locate(value, nil)
-	if err != nil || object[0] != '{' { // a later step refuses a value that has no fields
+	// A value that is not an object has no fields to repair. It is left for a later step to refuse.
+	if err != nil || object[0] != '{' {
 		return value, err
 	}
 

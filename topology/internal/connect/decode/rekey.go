@@ -25,7 +25,7 @@ import (
 type rekeyer struct {
 	keys   *rowKeys
 	reject step.Reject
-	// kept counts the records of the batch that have passed.
+	// kept counts the records of the current batch that apply has kept.
 	kept int
 	// deletes has a tombstone for each update in the batch that has changed a key.
 	deletes []addedDelete
@@ -34,16 +34,17 @@ type rekeyer struct {
 }
 
 // addedDelete is a tombstone to insert into the batch. The field before is the index, among the
-// records that have passed, of the record that the tombstone precedes.
+// kept records, of the record that the tombstone precedes.
 type addedDelete struct {
 	before    int
 	tombstone record.Record
 }
 
 // Process implements verb.Operator. It calls Apply for each record, inserts the tombstones that the
-// rekeyer has added, and registers the decoded values in o.Scans.
+// rekeyer has added, and registers the decoded values in o.Scans, so that the later steps can
+// share one JSON parse of each value; see package scanshare.
 func (o *Operator) Process(b *record.Batch) error {
-	o.compared = false
+	o.compared = false // checkKeptKey checks one row of each batch
 	err := o.Each.Process(b)
 	if err == nil && o.rekeyer != nil {
 		b.Records = o.rekeyer.finish(b.Records)
@@ -52,9 +53,9 @@ func (o *Operator) Process(b *record.Batch) error {
 	return err
 }
 
-// apply gives r the primary key of its row, and reports whether r is passed on. row is the new row
-// before its fields are adjusted, or nil for a delete or a tombstone. unfit is the error of
-// adjusting them, or nil.
+// apply gives r the primary key of its row, and reports whether r stays in the batch. row is the
+// new row as it was before Operator.adjustFields checked and converted its fields, or nil for a
+// delete or a tombstone. unfit is the error with which adjustFields has refused the row, or nil.
 //
 // An update that changes the key adds a tombstone for the old key. It does so even if its new row
 // is refused, because no later event names that key. An update whose old key is null goes to
@@ -74,7 +75,7 @@ func (k *rekeyer) apply(
 		newKey, err = k.keys.newKey(b, event, row)
 		unfit = cmp.Or(unfit, err)
 	}
-	// Only an update can have an old key to delete besides its refused row.
+	// A refused row ends the work here, except in an update, whose old key may still need a tombstone.
 	if unfit != nil && !event.Updates() {
 		return false, unfit
 	}
@@ -85,8 +86,9 @@ func (k *rekeyer) apply(
 	}
 	err = cmp.Or(unfit, err)
 	fromNull := newKey != nil && errors.Is(err, errNullOldKey)
-	// Report the event here, so that it can still pass. reject returns an error if on_error does
-	// not take the event, and Fatal keeps that error from being rejected again.
+	// Returning errNullOldKey would send the event to on_error, but would also drop its new row. So
+	// reject is called here. It returns an error if on_error does not take the event, and Fatal keeps
+	// the caller from passing that error to on_error again.
 	if fromNull {
 		err = step.Fatal(k.reject(r, err))
 	}
@@ -191,9 +193,10 @@ func (o *Operator) keyJSON(r *record.Record) (text []byte, err error) {
 	}
 }
 
-// dateDelete sets the timestamp of a change event that is about to become a tombstone to the time
-// of its change, if the source has DatesDeletes. A tombstone has no fields that could hold that
-// time. A record that is a tombstone already has no event, and keeps its timestamp.
+// dateDelete is called for a record that is about to become a tombstone. If Source.DatesDeletes is
+// set, later steps need the time at which the database deleted the row. A tombstone has no fields
+// to hold that time, so dateDelete stores it as the timestamp. A record that was already a tombstone
+// in Kafka carries no change event, and keeps its timestamp.
 func (o *Operator) dateDelete(r *record.Record) {
 	if o.source.DatesDeletes && r.Value != nil {
 		r.Timestamp = o.envelope.Event().Time(r.Timestamp)

@@ -17,8 +17,9 @@ import (
 )
 
 // This file has the SQL functions that test, write and quote JSON in a STRING, and the forms of
-// JSON_VALUE, JSON_QUERY and JSON_EXISTS that have clauses. documents.go has their plain forms, and
-// the function follow, which without a path only validates a text.
+// JSON_VALUE, JSON_QUERY and JSON_EXISTS that have clauses. documents.go has their plain forms. It
+// also has follow(text, path...), which returns the JSON at a path, or nil. Without a path, it
+// returns the whole document, or nil if the text is not valid JSON.
 
 var jsonTexts = map[string]builder{
 	"IS JSON": withNulls(test(isJSON)), "JSON": plain(asJSON), "JSON_STRING": typed(jsonString),
@@ -26,7 +27,8 @@ var jsonTexts = map[string]builder{
 	"JSON_ELEMENTS": typed(jsonElements),
 }
 
-// givesJSON reports whether the string e goes into a document without quotes.
+// givesJSON reports whether e, of type STRING, is a call whose result is JSON text. Such a value is
+// embedded in a document as it is, whereas any other string is quoted.
 func givesJSON(e *expr.Expr) bool { return isCall(e, "JSON_OBJECT", "JSON_ARRAY", "JSON") }
 
 // isJSON is the test IS JSON. v[0] is the text, and v[1] names the kind that it must have.
@@ -166,7 +168,8 @@ func pathWithClauses(e *expr.Expr, args []Eval) (Eval, error) {
 		switch v, err := selectPart(follow(text, path...), wanted); {
 		case err != nil, !v.IsNull():
 			return v, err
-		case isLax && string(bytes.TrimSpace(text.Text())) != "null": // Flink cannot search that document
+		// Flink cannot search the document null, so that one is an ERROR even with a lax path.
+		case isLax && string(bytes.TrimSpace(text.Text())) != "null":
 			return onEmpty(f)
 		}
 		return onError(f)
@@ -185,6 +188,7 @@ func selectPart(part []byte, wanted string) (row.Value, error) {
 		return row.OfBool(true), nil
 	case wanted == "WRAPPED", wanted == "ARRAY" && part[0] != '[':
 		return limited(fmt.Appendf(nil, "[%s]", part))
+	// The part is an object or an array where a scalar is wanted, or the reverse.
 	case (v.Kind() == row.IsJSON) == (wanted == "VALUE"):
 		return null, nil
 	default:

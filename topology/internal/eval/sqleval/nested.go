@@ -65,7 +65,7 @@ func (c *composer) value() (row.Value, error) {
 	return row.FromJSON(append(c.text, brackets[1]))
 }
 
-// entries visits the members of an object, or the elements of an array without names.
+// entries visits the members of an object or the elements of an array. name is nil for an element.
 func entries(v row.Value, visit func(name, text []byte) error) error {
 	switch {
 	case v.IsNull():
@@ -153,7 +153,8 @@ func item(e *expr.Expr) body {
 		return valueOfKey(of.Key(), result)
 	}
 	return func(v []row.Value) (row.Value, error) {
-		// The bounds only keep the index within an int. Both select nothing, which gives null.
+		// The index is clamped so that it fits into an int. No array has an element 0 or maxNested,
+		// so an index that was clamped still gives null.
 		s := step{index: int(min(max(v[1].Int(), 0), maxNested)) - 1}
 		if v[1].Kind() == row.IsString {
 			s.name = []string{string(v[1].Text())}
@@ -204,8 +205,8 @@ func document(e *expr.Expr, args []Eval) (Eval, error) {
 		width, compose = 2, mapping
 	}
 	args = slices.Clone(args)
-	// This loop visits the values. One that is JSON already goes in without quotes. In any other,
-	// times and bytes become text.
+	// This loop wraps the evaluator of each value, and skips the keys. A value that is JSON text
+	// already is embedded without quotes. In any other value, times and bytes become text.
 	for i := width; i < len(args); i += width {
 		arg, l := e.Args[i], layoutOf(e.Args[i].Type)
 		args[i] = then(args[i], func(v row.Value) (row.Value, error) {

@@ -138,7 +138,8 @@ func (n *node) child(key []byte) int {
 func (n *node) childID(i int) uint64 { return linkedID(n.entries[i].Value) }
 
 func linkedID(link []byte) uint64 {
-	id, _ := binary.Uvarint(link) // 0 for a corrupt number, which ends at maxDepth
+	// A corrupt link gives 0, the root. The descent then loops, and fails at maxDepth.
+	id, _ := binary.Uvarint(link)
 	return id
 }
 
@@ -169,7 +170,7 @@ func (t *Tree) detach(p *page, depth, from, to int) {
 	p.bytes, p.start = n.bytes, 0
 }
 
-// Scan calls f for the entries from the key from on, in ascending order, for as long as f returns
+// Scan calls f for the entries whose keys are >= from, in ascending order, for as long as f returns
 // true. f must not call t. The last entry that f receives stays valid until the next call of t, and
 // the others only during their call of f.
 func (t *Tree) Scan(from []byte, f func(Entry) (more bool, err error)) error {
@@ -319,8 +320,8 @@ func (t *Tree) Delete(key []byte) error {
 	return t.DeleteRange(key, t.bound)
 }
 
-// DeleteRange removes the keys from from up to but not including to. A nil to has no upper bound.
-// The bounds must not refer to memory that t has returned.
+// DeleteRange removes the keys in [from, to). A nil to has no upper bound. The bounds must not
+// refer to memory that t has returned.
 func (t *Tree) DeleteRange(from, to []byte) error {
 	if done, err := t.removeInPlace(from, to); done || err != nil {
 		return err
@@ -358,8 +359,9 @@ func (t *Tree) remove(depth int, id uint64, from, to []byte) (empty bool, err er
 func (t *Tree) removeBelow(depth int, n *node, from, to []byte) error {
 	first := n.child(from)
 	kept, i := first, first
-	// Visit the children that begin below to. The first one is visited in any case, because the key
-	// of a node's first child is not a valid bound.
+	// Visit the children whose lower bound is less than to. The child that may hold from is visited
+	// without that test. It may be child 0, whose key is unused and is no valid lower bound; see
+	// node.go.
 	for ; i < len(n.entries) && (i == first || to == nil || bytes.Compare(n.entries[i].Key, to) < 0); i++ {
 		empty, err := t.remove(depth+1, n.childID(i), from, to)
 		if err != nil {

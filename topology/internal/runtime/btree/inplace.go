@@ -22,8 +22,9 @@ func (t *Tree) view(p *page, depth int, id uint64) error {
 	return step.Fatal(err)
 }
 
-// descend opens the leaf that may hold key, and leaves the key of its node in t.key. It reports
-// whether no other leaf has keys from key up to but not including to. A nil to has no upper bound.
+// descend opens the leaf that may hold key, and sets t.key to the table key of that leaf. It
+// reports whether no other leaf has keys from key up to but not including to. A nil to has no upper
+// bound.
 func (t *Tree) descend(p *page, key, to []byte) (alone bool, err error) {
 	alone = true
 	for depth, id := 0, uint64(root); ; depth++ {
@@ -44,8 +45,9 @@ func (t *Tree) descend(p *page, key, to []byte) (alone bool, err error) {
 	}
 }
 
-// Place is where a tree has a key, or would have it. It saves the search of a change that follows a
-// read. It is valid until the next call of the tree or of its table.
+// Place is where a tree has a key, or would have it. A caller that reads a key and then changes it
+// uses a Place to search the tree only once. It is valid until the next call of the tree or of its
+// table.
 type Place struct {
 	// Value is nil if the tree lacks the key.
 	Value []byte
@@ -66,13 +68,15 @@ func (t *Tree) Locate(at *Place, key []byte) error {
 	return at.leaf.err()
 }
 
-// PutAt stores a value under the key of a place that was looked up before.
+// PutAt stores a value under the key of a place that was looked up before. It assumes that changes
+// are spread over the tree, and limits the size of the leaf accordingly; see scattered.
 func (t *Tree) PutAt(at *Place, value []byte) error {
 	return t.putAt(at, value, scattered(at.key, value))
 }
 
-// PutNext stores sorted entries in a tree whose keys mostly ascend. Its changes share a leaf, so
-// the leaves keep their full size. The rules of Put apply to the entries.
+// PutNext stores sorted entries in a tree whose keys mostly ascend. Unlike Put, it lets leaves grow
+// to their full size even for single entries. Consecutive entries go into the same leaf, so a
+// checkpoint has few changed leaves to store anyway. The rules of Put apply to the entries.
 func (t *Tree) PutNext(entries ...Entry) error {
 	if len(entries) != 1 {
 		return t.Put(entries...)
@@ -98,8 +102,8 @@ func (t *Tree) PutSmall(e Entry) error {
 }
 
 // putAt stores value in the bytes of the leaf, unless the tree is empty or the leaf must split.
-// free is the room in bytes for the other keys and values. The first test of splits is a cheap
-// upper bound of their size, which usually saves adding it up.
+// free is the room in bytes for the other keys and values. Their encoded length is a cheap upper
+// bound of their size, so the exact size (payload) is only computed if that length exceeds free.
 func (t *Tree) putAt(at *Place, value []byte, limits limits) error {
 	p, free := &at.leaf, max(limits.leaf-len(at.key)-len(value), 0)
 	splits := len(p.bytes)-(at.to-at.from) > free && p.payload(p.start, at.from)+p.payload(at.to, len(p.bytes)) > free

@@ -10,8 +10,9 @@ import (
 // disk. This file loads the nodes that a batch of records will need together, before the records
 // are processed.
 
-// WarmRoots prefetches the root of the tree called name for the key of each record. The root is all
-// of a small tree. A tree must be selected again afterwards.
+// WarmRoots prefetches the root of the tree called name for the key of each record. A small tree
+// consists of its root alone. WarmRoots changes which tree is selected, so call Select or SelectKey
+// again afterwards.
 func (t *Tree) WarmRoots(records []record.Record, group func(*record.Record) record.KeyGroup, name []byte) {
 	var previous []byte
 	for i := range records {
@@ -32,14 +33,15 @@ type descent struct {
 	node   uint64
 }
 
-// maxDescents limits the nodes of one call of WarmLeaves, and maxScanned those at which it still adds
-// all children of a node. Further nodes are looked up alone when they are needed.
+// maxDescents limits the nodes that one call of WarmLeaves prefetches. For a record that needs its
+// whole tree, it stops adding nodes at the lower total maxScanned. Further nodes are read one by
+// one when they are needed.
 const maxDescents, maxScanned = 8 << 10, 2 << 10
 
 // WarmLeaves prefetches the nodes below the roots, one level after the other. Call it after
-// WarmRoots, and only for trees without a name. wanted returns the key of the entry that a record
-// needs, or nil for the whole tree. Records without a key or a value are skipped. Errors are
-// ignored, because the later access to the node reports them.
+// WarmRoots, and only for trees that are selected by SelectKey with a nil name. wanted returns the
+// key of the entry that a record needs, or nil for the whole tree. Records without a key or a value
+// are skipped. Errors are ignored, because the later access to the node reports them.
 func (t *Tree) WarmLeaves(
 	records []record.Record, group func(*record.Record) record.KeyGroup, wanted func(*record.Record) []byte,
 ) {

@@ -16,9 +16,11 @@ const shortBytes = 4 * pageBytes
 // table. It suits a list of limited length, in which a new entry displaces the last one. The caller
 // calls Open with the new key, can look at the last key with Beyond, and then calls Insert.
 type Short struct {
-	// leaf is a copy. Copying overlaps the cache misses, which a walk would take one by one.
+	// leaf is a copy of the stored leaf. Copying it first lets the CPU load its cache lines in
+	// parallel, whereas a walk from entry to entry would wait for each cache miss in turn.
 	leaf []byte
-	// start is the position of the first entry, at that of the new one, and last that of the last one.
+	// These are byte offsets in leaf. start is where the first entry begins, at is where the new
+	// entry belongs, and last is where the last entry begins.
 	start, at, last int
 }
 
@@ -63,7 +65,8 @@ func (s *Short) Insert(t *Tree, e Entry, displace bool, further int) error {
 		return step.Fatal(t.table.Put(t.group, t.key, s.leaf))
 	}
 	to := s.at
-	// Replace all entries from the new one's position on by e and those entries without the last.
+	// Insert e and drop the last entry in one splice. The rest of the leaf from s.at on is replaced
+	// by e, followed by the old entries from s.at up to the last one, which is left out.
 	if displace {
 		t.buf, to = append(t.buf, s.leaf[s.at:s.last]...), len(s.leaf)
 	}
@@ -76,8 +79,9 @@ func (s *Short) Insert(t *Tree, e Entry, displace bool, further int) error {
 	return s.storeWithSpare(t, min(further*len(t.buf)+len(t.buf)/2, pageBytes))
 }
 
-// storeWithSpare stores the leaf with padding and removes that. A table keeps the memory of a value
-// that shrinks.
+// storeWithSpare stores the leaf with spare bytes at its end, and then cuts those off. A table
+// keeps the memory of a value that shrinks, so later inserts can grow the leaf without an
+// allocation.
 func (s *Short) storeWithSpare(t *Tree, spare int) error {
 	size := len(s.leaf)
 	s.leaf = slices.Grow(s.leaf, spare)

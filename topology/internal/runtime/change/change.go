@@ -34,7 +34,8 @@ func Size(before, after []byte) int { return binary.MaxVarintLen32 + len(before)
 
 var errCorrupt = errors.New("a change of a table is corrupt")
 
-// Rows returns the rows of a change as views. Its error is marked by step.Fatal.
+// Rows returns the old and the new row of a change, as slices that share its memory. A corrupt change
+// gives an error that is marked by step.Fatal.
 func Rows(change []byte) (before, after []byte, err error) {
 	length, n := binary.Uvarint(change)
 	if n <= 0 || length > uint64(len(change)-n)+1 {
@@ -53,7 +54,8 @@ func Rows(change []byte) (before, after []byte, err error) {
 // Same reports whether two rows are equal. An empty row differs from no row.
 func Same(a, b []byte) bool { return (a == nil) == (b == nil) && bytes.Equal(a, b) }
 
-// EachRow returns the function that converts the rows that a change has.
+// EachRow returns a function that applies convert to the old and the new row of a change, where
+// present, and returns the converted change. A final change stays final.
 func EachRow(convert func(row []byte) ([]byte, error)) func(change []byte) ([]byte, error) {
 	return func(change []byte) ([]byte, error) {
 		before, after, err := Rows(change)

@@ -8,9 +8,10 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// Expand turns an operator that has a list of results for each row into one for changes. A result
-// gets the key [key, position], with positions from 1. Only the positions whose rows differ have a
-// change.
+// Expand wraps an operator that emits a list of results for each row, so that it works on the
+// changes of a table. Each result is a row of its own with the key [key, position], where positions
+// count from 1. A change is emitted only for the positions at which the results of the old row and
+// the new row differ.
 func Expand(errs Errors, build func(step.Reject) (verb.Operator, error)) (verb.Operator, error) {
 	e := new(expanded)
 	e.apply = e.changes
@@ -27,7 +28,8 @@ type expanded struct {
 }
 
 // changes computes the lists for the old and the new row of r, and emits a change for each position
-// at which they differ. For a final change, it makes each result of the row final.
+// at which they differ. A final change announces that its row can no longer change. Its two rows
+// are equal, so only one list is computed, and each result in it gets a final change.
 func (e *expanded) changes(b *record.Batch, r *record.Record) error {
 	before, after, err := Rows(r.Value)
 	if err != nil {
@@ -78,7 +80,9 @@ func (e *expanded) appendList(dst [][]byte, b *record.Batch, r *record.Record, r
 	for i := range b.Records {
 		dst = append(dst, b.Records[i].Value)
 	}
-	e.one = b.Records // the operator may keep the slice that it was given
+	// e.one is the scratch slice in which e.row passes a row to the operator. The operator may have
+	// kept that slice for its own use, so the next call uses the one that it has returned.
+	e.one = b.Records
 	return dst, nil
 }
 

@@ -9,13 +9,15 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
-// A price goes from 5 to "ten" and on to 10 between two barriers. The error of "ten" never counts,
-// so the readers of the step should get one change, from 5 to 10.
+// Suppose that a step computes with a price, which goes from 5 to "ten" and on to 10 between two
+// barriers. The step fails on "ten", which would normally delete the results of the row. But the
+// next change cancels that error before on_error applies to it (Errors.Failing), so the readers of
+// the step should get one change, from 5 to 10.
 //
 // With Errors.KeepsFormer, the step therefore puts off the deletion of a row that begins to fail,
-// and remembers the last good row, 5, as the key's former row. It passes the remaining deletions on
-// at each barrier, so no checkpoint has any of them. Each such deletion is marked as the result of
-// an error, so that a sink can hold its tombstone back.
+// and remembers the last good row, 5, as the key's former row. At each barrier it emits the
+// deletions of the rows that still fail, so no checkpoint needs to store former rows. Each such
+// deletion is marked as the result of an error, so that a sink can hold its tombstone back.
 
 const (
 	// maxFormerBytes is the memory for the former rows of a step. Further deletions pass at once.
@@ -93,7 +95,7 @@ func (l *lifted) putOff(r *record.Record, first int) {
 		return
 	}
 
-	before, _, _ := Rows(r.Value) // apply has read it
+	before, _, _ := Rows(r.Value) // cannot fail: apply has decoded this change already
 	f := &formerRow{key: string(r.Key), good: bytes.Clone(before)}
 	f.deletions.KeepAll(results)
 	l.former.add(f)

@@ -13,9 +13,10 @@ import (
 // of one day, Monday's order is still there for Friday's payment if both were written in the same
 // minute.
 //
-// This file gives a handler the second time of a record, which it stores with its row as an
-// Arrival. It also tells how much time a record proves to have passed. removal.go decides when a
-// timer may remove state. All times are in milliseconds.
+// This file gives a handler the time at which a record reached Kafka, which the handler stores with
+// its row as an Arrival. It also computes the time against which a handler checks TTLs when it gets
+// a record (Elapsed and Aged). removal.go decides when a timer may remove state. All times are in
+// milliseconds.
 
 // sameTime is how far the two times of a record may differ and still count as one.
 const sameTime = int64(time.Minute / time.Millisecond)
@@ -40,16 +41,17 @@ func (o *Operator) kafkaTime(r *record.Record) int64 {
 	return written
 }
 
-// Arrival tells when a record has reached Kafka. Each field is 0 if it agrees with the time at which
-// the record counts.
+// Arrival tells when a record has reached Kafka. Each field is 0 if it agrees with the time from
+// which the handler counts the record's TTL, normally the event time.
 type Arrival struct {
 	// Timestamp is the Kafka timestamp.
 	Timestamp int64
-	// Latest is the time by which the record was in Kafka. A producer can set any Timestamp.
+	// Latest is the time by which the record was in Kafka. It can be after Timestamp, because a
+	// producer can set an old Timestamp on a record that it writes now.
 	Latest int64
 }
 
-// Differs reports whether a tells more than the time at which its record counts.
+// Differs reports whether either field differs from the time at which the record's TTL begins.
 func (a Arrival) Differs() bool { return a != Arrival{} }
 
 // Append appends the stored form of a, which is two uvarints.
@@ -77,7 +79,7 @@ func (c *Call) Arrival(counted int64) (a Arrival) {
 		return a
 	}
 
-	// A Kafka timestamp in the future is believed only up to the time at which the record counts.
+	// A Kafka timestamp in the future is limited to the wall clock or counted, whichever is later.
 	written := min(o.kafkaTime(c.cause), max(o.now, counted))
 	if max(written-counted, counted-written) > sameTime {
 		a.Timestamp = written
@@ -104,8 +106,11 @@ func (c *Call) IsFarBehind(t int64) bool {
 }
 
 // Elapsed returns the time by which an aggregate judges whether the key of a record has expired. t
-// is the time of the record. The result is earlier if another partition may still have a record
-// that renews the key: both the record's own time and the watermark must have got there.
+// is the time of the record. The result is earlier than t if a slower partition may still have a
+// record that renews the key, which would otherwise expire too soon. It is then limited to the event
+// time of the slowest partition (watermarkAt), and to the record's own time if the record was behind
+// the watermark. For a record that has stopped waiting before its time was settled (released),
+// earlier records may still come, so the result is also limited to Front.Settled.
 func (c *Call) Elapsed(t int64) int64 {
 	if written, known := c.op.kafkaPosition(c.cause); known {
 		t = min(t, c.op.watermarkAt(written, c.Time))
@@ -120,8 +125,10 @@ func (c *Call) Elapsed(t int64) int64 {
 }
 
 // Aged returns the time by which a handler judges whether stored rows have expired for a record of
-// the time t. That is t, unless the record was queued under a previous clock (carried.go), or the
-// rows were stored by an old release (former_skew.go).
+// the time t. That is normally t. If an edit has changed the clock since the record was queued, t
+// cannot be compared with the rows' times, so the result is one at which no row has expired
+// (carried.go). If an old release has stored the rows, their times may be off by FormerSkew, so the
+// result is earlier by that much (former_skew.go).
 func (c *Call) Aged(t int64) int64 {
 	if c.Carried() {
 		return record.Beginning

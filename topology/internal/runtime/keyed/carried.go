@@ -7,16 +7,17 @@ import (
 
 // An edit can change where a source takes its time from, as from the Kafka timestamp to a field.
 // That is called another clock. If records of a backlog wait in the queue at that moment, their
-// times cannot be compared with those of new records. A gap between two of them does not prove a
-// pause either, because new records may fall into it. The restore therefore marks them as carried,
-// which has these effects:
+// times cannot be compared with those of new records. Nor does a long gap between two of them show
+// that a key was unused for its TTL, because new records may fall into the gap. The restore
+// therefore marks them as carried, which has these effects:
 //
 //   - They precede all new records, and keep their stored order.
 //   - They end no TTL. The TTL of their keys starts again at the time of the wall clock.
 //   - Their results are carried too, so the same holds in each later step.
 
-// carriedDue is the due time that marks such a record. A carried result waits at carriedPlace, behind the
-// records that its reader has stored, and behind the rows of a scan.
+// carriedDue is the due time that marks such a record. When the result of a carried record reaches
+// a later operator, it is queued there at carriedPlace. It thus leaves after the carried records
+// that this operator has restored itself, and after the rows that a backfill emits.
 const carriedDue, carriedPlace = record.Initial - 1, record.Initial
 
 // carriedShift moves the place of a stored record before carriedPlace.

@@ -8,8 +8,9 @@ import "github.com/weirstream/weir/record"
 
 // All times of this file are in milliseconds.
 const (
-	// staleAfter is the age of record.Front.Current from which it is outdated, as after a pause of the
-	// process. The slack is added, because the clocks of two instances may differ.
+	// staleAfter is how long a report that the sources have no backlog (record.Front.Current) is
+	// trusted. An older one, as after a pause of the process, proves nothing. liveness.slack is
+	// added, because the clocks of two instances may differ.
 	staleAfter = 3000
 	// minSlack and maxSlack bound liveness.slack, which is otherwise a hundredth of the TTL.
 	minSlack, maxSlack = 1000, 60_000
@@ -33,15 +34,17 @@ type liveness struct {
 	// greatest is the greatest time so far. punctual is true if it was near the wall clock.
 	greatest int64
 	punctual bool
-	// least is the least time so far. onTime is when the last live record had the time of the wall clock.
+	// least is the least time so far. onTime is when, by the wall clock, a live record last had a
+	// time near the wall clock.
 	least, onTime int64
 	// unread is the greatest time that has started or belonged to a backlog, or record.NoTime.
 	// Other partitions may have unread records before it; see noteBacklog.
 	unread int64
 }
 
-// shift is the distance of a time from the wall clock, which then showed seen. A lagging mirror or a
-// wrong time zone keeps that distance.
+// shift is the distance (millis) of a record's time from the wall clock, and the wall-clock time at
+// which it was measured (seen). With a lagging mirror topic or a wrong time zone, live records keep
+// that distance.
 type shift struct{ millis, seen int64 }
 
 func newLiveness(ttl int64) liveness {
@@ -109,8 +112,9 @@ func (l *liveness) endBacklog() { l.unread = record.NoTime }
 func (l *liveness) horizon() int64 { return l.now + l.slack }
 
 // isFuture reports whether t probably comes from a producer whose clock is fast. t must be ahead of
-// the wall clock while the other times are not. If the sources have read such times too, t still
-// counts as future if a punctual record came within the last TTL and Front.Settled is not ahead.
+// the wall clock while the other times are not. The others are not ahead if Front.Greatest is not.
+// Even if it is, t counts as future as long as some producer has the right time: a record near the
+// wall clock came within the last TTL, and Front.Settled is not ahead.
 func (l *liveness) isFuture(t int64, front *record.Front) bool {
 	if t <= l.horizon() {
 		return false

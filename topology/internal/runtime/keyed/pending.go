@@ -48,14 +48,17 @@ type Queued struct {
 
 // HeldOrigin returns the origin of a held record, or "" if it has none of its own.
 func (q *Queued) HeldOrigin() string {
-	const start = 8 + 1 + sequenceSize // the time, the class and the number of arrival
+	// The origin follows the time, the byte that marks the item as a record, and the sequence number
+	// of its arrival (held.go). Another sequence number ends the order.
+	const start = 8 + 1 + sequenceSize
 	if end := len(q.Place) - sequenceSize; end > start {
 		return string(q.Place[start:end])
 	}
 	return ""
 }
 
-// QueuedIn returns views of the records in a stored entry. Their sources are indexes in sources.
+// QueuedIn returns the records in a stored entry of QueueTable. They share the entry's memory. A
+// stored record names its source, and Record.Source becomes the index of that name in sources.
 func QueuedIn(e verb.Entry, sources []string) (list []Queued, _ error) {
 	if e.Table != queueTable {
 		return nil, nil
@@ -82,7 +85,7 @@ func QueuedIn(e verb.Entry, sources []string) (list []Queued, _ error) {
 // queuedRecord returns the record of an item, with its key.
 func queuedRecord(it *queue.Item, sources []string) (record.Record, error) {
 	d := reader{rest: it.Value}
-	d.progress()
+	d.progress() // skips the cursor and the count of results that precede the record
 	r, err := ReadRecord(d.rest, sources)
 	r.Key, _ = it.Parts()
 	return r, err

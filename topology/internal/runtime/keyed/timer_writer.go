@@ -6,7 +6,8 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// TimerWriter makes a new QueueTable during a restore.
+// TimerWriter builds the stored entries of an operator's queue (QueueTable) without a running
+// Operator, so that a restore after an edit can add timers. It passes the entries to emit.
 type TimerWriter struct{ queue *queue.Writer }
 
 // NewTimerWriter returns a TimerWriter for a number of key groups.
@@ -15,7 +16,8 @@ func NewTimerWriter(groups int, emit func(verb.Entry) error) TimerWriter {
 }
 
 // Set sets a timer at record.Beginning. In an operator that is not Ordered, such timers fire as
-// soon as the job starts. The operator's watermark reports Loading until they all have.
+// soon as the job starts. Until all have fired, the watermark that the operator sends downstream
+// has the flag Loading, as for a table whose initial rows are incomplete.
 func (w TimerWriter) Set(key, tag []byte) error { return w.SetAt(record.Beginning, key, tag) }
 
 // SetFirst sets a timer with an empty tag, which fires before the held records of its key.
@@ -28,7 +30,8 @@ func (w TimerWriter) SetAt(at int64, key, tag []byte) error {
 	return w.queue.Push(at, key, append([]byte{timerClass}, tag...))
 }
 
-// Keep takes over the records and the timers in an entry of a stored queue. It emits any other entry.
+// Keep copies the records and the timers in e to the new queue, if e is an entry of a stored queue.
+// It emits an entry of any other table unchanged.
 func (w TimerWriter) Keep(e verb.Entry) error { return w.queue.Keep(e) }
 
 // Finish emits the remaining entries.

@@ -35,7 +35,8 @@ func ValuesOf(shape *format.Shape) Values {
 	return v
 }
 
-// String describes the values in messages. Values with the same text have the same bytes.
+// String describes the values in messages. If two Values give the same text, they describe the same
+// encoding.
 func (v Values) String() string {
 	if len(v.Columns) == 0 {
 		return v.Format + " values"
@@ -50,7 +51,8 @@ func (v Values) String() string {
 // Mismatch tells why the stored values v do not fit an input.
 func (v Values) Mismatch(input Values) string { return v.MismatchIn(input, scriptnames.Terms{}) }
 
-// MismatchIn tells why the stored values v do not fit an input, in the terms of a SQL script.
+// MismatchIn tells why the stored values v do not fit an input. terms translates generated column
+// names into those of the user's SQL script.
 func (v Values) MismatchIn(input Values, terms scriptnames.Terms) string {
 	return cmp.Or(v.ChangedColumnsIn(input, terms), "it stores "+v.String()+", and its input now has "+input.String())
 }
@@ -62,7 +64,7 @@ func (v Values) ChangedColumns(input Values) string {
 }
 
 // ChangedColumnsIn describes the columns that an input has gained, lost or retyped since v was
-// stored, in the terms of a SQL script.
+// stored. terms is as for MismatchIn.
 func (v Values) ChangedColumnsIn(input Values, terms scriptnames.Terms) string {
 	if len(v.Columns) == 0 || len(input.Columns) == 0 {
 		return ""
@@ -101,6 +103,7 @@ func (v Values) AppendJSON(dst, value []byte) ([]byte, error) {
 	if value == nil {
 		return append(dst, "null"...), nil
 	}
+	// Parse knows only the formats of topics. Any other value is a row, which needs a Writer.
 	if f, ok := format.Parse(v.Format); ok {
 		decoded, err := f.Codec().Decode(value)
 		if err == nil && decoded.Kind() == row.IsJSON {
@@ -219,7 +222,7 @@ func closingQuote(text []byte, i int) int {
 		}
 		i += n
 		escapes := 0
-		for text[i-1-escapes] == '\\' { // the opening quote ends this
+		for text[i-1-escapes] == '\\' { // stops at the opening quote at the latest
 			escapes++
 		}
 		if escapes%2 == 0 {

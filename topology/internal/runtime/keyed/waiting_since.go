@@ -11,9 +11,10 @@ import (
 // since which checkpoint the oldest record has been waiting.
 //
 // Storing a checkpoint number with each record would be costly. Records leave the queue in the
-// order of their places, so it is enough to note the greatest place that was added before each
-// barrier. If barrier 7 has the mark 10:05 and barrier 8 has 10:09, then a queue that begins at
-// 10:06 has no record left from barrier 7, and the answer is 8.
+// order of their places, so it is enough to note the greatest place that was added between each
+// barrier and the one before. That note is the barrier's mark. If barrier 7 has the mark 10:05 and
+// barrier 8 has 10:09, then a queue that begins at 10:06 has no record left from barrier 7, and the
+// answer is 8.
 
 // maxBarrierMarks bounds barrierMarks.list. Later barriers share the last entry.
 const maxBarrierMarks = 1024
@@ -27,7 +28,8 @@ type barrierMarks struct {
 	list     []barrierMark
 }
 
-// barrierMark has the greatest place of the records that a barrier was the first to find.
+// barrierMark has the greatest place of the records that were queued between the barrier of
+// checkpoint and the previous one.
 type barrierMark struct {
 	checkpoint record.CheckpointID
 	place      int64
@@ -39,16 +41,18 @@ func (m *barrierMarks) add(place int64) {
 	}
 }
 
-// postpone notes that a record has moved to a later place. It is not known which barrier first
-// found the record, so the oldest mark is raised.
+// postpone notes that a record has moved to a later place. It is not known under which mark the
+// record was queued, so the oldest mark is raised. The wait may then be reported too long, but
+// never too short.
 func (m *barrierMarks) postpone(place int64) {
 	if len(m.list) > 0 {
 		m.list[0].place = max(m.list[0].place, place)
 	}
 }
 
-// pass notes barrier n. No record waits before the place least. It returns the first barrier that
-// has found one of the waiting records, or 0 if none waits.
+// pass notes barrier n. least is a lower bound on the places of the waiting records, so marks below
+// it are dropped. pass returns the earliest barrier at which one of the waiting records was already
+// queued, or 0 if none waits.
 func (m *barrierMarks) pass(n record.CheckpointID, least int64) record.CheckpointID {
 	switch {
 	case !m.added:
@@ -67,13 +71,15 @@ func (m *barrierMarks) pass(n record.CheckpointID, least int64) record.Checkpoin
 	return m.list[0].checkpoint
 }
 
-// WaitingSince must be called at each barrier n. It returns the first barrier that has found one of
-// the records that now wait for a TTL. It returns 0 if none waits.
+// WaitingSince must be called at each barrier n. It returns the earliest barrier at which one of
+// the records that now wait for a TTL was already queued. It returns 0 if none waits.
 func (o *Operator) WaitingSince(n record.CheckpointID) record.CheckpointID {
 	switch b := o.backlog; {
 	case b == nil:
 		return 0
-	case !o.queue.Ready(), o.queue.Next() <= record.Beginning: // records that overtake the timers have lost their places
+	// The least place is unknown, so all marks stay. Either the queue is not ready, or it begins
+	// with records at the time record.Beginning, to which backlog.overtake moves them.
+	case !o.queue.Ready(), o.queue.Next() <= record.Beginning:
 		return b.marks.pass(n, record.NoTime)
 	case b.isEmpty():
 		return b.marks.pass(n, record.EndOfTime)

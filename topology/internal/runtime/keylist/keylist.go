@@ -132,7 +132,8 @@ func (l *List) Push(group record.KeyGroup, key []byte) error {
 	return l.resize(group, s)
 }
 
-// PrefetchFrom makes Take prefetch the keys of each page in the table that its visitor reads.
+// PrefetchFrom names the state table in which the visitor of Take looks the keys up. Take then
+// prefetches the keys of a whole page from that table before it visits them.
 func (l *List) PrefetchFrom(table tables.Warmer) { l.scanned = table }
 
 func (l *List) prefetchPage(group record.KeyGroup) {
@@ -197,7 +198,8 @@ func (l *List) readTop(group record.KeyGroup) error {
 	return err
 }
 
-// resize stores the size of a key group. Only the first of l.groups can become empty.
+// resize stores the size of a key group. An empty one is removed from the front of l.groups, because
+// Take removes keys only from the first of them.
 func (l *List) resize(group record.KeyGroup, s size) error {
 	switch {
 	case s.pages > 0:

@@ -21,8 +21,9 @@ type Needs struct {
 	TTL int64
 	// Order is the order in which the verb needs a backlog.
 	Order Order
-	// Picks lists the values for which ByArrival is needed, such as day for first(day). It is nil
-	// if the verb cannot narrow its need down to such a list.
+	// Picks lists the values whose order makes the verb need ByArrival, such as day for first(day).
+	// If all of them are part of the key, the order cannot affect the results, and the compiler does
+	// not warn of it. Picks is nil if the verb has no such list.
 	Picks *scalar.Call
 }
 
@@ -40,7 +41,7 @@ const (
 	// key. A count is an example: its last value before each expiry is the same in all such orders,
 	// and only its intermediate results differ.
 	AnyBetweenExpiries
-	// Any allows any order, because each result has the same due time in all of them.
+	// Any allows any order, because the due time of a result does not depend on the order.
 	Any
 )
 
@@ -51,8 +52,9 @@ type Step struct {
 	TTL int64
 	// Sorts is true if the step sorts a backlog, although it takes live records on arrival.
 	Sorts bool
-	// Resumes is true for a verb with a TTL whose sorting is done by the stage before it. The verb
-	// then sorts only if its own queue is restored with records from before an edit.
+	// Resumes is true for a verb with a TTL whose backlog is sorted by the stage Order before it. The
+	// verb's own queue is then normally unused. It resumes sorting only if a restore brings records
+	// that were queued in it before an edit.
 	Resumes bool
 	// Order is the order in which the step sorts a backlog.
 	Order Order
@@ -61,7 +63,8 @@ type Step struct {
 	// BothTimes is true for a deduplication that forgets a key only once its TTL has passed both by
 	// event time and by Kafka timestamps.
 	BothTimes bool
-	// Joined is true downstream of a join. A pair has the Kafka timestamp of either of its records.
+	// Joined is true downstream of a join. A joined record carries the Kafka timestamp of just one of
+	// its two input records, so the step raises that timestamp to at least the event time.
 	Joined bool
 	// Retains is true for a step that groups a stream, if nothing downstream has a TTL, a window or
 	// a lookup. It then does not matter when exactly the step removes an expired group.
@@ -77,7 +80,8 @@ type Step struct {
 	// Loads is true if the results feed the table of a lookup, whose stream waits until that table
 	// has caught up.
 	Loads bool
-	// Closes is true if only the watermark may cause some of the step's results, as in a window.
+	// Closes is true if the step has results that it may emit only once the watermark has passed
+	// their time, as a window has.
 	Closes bool
 	// Settles is true if no record can be late for the step, or for a step downstream. The step may
 	// then follow the front, and so emit the last records of a quiet topic, which the watermark

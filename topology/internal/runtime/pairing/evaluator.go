@@ -125,7 +125,7 @@ func (e *Evaluator) number(v row.Value) float64 {
 	if x := v.Float(); x != 0 {
 		return x
 	}
-	return 0 // without a sign
+	return 0 // turns -0 into 0, so that AppendKey writes the same text for both
 }
 
 // spanOf returns the span of a row for the term t. If the evaluation of a bound fails, the span
@@ -156,15 +156,17 @@ func (e *Evaluator) spanOf(t Term, side uint8, r Row) span {
 	return span{bounds[0], bounds[1]}
 }
 
-// Change has the versions of a row whose pairs are sought. Either may be absent.
+// Change is an update of one row, for which the join looks up the matching rows of the other side.
+// Old is absent for an insert, and New for a delete.
 type Change struct {
 	Side     uint8
 	Old, New Row
 }
 
 // appendProbes appends the spans in which the other side has the rows that c concerns. These are
-// normally the spans of the old and the new row. For a single inequality, each is open towards the
-// matching values. With Plan.OnlyCrossings, the span between the old and the new value suffices.
+// normally the spans of the old and the new row. For a single inequality, each span is extended to
+// infinity on the side of the matching values: with left.x > right.y, a left row matches every
+// smaller y. With Plan.OnlyCrossings, the span between the old and the new value suffices.
 func (e *Evaluator) appendProbes(dst []span, t Term, c *Change) []span {
 	start := len(dst)
 	for _, version := range [2]Row{c.Old, c.New} {

@@ -23,7 +23,7 @@ func (e *Evaluator) NewIndex(side uint8) *Index {
 // Bytes estimates the memory of the rows.
 func (x *Index) Bytes() int { return x.bytes }
 
-// Add adds a row under an identity that x does not have, unless Plan.RowFilters drop the row.
+// Add adds the row r under id, unless Plan.RowFilters drop it. id must not be in the index yet.
 func (x *Index) Add(id string, r Row) {
 	if !x.eval.admits(x.side, r) {
 		return
@@ -47,8 +47,8 @@ func (x *Index) Remove(id string, r Row) {
 	}
 }
 
-// Candidates yields the identities of the rows that a change of the other side may concern. They have
-// no order, and may repeat.
+// Candidates yields the IDs of the rows that may be affected by c, a change of a row of the other
+// side. They have no order, and may repeat.
 func (x *Index) Candidates(c *Change) iter.Seq[string] {
 	return func(yield func(string) bool) {
 		var probes [2]span

@@ -28,13 +28,15 @@ type Plan struct {
 	// conditions.
 	Filters []*expression.Program
 	Pairs   *expression.Scope
-	// Filter remains so that released programs compile. Weir sets and reads only Filters.
+	// Filter remains so that Go programs written for an earlier release still compile. Weir sets
+	// and reads only Filters.
 	Filter *expression.Program
 	// RowFilters are further such conditions, which read only one side.
 	RowFilters [2][]*expression.Program
-	// OnlyCrossings is true if a change of a right row matters only to the pairs that it makes or ends.
-	// With price > average, a change of the average from 10 to 12 then concerns only the prices in that
-	// range. One filter is then the whole condition, and the only term.
+	// OnlyCrossings is true if a change of a right row matters only to the left rows that begin or
+	// cease to match it. With price > average, a change of the average from 10 to 12 then concerns
+	// only the prices in that range. It is set only if a single inequality in Filters is the whole
+	// condition of the join, so Terms has one element.
 	OnlyCrossings bool
 }
 

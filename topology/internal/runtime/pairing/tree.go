@@ -3,7 +3,8 @@ package pairing
 import "cmp"
 
 // span is the range of numbers that a row compares in the join's condition. It includes both
-// bounds. low may exceed high, since they come from different comparisons.
+// bounds. low may exceed high, because separate expressions give the bounds: in x BETWEEN first AND
+// last, a row may have first > last.
 type span struct{ low, high float64 }
 
 func (s span) isPoint() bool { return s.low == s.high }

@@ -10,12 +10,13 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// sessions is the handler of session windows. Records arrive by due time, so a key has at most one open
-// session. The session has one timer, which is set again if it fires before the session's end.
+// sessions is the handler of session windows. Records arrive by due time, so a key has at most one
+// open session. The session has one timer, which is set again if it fires before the session's end.
+// Sessions have no window numbers, so a session's cell is stored as the pane (0, 0) of its key.
 type sessions struct {
 	store
-	// bounds has the start and the end of each key's open session. The end is a gap after its last
-	// record.
+	// bounds has the start and the end of each key's open session. The end is the time of its last
+	// record plus the gap.
 	bounds verb.Table
 	// provisional is true if each record emits the row of its session, and the close emits nothing.
 	provisional bool
@@ -64,6 +65,8 @@ func (h *sessions) Record(c *keyed.Call, r *record.Record) error {
 	if err != nil {
 		return err
 	}
+	// Count the record if its session will not be emitted, because the session might have included
+	// a record that the source has skipped. Such a record could be up to one gap before start.
 	h.noteCut(start - h.gap)
 	h.choose(c, 0, 0)
 	if _, err := h.add(h.key); err != nil || !h.provisional {

@@ -18,10 +18,11 @@ import (
 // This file describes the state tables of a windowed operator, and renders their entries for "weir
 // state". spec.go explains panes, cells and sealing.
 
-// The tables. A change of their layout needs a new Form in the state of each verb with windows.
+// The tables. A change of their layout needs a new format version (Options.Form) in the state of
+// each verb with windows.
 const (
 	// cellsTable has the cell of each pane that still gets records. The suffix of the composite key
-	// is Pane.AppendName.
+	// is the pane's name: its range of windows, as written by Pane.AppendName.
 	cellsTable = "windows"
 	// sealedTable has a B+ tree for each key, which maps appendSealedKey to the cell of a sealed
 	// pane. It also has the pack of each key, an entry with several panes; see pack.go.
@@ -83,6 +84,8 @@ func (o *Options) Tables(input keyed.Values, render RenderFunc) []verb.TableSpec
 	case o.Sessions():
 		tables = append(tables, verb.TableSpec{Name: sessionsTable, Unchecked: true, Render: renderBounds})
 	case o.Merges():
+		// These are hopping windows, which store panes in packs. Shown makes "weir state" list the
+		// panes in the same way wherever they are stored.
 		tables[1].Shown = shownCells
 		tables = append(tables, verb.TableSpec{
 			Name: sealedTable, Keys: verb.CompositeKeys, Unchecked: true, Render: r.sealed, Shown: shownSealed,
@@ -138,7 +141,8 @@ func (r *renderer) appendPane(dst []byte, p *Pane, stored []byte) ([]byte, error
 	if err != nil {
 		return nil, err
 	}
-	// This pane is the running total of a period; see cumulative.go.
+	// A cumulative window, such as a daily total that is emitted every hour, stores the total of its
+	// closed steps as a pane that begins at stepZero; see cumulative.go.
 	if g.Cumulative() && p.First == stepZero(p.First) {
 		return fmt.Appendf(appendBounds(dst, g.start(p.Last), g.end(p.Last)), `,"closed_steps":%s}`, contents), nil
 	}
@@ -163,7 +167,8 @@ func (r *renderer) named(e verb.Entry, _ verb.GroupValues) (verb.Rendered, error
 	return verb.Rendered{JSON: text}, err
 }
 
-// panesOf returns the panes in an entry of sealedTable as those of a tree, the oldest first.
+// panesOf returns the panes in an entry of sealedTable in the form of B+ tree entries, the oldest
+// first. A pack stores the newest first, so its panes are reversed.
 func panesOf(e verb.Entry) (entries []btree.Entry, err error) {
 	if !isPack(e.Key) {
 		return btree.Leaf(e.Value)

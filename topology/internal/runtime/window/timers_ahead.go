@@ -13,7 +13,8 @@ import (
 // methods prefetch the state of a run of timers together, as ahead.go does for records.
 
 // AheadOfTimers implements keyed.TimerPrefetcher. It prefetches the cells of the panes that close,
-// and the trees of sealed panes.
+// and the trees of sealed panes. The Value of a timer is its tag. For a pane, the tag has its first
+// window, the byte paneTimer, and the number of its further windows; see fixed.go.
 func (h *fixed) AheadOfTimers(timers []record.Record, keys *tables.Keys) {
 	for i := range timers {
 		if t := &timers[i]; len(t.Value) > numberSize && t.Value[numberSize] == paneTimer {
@@ -29,8 +30,9 @@ func (h *fixed) AheadOfTimers(timers []record.Record, keys *tables.Keys) {
 	}
 }
 
-// AheadOfTimers implements keyed.TimerPrefetcher. It prefetches the packs of the keys, and their
-// other panes too if a timer has needed one since the last call.
+// AheadOfTimers implements keyed.TimerPrefetcher. It prefetches the pack of each key, the entry
+// that normally has all its panes; see pack.go. Panes that do not fit are stored outside the pack.
+// Those are prefetched only if a timer has had to read a tree of sealed panes since the last call.
 func (h *packed) AheadOfTimers(timers []record.Record, keys *tables.Keys) {
 	if h.usedTree {
 		h.usedTree = false

@@ -11,14 +11,16 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// With the option until, each record computes the end of its own window, as an auction does. The
-// records of a key with the same end share a window. This file runs that as tumbling windows of one
-// millisecond, and adds each record to the one before its end.
+// With the option until, each record computes the end of its own window, such as the closing time
+// of an auction. The records of a key with the same end share a window. This file runs that as
+// tumbling windows of one millisecond, and adds each record to the window of the last millisecond
+// before its end.
 
 // eachMillisecond has a window for every possible end.
 func eachMillisecond() Spec { return Spec{Size: 1, Every: 1} }
 
-// Deadlines checks the input of an operator for NewUntil, and returns the windows of its state.
+// Deadlines checks the input of an operator for NewUntil, and returns the Spec of the
+// one-millisecond windows in which it keeps its state.
 func Deadlines(c *verb.Compiler, arg verb.Arg) Spec {
 	checkInput(c, arg)
 	return eachMillisecond()
@@ -58,6 +60,8 @@ func (h *until) Record(c *keyed.Call, r *record.Record) error {
 	if end.Kind() != row.IsInt || end.Int() < -record.MaxTime || end.Int() > record.MaxTime {
 		return fmt.Errorf("until %s is not a time, expected an integer of epoch milliseconds", h.end.Source())
 	}
+	// These windows have no known start, so store.admit uses the longest wait as their length when
+	// it decides whether a window may lack input.
 	h.windows.longestWait = max(h.windows.longestWait, end.Int()-1-r.Timestamp)
 	return h.windows.addToOpen(c, r, h.windows.grid.windowsOf(end.Int()-1))
 }

@@ -15,12 +15,15 @@ import (
 // discarded. If control calls succeed just before and just after a call, the failures in that call
 // are those of its records.
 //
-// Only the verb apply makes control calls, because the events of call may have outside effects.
+// Only the verb apply makes control calls. Each of its events is the arguments of one SQL function
+// call. The verb call makes none, because sending one of its events again may have side effects.
 
-// A control has at most controlEvents arguments, each of at most maxControlBytes.
+// A control, which is the input of the control calls, has the arguments of at most controlEvents
+// events. Those of one event take at most maxControlBytes.
 const controlEvents, maxControlBytes = outageEvents, 64 << 10
 
-// controller is a handler that allows control calls.
+// controller is a handler that allows control calls. The dispatcher tests for this interface, and
+// neither keeps samples nor makes control calls for other handlers.
 type controller interface {
 	// control returns the control for the request of l, which may be empty.
 	control(l *lane) control
@@ -70,7 +73,9 @@ func (s *samples) note(r *request, outcomes []service.Outcome) {
 }
 
 // adopt takes the arguments of a control that has passed as the first samples, if there are none
-// yet. Their records will leave the backlog, perhaps without any call in which nothing fails.
+// yet. Such a control was guessed from waiting records, which will soon leave the backlog. If each
+// call until then has a failure, note keeps no sample, and these known good arguments would be
+// lost.
 func (s *samples) adopt(c control) {
 	if s.count > 0 {
 		return
@@ -86,9 +91,9 @@ func (s *samples) add(arguments []byte) {
 	s.count++
 }
 
-// control implements controller. A control can be wrong and blame good records. Only dead letters
-// can be sent through the job again after that, so there is no control unless on_error writes a
-// dead letter for each record of the request.
+// control implements controller. A control can be wrong and blame good records. Such records can be
+// recovered only if they have become dead letters, which can be sent through the job again. So
+// there is no control unless on_error writes a dead letter for each record of the request.
 //
 // The control consists of the samples. Until there are any, it consists of the arguments of waiting
 // records, in the hope that those are good.

@@ -9,12 +9,13 @@ import (
 	"github.com/weirstream/weir/topology/step"
 )
 
-// This file turns the service's answer for one key, its outcome, into the form that a Go function
-// gives, and handles the events that the service has rejected.
+// This file turns the service's answer for one key, its outcome, into invoke.Effects, which is also
+// what a Go function returns in place of a service, and handles the events that the service has
+// rejected.
 
 // convert sets effects to those of an outcome, and checks the results of each event. The results of
-// one event are adjacent, and have its index in Of. A result that branches does not allow gives an
-// outcomeError.
+// one event are adjacent, and have its index in Of. branches describes the outputs that a result
+// may name. If the results of an event fail its check, convert returns an outcomeError.
 func convert(effects *invoke.Effects, o *service.Outcome, branches managed.Branches) error {
 	*effects = invoke.Effects{State: o.State, Results: effects.Results[:0], Timers: effects.Timers[:0]}
 	for _, t := range o.Timers {
@@ -36,7 +37,8 @@ func convert(effects *invoke.Effects, o *service.Outcome, branches managed.Branc
 }
 
 // finish applies on_error to the rejected records of an entry. It marks the items that the outcome
-// covers as done, which may be only the first ones of the entry.
+// covers as done. Those are only the first items of the entry if the service has postponed an
+// event, or has handled only some.
 func finish(e *entry, o *service.Outcome, reject step.Reject) error {
 	for _, r := range o.Rejections {
 		if err := reject(&e.items[r.Of].record, rejection(r)); err != nil {

@@ -16,7 +16,8 @@ import (
 type entry struct {
 	// first is the first item of the key in the backlog.
 	first *item
-	// items are the records. They are linked from first to last until the request is complete.
+	// items are the records, and is set by request.complete. Until then, the count records form a
+	// linked list (item.next) from first to last.
 	items []*item
 	last  *item
 	count int
@@ -25,7 +26,7 @@ type entry struct {
 	// timer is the name of the timer, timerAt its time, and firedAt the time of its results.
 	timer            string
 	timerAt, firedAt int64
-	// tries is how often the first event has been postponed.
+	// tries is how often the service has asked to retry the first event later.
 	tries int
 	// horizon is the latest time that a further record may have. After it, a timer of the key might
 	// fire first.
@@ -54,13 +55,15 @@ type request struct {
 	scanned int
 	// size estimates the bytes of the call, and count is the number of its events.
 	size, count int
-	// finished is true if an item was done without a call.
+	// finished is true if build has met an item that needs no call, such as a wake-up for which no
+	// timer is due. The caller must then remove the done items from the backlog.
 	finished bool
 
 	// byKey has the index of each key's entry. Its keys are views into items. It is nil for an
 	// operator without key, where each item is an entry of its own.
 	byKey map[string]int
-	// opened is the entry that the handler prepares. A local variable would move to the heap.
+	// opened is the entry that build passes to handler.open. As a local variable, it would escape to
+	// the heap for each key.
 	opened entry
 	// states, items and events are the memory of the entries and of the call.
 	states []byte
@@ -75,7 +78,8 @@ const eventOverhead = 100
 // finish some of the items without a call.
 //
 // An item joins the entry of its key, or opens a new one. Items of further keys are skipped once
-// the request has as many entries as the limits allow.
+// the request has l.entries entries. That limit shrinks after failures, to isolate the key that
+// causes them.
 func (r *request) build(b *backlog, l *limits, size int, h handler) error {
 	r.reset()
 	for size = min(size, l.events); r.scanned < len(b.items) && r.count < size; r.scanned++ {

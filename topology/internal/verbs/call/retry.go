@@ -22,8 +22,8 @@ import (
 var errNeedsRetry = errors.New("the reply has the field retry, which requires key and retry in the operator, " +
 	"as in retry: {after: [1s, 1m]}")
 
-// release copies events whose pause is over to the backlogs, until those have limit items. It returns
-// the number of the events' keys.
+// release copies events whose pause is over to the backlogs, until those have limit items. It
+// returns the number of held keys that it has taken up.
 func (o *stateful) release(b *record.Batch, limit int) (keys int, err error) {
 	if o.held == nil || o.stopping {
 		return 0, nil
@@ -43,7 +43,8 @@ func (o *stateful) release(b *record.Batch, limit int) (keys int, err error) {
 
 func (o *stateful) hasRoom(limit int) bool { return o.Waiting() < limit && !o.dispatcher.Full() }
 
-// lend copies the first events of k to the backlog. An event that has failed before goes alone.
+// lend copies the first events of k to the backlog. If the first event has failed before, only that
+// one is copied, so that the events behind it are not read and sent again with each try.
 func (o *stateful) lend(k *retry.Key, b *record.Batch, limit int) error {
 	most := min(k.Len(), o.batch)
 	if k.Tries() > 0 {
@@ -77,7 +78,7 @@ func (o *stateful) refuse(k *retry.Key, r *record.Record, cause error) error {
 		return err
 	}
 
-	k.Lent++
+	k.Lent++ // pop removes only events that count as lent
 	return o.pop(k, 1)
 }
 
@@ -126,7 +127,9 @@ func (o *stateful) applyRetry(e *entry, outcome *service.Outcome) error {
 // withdraw moves the unfinished items with the key of r from the backlog to k.
 func (o *stateful) withdraw(k *retry.Key, r *record.Record) error {
 	l := o.laneOf[r.Group]
-	l.request.scanned = len(l.backlog.items) // the sweep must reach all of them
+	// backlog.sweep removes finished items only among the first l.request.scanned, and the items of
+	// this key may be anywhere in the backlog.
+	l.request.scanned = len(l.backlog.items)
 	k.Lent = 0
 
 	for _, it := range l.backlog.items {

@@ -20,7 +20,7 @@ import (
 // record and each due timer to this operator, which only queues it. The key's state is read when a
 // request is built (open), and written when the reply is applied (apply).
 
-// stateful is the operator with key.
+// stateful is the operator of the verb call if the option key is set.
 type stateful struct {
 	*dispatcher
 	keyed *keyed.Operator
@@ -38,8 +38,8 @@ type stateful struct {
 	emitted []uint32
 }
 
-// newStateful returns the operator of one subtask. Its keyed operator pauses while the operator is
-// full.
+// newStateful returns the operator of one subtask. While Full reports true, the keyed operator
+// inside it passes on no further records or timers.
 func newStateful(ctx *verb.Context, s *settings, state *managed.State) (_ verb.Async, err error) {
 	o := new(stateful)
 	if o.store, err = managed.Open(ctx, state); err != nil {
@@ -83,7 +83,9 @@ func (o *stateful) requeue(c *keyed.Call, r *record.Record) error {
 	switch {
 	case r.Side == managed.TimerSide:
 		return c.SetTimer(r.Timestamp, r.Value)
-	case o.ctx.Timed: // the time of the wake-up is a watermark
+	// With event time, the timestamp of the wake-up is a watermark, which cannot serve as a time on
+	// the wall clock. The alarm has fired once already, so it is due now.
+	case o.ctx.Timed:
 		return c.SetAlarm(o.ctx.Now(), r.Value)
 	}
 	return c.SetAlarm(time.UnixMilli(r.Timestamp), r.Value)
@@ -112,11 +114,14 @@ func (o *stateful) Advance(w record.Watermark, b *record.Batch) (verb.Progress, 
 	return p, err
 }
 
-// Full implements verb.Async.
+// Full implements verb.Async. The operator is full if the backlogs are, or if too many events wait
+// for a retry. The second limit ends with PrepareStop.
 func (o *stateful) Full() bool { return o.dispatcher.Full() || o.held.Full() && !o.stopping }
 
-// PrepareStop ends the retries and lifts the limit of waiting events, because the final barrier cannot
-// overtake records. The sources have stopped, so only the contents of the channels can still arrive.
+// PrepareStop is called by package task when the final barrier of a shutdown is on its way. That
+// barrier cannot overtake records, so an operator that is full of events waiting for a retry would
+// block it. PrepareStop therefore ends the retries and lifts the limit on such events. Few more can
+// come: the sources have stopped, so only the contents of the channels can still arrive.
 func (o *stateful) PrepareStop() { o.stopping = true }
 
 // Poll implements verb.Async. It applies the replies and starts further calls. If an operator with
@@ -132,13 +137,15 @@ func (o *stateful) Poll(b *record.Batch) (worked bool, err error) {
 		return worked, err
 	}
 
-	// The results in b still refer to the items that have just returned to the pool.
+	// The results in b still refer to the items that have just returned to the pool. release must
+	// not reuse and overwrite those, so it runs with an empty pool.
 	inUse := o.pool
 	o.pool = pool{}
 	defer func() { o.pool = inUse }()
 
-	// The subtask does not advance a full operator, and a backlog fills it again at once. So the
-	// retries get half of the free room here.
+	// Retries are normally released by Advance, which the subtask does not call on a full operator.
+	// If more input is waiting, it fills the operator again at once, and the retries would starve.
+	// So they get half of the free capacity here.
 	released, err := o.release(b, (o.Waiting()+o.capacity()+1)/2)
 	return worked || released > 0, err
 }
@@ -187,7 +194,9 @@ func (o *stateful) open(e *entry) error {
 	switch {
 	case err != nil:
 		return err
-	case timer.Name != "": // the key is not saved, so the timer stays until the reply
+	// TimerBefore has removed the timer only from the loaded copy of the key. That copy is not
+	// saved, so the timer stays in the state until the reply is applied.
+	case timer.Name != "":
 		event := invoke.Event{Timer: timer.Name, Time: timer.At}
 		o.store.Describe(&event)
 		e.timer, e.timerAt, e.firedAt, e.state = timer.Name, timer.At, timer.FiredAt, event.State
@@ -203,8 +212,9 @@ func (o *stateful) open(e *entry) error {
 	event := invoke.Event{Time: r.Timestamp}
 	o.store.Describe(&event)
 	e.state, e.horizon = event.State, o.store.Horizon(&event)
-	// An event may set a timer that is due before the next one. Unless the service can stop there
-	// and handle only a part of the entry, the entry takes no record that is due later than r.
+	// The horizon is the latest time that a further record of this entry may have. An event may set
+	// a timer that is due before the next event. Unless the service can stop at that point and
+	// handle only a part of the entry, the entry takes no record that is due later than r.
 	if o.ctx.Timed && (o.noPartial || !o.client.Partial()) {
 		e.horizon = min(e.horizon, r.Due())
 	}
@@ -218,8 +228,9 @@ func (o *stateful) apply(e *entry, outcome *service.Outcome) error {
 	return o.applyHandled(e, outcome)
 }
 
-// applyHandled finishes the events that an outcome covers, of which there is at least one. If the
-// events were copies of ones that wait for a retry, it also removes the originals from the state.
+// applyHandled finishes the events that an outcome covers, which are the first events of the entry,
+// as many as the service has handled. There is at least one. If the events were copies of ones that
+// wait for a retry, it also removes the originals from the state.
 func (o *stateful) applyHandled(e *entry, outcome *service.Outcome) error {
 	err := convert(&o.effects, outcome, o.branches)
 	switch {
@@ -248,7 +259,8 @@ func (o *stateful) applyRecords(e *entry, outcome *service.Outcome) error {
 	if err := o.store.Load(o.call); err != nil {
 		return err
 	}
-	// Rejected records do not restart the TTL, also where the service returns the state as it came.
+	// Saving the key restarts its TTL, which rejected records must not do. If all records were
+	// rejected, the key is saved only if the service has changed its state or its timers.
 	if accepted || outcome.State != nil && !bytes.Equal(outcome.State, e.state) || len(outcome.Timers) > 0 {
 		if err := o.save(e, &invoke.Event{Time: latest.Timestamp}); err != nil {
 			return err
@@ -298,7 +310,8 @@ func (o *stateful) applyTimer(e *entry, outcome *service.Outcome) error {
 }
 
 // save applies the state and the timers of o.effects to the loaded key. If the store refuses them,
-// the error is an outcomeError, unless it is fatal.
+// the error is an outcomeError, which makes the entry count as a failed call. A fatal error is
+// returned as it is.
 func (o *stateful) save(e *entry, event *invoke.Event) error {
 	o.store.Continue(event, e.state != nil)
 	if err := o.store.Apply(event, &o.effects); err != nil {

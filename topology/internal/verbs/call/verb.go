@@ -81,7 +81,8 @@ func compile(c *verb.Compiler) verb.Compiled {
 	compiled, state := managed.Compile(c, "call")
 	s := newSettings(c, section, endpoint.Parse(c, section))
 	s.input, s.branches, s.retry = managed.InputOf(c), compiled.Branches, retry.ParsePolicy(c)
-	// Each instance has its own service, so instances that differ in the section run the same pipeline.
+	// The description (Does) leaves out the section call. Each instance may reach the service at its
+	// own address, and such instances must still count as running the same pipeline.
 	options := slices.DeleteFunc(slices.Clone(c.Args.Items), func(a verb.Arg) bool { return a.Name == "call" })
 	compiled.Does, compiled.Async = args.Describe("call the service", verb.Arg{Items: options}), true
 	compiled.Probe = s.probe

@@ -7,17 +7,22 @@ import (
 )
 
 // State may be on disk, where reading one key at a time is slow. The operator therefore shows an
-// interval join its next records first, and this file prefetches what they will need: the counts of
-// their keys, the roots of their trees and the ends of their logs.
+// interval join its next records first, and this file prefetches what they will need. For each join
+// key, that is the number of stored records (type counts), and the two places where each side keeps
+// those records: the root of its tree, and the ends of its append-only log (log.go).
 
-// Ahead implements step.Ahead.
+// Ahead implements step.Ahead. It prefetches the state for a prefix of records, and returns the
+// length of that prefix. It prefetches trees and logs only if the counts show that the state often
+// misses the cache (tables.Fetching).
 func (h *intervalJoin) Ahead(records []record.Record) int {
 	n := h.counts.Warm(records, h.ctx.Group)
 	if !tables.Fetching(h.counts) {
 		return n
 	}
 	for side := range uint8(len(sideNames)) {
-		if h.arrival || h.tracksMatches(side) { // otherwise trees are rare
+		// Nearly all records go to the log, so the tree is not worth prefetching, unless records
+		// come unsorted (order: arrival) or the join must note which ones have matched.
+		if h.arrival || h.tracksMatches(side) {
 			h.trees.WarmRoots(records[:n], h.ctx.Group, []byte{side})
 		}
 	}
@@ -33,7 +38,8 @@ func (h *intervalJoin) warmLogs(records []record.Record) {
 			continue
 		}
 		group := h.ctx.Group(r)
-		if n, err := h.loadCounts(group, r.Key); err == nil { // Record or Timer reports an error
+		// An error is ignored here. The method Record or Timer loads the counts again, and returns it.
+		if n, err := h.loadCounts(group, r.Key); err == nil {
 			h.log(group, r.Key, verb.Left).NoteEnds(n.logs[verb.Left].Extent)
 			h.log(group, r.Key, verb.Right).NoteEnds(n.logs[verb.Right].Extent)
 		}

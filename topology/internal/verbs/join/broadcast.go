@@ -27,7 +27,9 @@ import (
 // goes only to that key, or to lanes; see lanes.go.
 const replicas = 64
 
-// By default, a broadcast is full once it has reached both of these limits.
+// By default, a further right row stops the job once a broadcast has both this many rows and this
+// many bytes. So small rows may exceed the first limit. join.max_per_key replaces both limits by
+// one for the number of rows.
 const defaultMaxBroadcast, defaultBroadcastBytes = 10_000, 4 << 20
 
 func tooManyMatches(limit uint64) error {
@@ -76,7 +78,8 @@ func (s *sideStep) useLookupKey(p *pairing.Plan) {
 	}
 }
 
-// lookupKey is keyOf for a key that replaces the broadcast.
+// lookupKey returns the lookup key of r as its join key. It takes the place of sideStep.keyOf if the
+// optimizer has found such a key.
 func (s *sideStep) lookupKey(b *record.Batch, r *record.Record) (key joinKey, err error) {
 	s.buf, err = s.pairing.AppendKey(s.buf[:0], s.side, half{Key: r.Key, Value: r.Value})
 	if len(s.buf) > 0 {
@@ -90,8 +93,8 @@ func (s *sideStep) lookupKey(b *record.Batch, r *record.Record) (key joinKey, er
 // to all replicas.
 //
 // There are two exceptions, in which a record goes only to the key that send has given it. One is a
-// right row whose lookup key is null, which is stored aside (rekey.go). The other is a record with
-// a lookup key in a join without lanes.
+// right row whose lookup key is null, which matches nothing and is stored only once, under its own
+// key (rekey.go). The other is a record with a lookup key in a join without lanes.
 func (s *sideStep) spread(b *record.Batch, e *envelope) {
 	out, keys := s.out[len(s.out)-1], s.replicas
 	aside := s.pairing != nil && e.nullKey && s.side == verb.Right
@@ -122,9 +125,10 @@ type broadcastLookup struct {
 	store   rowStore
 	indexes *indexes
 	recent  *recentChanges
-	// file has the rows of a file.
+	// file has all rows of the table if that is read from a file. They are not in keyed state then.
 	file []half
-	// lane has the key and the key group of this subtask's storing lane. It is nil without lanes.
+	// lane has the key and the key group of the one lane in which this subtask stores the table
+	// (lanes.go). It is nil without lanes.
 	lane *keyed.Call
 	// selected is the memory for the result of selectRows, and change for the argument of a scan.
 	selected keyed.Call
@@ -176,7 +180,8 @@ func (h *broadcastLookup) Record(c *keyed.Call, r *record.Record) error {
 		if err != nil {
 			return err
 		}
-		// A lookup drops a final row. With lanes, a removal is marked as final too; see lanes.go.
+		// A lookup treats a final row as deleted. With lanes, a real deletion also arrives as a final
+		// envelope, because that carries the old row, which gives the lookup key; see lanes.go.
 		if e.final {
 			e.row = nil
 		}
@@ -204,6 +209,7 @@ func (h *broadcastLookup) lookUp(c, selected *keyed.Call, r *record.Record, left
 			return true, err
 		}
 		matches++
+		// With lanes the size of the table has no limit, so the matches of one record need their own.
 		if matches > max(h.maxPerKey, defaultMaxBroadcast) {
 			return false, step.Fatal(tooManyMatches(matches - 1))
 		}

@@ -11,11 +11,15 @@ import (
 
 // An interval join keeps each record until no later record of the other side can match it. For each
 // join key, it also stores how many records wait, which enforces join.max_per_key and spares it the
-// search of an empty side. This file encodes those counts, together with the ends of the key's logs
-// (log.go).
+// search of an empty side. This file encodes those counts.
+//
+// A waiting record is stored either in the tree of its key and side, or in a log: a cheaper queue
+// for records that leave in the order in which they came (log.go). A log is stored in numbered
+// segments. The counts also hold a logHead for each log, which tells its range of segments.
 
-// counts is stored as three uvarints: the waiting records of each side, and the next sequence number.
-// In form 2, each log with records follows as its side (1 byte) and the fields of logHead (uvarints).
+// counts is stored as three uvarints: the waiting records of each side, and the next sequence
+// number. Since version 2 of the stored bytes (intervalForm), each log with records follows as its
+// side (1 byte) and the fields of logHead (uvarints).
 type counts struct {
 	// waiting includes the records in logs.
 	waiting [2]uint64
@@ -76,7 +80,8 @@ func cutUvarints(stored []byte, numbers []uint64) (rest []byte, ok bool) {
 	return stored, true
 }
 
-// loadCounts returns the counts of a key, which are valid until the next call.
+// loadCounts returns the counts of a key, which are all zero if none are stored. The result is
+// valid until loadCounts is called again.
 func (h *intervalJoin) loadCounts(group record.KeyGroup, key []byte) (*counts, error) {
 	stored, found, err := h.counts.Get(group, key)
 	if err != nil || !found {

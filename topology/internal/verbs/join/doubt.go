@@ -9,8 +9,8 @@ import (
 
 // Suppose that one side of a join is a count with a TTL, and that the count of north expires at
 // 10:00. Its final change is sent only once the watermark has passed 10:00, some seconds later. A
-// live record of 10:00:01 on the other side can reach the join first, and would meet a row that it
-// should no longer find.
+// record of 10:00:01 on the other side that is processed on arrival can reach the join first. It
+// would meet a row that it should no longer find.
 //
 // Such a record is in doubt, and must wait until the final change has had time to come. Package
 // keyed holds a record back if ExpiresAt returns a time before that of the record. So the methods
@@ -20,8 +20,9 @@ import (
 // change a row cannot become final, which is called the calm period (pace.Step.Calm).
 
 // ExpiresAt implements keyed.Expirer. A record is in doubt if the other side has a row that is not
-// final although its FinalTTL has passed. In a semi or an anti join without a condition, it is also
-// in doubt if all right rows have expired.
+// final although its TTL (State.FinalTTL) has passed, so that its final change may be on its way.
+// In a semi or an anti join without a condition, a record is also in doubt if all right rows have
+// expired.
 func (h *regularJoin) ExpiresAt(c *keyed.Call, side uint8) (at int64, err error) {
 	at, other := record.EndOfTime, treeName(side).other()
 	if h.filters() && h.condition == nil && h.expires() {
@@ -64,7 +65,9 @@ func (h *regularJoin) lastMatchAt(c *keyed.Call) (at int64, err error) {
 }
 
 // noteChange moves the start of the TTL of h.row, which has just changed, so that the TTL lasts
-// through the calm period. The final change would move it at least as far.
+// through the calm period. Otherwise ExpiresAt would make records wait for a final change that
+// cannot come yet. The row stays no longer for it: when its final change comes, markFinal moves the
+// start of the TTL at least as far.
 func (h *regularJoin) noteChange(c *keyed.Call, side uint8) {
 	if ttl := h.FinalTTL[side]; ttl > 0 && h.ctx.Pace.Sorts {
 		h.row.since = max(h.row.since, c.Time+h.ctx.Pace.Calm[side]-1-ttl)

@@ -16,8 +16,10 @@ import (
 // HasEventTime reports whether the state is that of an input with event time.
 func (s *State) HasEventTime() bool { return s.Ordered }
 
-// WithEventTime describes the same entries for an input with or without event time.
-// It returns nil if the matches or the final rows of the join depend on event time.
+// WithEventTime returns a copy of s for an input with event time if timed is true, and for one
+// without it otherwise. It returns nil if the join cannot switch, because its matches depend on
+// event time, or because it has the option final_at (HasDeadline), which ends each row at an event
+// time.
 func (s *State) WithEventTime(timed bool) verb.State {
 	if s.Kind == interval || s.Kind == asOf || s.Kind == rowsAsOf || s.HasDeadline() {
 		return nil
@@ -32,8 +34,10 @@ func (s *State) WithEventTime(timed bool) verb.State {
 // their TTL. That holds for a regular join, so its stored rows stay usable with another clock.
 func (s *State) IgnoresClock() bool { return s.Kind == regular }
 
-// RestartTTL returns the migration after which the TTL of each row begins at the given time or later.
-// It covers the records that wait in the join.
+// RestartTTL returns the migration that moves the start of each row's TTL forward to at, unless it
+// is later already. The migration does the same for the records that wait in the queue of package
+// keyed. It marks all those rows and records as redated, which means that their time is not that of
+// their own record; see pairTime.
 func (s *State) RestartTTL(at time.Time) verb.Migration {
 	if !s.HasTTL() {
 		return verb.Migration{}
@@ -61,7 +65,9 @@ func (s *State) RestartTTL(at time.Time) verb.Migration {
 	})
 }
 
-// RedatesWaitingRecords marks a state whose RestartTTL also covers the records that wait.
+// RedatesWaitingRecords is a marker method. The code that judges an edit tests for it, to learn
+// that the state is that of a join, whose RestartTTL also gives new times to queued records.
+// Without it, that code would assume that queued records keep the times of the previous clock.
 func (*State) RedatesWaitingRecords() {}
 
 // markRedated returns a copy of an envelope with redatedFlag.
@@ -71,9 +77,12 @@ func markRedated(wrapped []byte) []byte {
 
 func (s *storedRow) isRedated() bool { return len(s.wrapped) > 0 && s.wrapped[0]&redatedFlag != 0 }
 
-// pairTime returns the time of the pair of a new row with a stored one, normally the later of their
-// times. A redated row, whose time RestartTTL has moved, counts as the earlier one, because a job
-// that lags has yet to reach that time.
+// pairTime returns the time of the pair of the new row s with a stored row, normally the later of
+// their times.
+//
+// If the stored row is redated, the result is the time of s. The time of a redated row can be far
+// ahead of the records that a lagging job still reads. With that time, the pair would be dated too
+// late, or s would seem to have expired before the stored row came, and the match would be lost.
 func (s *storedRow) pairTime(stored *storedRow) int64 {
 	if stored.isRedated() {
 		return s.since

@@ -37,13 +37,15 @@ const innerJoin, leftJoin, rightJoin, fullJoin, semiJoin, antiJoin = "inner", "l
 
 const defaultMaxPerKey = 100_000
 
-// judgedKeys may change as far as State.Compare allows. A change of any other key is refused.
+// judgedKeys are the keys of the section join that an edit of the pipeline may change, provided
+// that State.Compare accepts the stored state. The list has all current keys. If a key were missing
+// here, a restore would refuse every change of it.
 var judgedKeys = []string{
 	"with", "key", "type", "on", "ttl", untilKeys[verb.Left], untilKeys[verb.Right], "event_time", "broadcast",
 	"between", "at", "time", "history", "preload", "select", "max_per_key",
 }
 
-// Verb returns the definition. State.Compare judges the changes of all keys.
+// Verb returns the definition of the verb join.
 func Verb() verb.Verb {
 	keys := []verb.Property{
 		{
@@ -140,9 +142,11 @@ type join struct {
 	rowTime verb.Expression
 	// maxPerKey is join.max_per_key or its default.
 	maxPerKey uint64
-	// spareBytes is the size up to which a broadcast may have more rows than maxPerKey.
+	// spareBytes relaxes maxPerKey for a broadcast: the right side may have more rows than that, as
+	// long as they total less than spareBytes.
 	spareBytes uint64
-	// finalAt is the option final_at; see deadline.go.
+	// finalAt is the option final_at, which computes a row's deadline: the time after which the row
+	// can have no further match; see deadline.go.
 	finalAt expiry.TTL
 	// arrival is true for order: arrival. It is not a part of State, so an edit can switch the
 	// order and keep the stored rows.
@@ -186,8 +190,9 @@ func compile(vc *verb.Compiler) verb.Compiled {
 		traits.Nondeterminism.Text = "Each record is joined with the content that the job has loaded from " +
 			"the file at that moment."
 	}
-	// Rows that expire without event time, and final changes that wait, need timers even if the
-	// input has no watermark.
+	// Two cases need timers even if the input has no event time, and so no watermark: rows that
+	// expire, and final changes, which a join of two tables puts off until the other side has
+	// caught up. OnArrivalWithExpiry makes such an input send estimated watermarks.
 	timing := verb.OnArrival
 	if j.expires() && !j.Ordered || j.FinalRows {
 		timing = verb.OnArrivalWithExpiry
@@ -199,8 +204,9 @@ func compile(vc *verb.Compiler) verb.Compiled {
 	}
 }
 
-// makesFinal reports whether results can become final: through the join's own expiry if it makes a
-// table, through final left rows, or in a regular join also through final right rows.
+// makesFinal reports whether results can become final. They can in three cases: the results are a
+// table and the join has the option final or final_at, the left input has final rows, or the right
+// input of a regular join has final rows.
 func (c *compiler) makesFinal() bool {
 	j := c.join
 	left, right := j.sides[verb.Left].Shape.Final, j.sides[verb.Right].Shape.Final
@@ -340,6 +346,8 @@ func (c *compiler) streamAndTable(two *verb.TwoInputs) {
 		c.requireTime(at)
 		return
 	}
+	// The stream waits only until the table is loaded, and never for the table's event time. So the
+	// step of the right side must rewrite its watermarks; see sideStep.Advance.
 	j.Kind, two.Watermarks[verb.Right], two.AwaitsTable = latest, true, true
 	if preload.Given() {
 		c.Errorf(preload, "has no effect without at: as_of, because at: latest always loads the table first")
@@ -415,6 +423,8 @@ func (j *join) newOperator(ctx *verb.Context) (verb.Operator, error) {
 		h = newIntervalJoin(out, tables)
 	case regular:
 		h, opts.Arrival = newRegularJoin(out, tables), !opts.Ordered
+		// Without event time, rows expire by an estimated watermark. Checkpoints store the
+		// estimate, so that it does not fall back at a restart.
 		opts.Estimates = j.expires() && !j.Ordered
 	case primaryKey:
 		h = &primaryKeyJoin{output: out, rows: [2]verb.Table{tables[leftTable], tables[rightTable]}}

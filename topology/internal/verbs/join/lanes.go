@@ -13,15 +13,16 @@ import (
 // the subtask of its lookup key would reorder the records of one Kafka key. Where that order
 // matters (pairing.Plan.KeepsOrder), the lookup has eight fixed join keys, called lanes. A left
 // record takes the lane that its own key selects, and so keeps its order. Each lane gets all
-// changes of the table. A right row leaves through a final envelope, whose row tells the lookup
-// key.
+// changes of the table. To delete a right row, a lane must compute that row's lookup key. So the
+// envelope of a deletion carries the old row, and its flag final tells it apart from an update.
 //
 // A subtask stores the table in the first lane that it owns, and ignores the changes in its other
-// lanes. The table is one tree for each lookup key. A record therefore reads only its matches, and the
-// table needs no limit.
+// lanes. The table is stored as one tree for each lookup key. A record therefore reads only its
+// matches, so the limit on the size of a broadcast table (join.max_per_key) does not apply.
 //
-// firstLane has the table with any number of subtasks. After rescaling, the restore copies its entries
-// and its in-flight changes to the other lanes that then store the table.
+// firstLane comes first in laneKeys, so it stores the table whatever the number of subtasks. After
+// rescaling, the restore therefore copies the entries and the in-flight changes of firstLane to the
+// other lanes that then store the table.
 
 const firstLane = "41"
 
@@ -45,7 +46,8 @@ func StoringLanes(owners []int32) (lanes []string) {
 	return lanes
 }
 
-// storingLane returns the key and the key group of a subtask's element of StoringLanes, if it has one.
+// storingLane returns the key and the key group of the lane in which this subtask stores the table,
+// or nil if the subtask owns no lane.
 func storingLane(ctx *verb.Context) *keyed.Call {
 	for _, key := range laneKeys() {
 		if group := record.GroupOf(key, ctx.Groups); ctx.Owns(group) {
@@ -76,10 +78,13 @@ func CopyEntry(e verb.Entry, lanes []string, groups int, emit func(verb.Entry) e
 	return nil
 }
 
-// CopyChanges returns in-flight records, with each change of firstLane in all the given lanes.
+// CopyChanges returns the in-flight records of a checkpoint, in which each change of the table in
+// firstLane is replaced by one copy for each of the given lanes.
 //
-// A lane may also have some of those changes in flight itself. Both sequences end at the barrier, so
-// each row ends with its last change. Left records wait for a watermark, which follows the replay.
+// A lane may also have some of those changes in flight itself, and then applies them twice. That
+// does no harm. The copies and the lane's own changes both run up to the barrier, so each row ends
+// with its latest value. Left records cannot see the older values in between, because they wait for
+// a watermark, which comes only after all in-flight records.
 func CopyChanges(records []record.Record, lanes []string) (all []record.Record) {
 	for _, r := range records {
 		// Only the changes of the table in firstLane are copied. A row with a null lookup key is in

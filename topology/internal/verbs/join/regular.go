@@ -12,7 +12,8 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// scanBytes is the size of the stored rows after which a call leaves the rest to the next one.
+// scanBytes is how many bytes of stored rows one call of the handler reads. A later call continues
+// the scan.
 const scanBytes = 1 << 20
 
 // regularJoin stores the rows of both sides. A record replaces an old version of a row by a new one,
@@ -25,7 +26,8 @@ type regularJoin struct {
 	store   rowStore
 	indexes *indexes
 	sweeper *sweeper
-	// stale has the trees of staleTable.
+	// stale has, for each resting left row, the right rows that have changed during its rest. Such a
+	// pair is called stale; see rest.go.
 	stale *btree.Tree
 	// deadline is nil without final_at.
 	deadline *expiry.Deadline
@@ -38,8 +40,8 @@ type regularJoin struct {
 	written int64
 	// change describes how the current row differs from its old version. changeFrom sets it.
 	change pairing.Change
-	// rewound is true during the scan of a record that starts again because an edit has changed the
-	// join's filter; see rewoundFlag.
+	// rewound is true during the scan of a record that starts again because an edit has changed
+	// which pairs match; see rewoundFlag.
 	rewound bool
 }
 
@@ -158,16 +160,21 @@ func (h *regularJoin) loadVersions(c *keyed.Call, r *record.Record, name treeNam
 	h.row = h.old
 	h.row.half, h.row.wrapped, h.row.since = e.own(), r.Value, max(c.Time, r.Timestamp)
 	switch {
-	// The record has its time from a clock that an edit has replaced, so its TTL begins by the wall
-	// clock.
+	// The record was queued before an edit changed how the input gets its event time. Its old time
+	// cannot be compared with the new ones, so its TTL begins now, by the wall clock.
 	case c.Carried():
 		h.row.wrapped, h.row.since = markRedated(r.Value), c.UsedAt(c.Time)
-	case h.row.isRedated() && !h.Ordered: // its due time is that of the former clock
+	// After such an edit, State.RestartTTL has given the waiting record a new timestamp. Its due
+	// time is still the old one, so its results get the new time as their due time.
+	case h.row.isRedated() && !h.Ordered:
 		c.SetDue(h.row.since)
-	case h.ctx.Pace.Sorts && c.Time > record.Initial: // a record from the future counts at c.Time
+	// If the join sorts backlogs, the TTL begins at the due time, even if the record's timestamp is
+	// later. The exception is an initial row of a table, whose due time is only a placeholder.
+	case h.ctx.Pace.Sorts && c.Time > record.Initial:
 		h.row.since = c.Time
 	}
-	// Timers follow an estimated watermark here, and an old record must still stay for a whole TTL.
+	// In a join that is not Ordered, timers fire by an estimated watermark. A record far behind that
+	// estimate would expire at once, so its TTL begins no earlier than the estimate.
 	if !h.Ordered {
 		h.row.since = max(h.row.since, c.Estimate())
 	}
@@ -182,10 +189,10 @@ func (h *regularJoin) loadVersions(c *keyed.Call, r *record.Record, name treeNam
 // meetAll revises the results and the counts of the other side. done is false if a later call
 // continues.
 //
-// Normally the row meets each row of the other side. A semi or an anti join has shortcuts. Of two
-// streams, a left row may stop at its first match in the index. Without a condition, a left row only
-// asks whether the key has a right row, and a right row visits the left rows only if it changes
-// that answer.
+// Normally the row meets each row of the other side. A semi or an anti join has shortcuts. If both
+// inputs are streams, a match is never lost, so a left row may stop at its first match in the index
+// (indexes.decides). Without a condition, a left row only asks whether the key has a right row, and
+// a right row visits the left rows only if it changes that answer.
 func (h *regularJoin) meetAll(c *keyed.Call) (done bool, err error) {
 	switch {
 	case h.row.tree.isNull():
@@ -269,7 +276,9 @@ func (h *regularJoin) scan(
 	err = h.indexes.scan(c, pass, func(e btree.Entry) (bool, error) {
 		if read >= scanBytes || read > 0 && c.Full() {
 			done = false
-			matches := h.row.matches &^ rewoundFlag // a count that is not stored can fall below zero
+			// If the side does not store its counts, matches starts at 0 and can wrap below zero. That
+			// sets its top bit, which the next call would mistake for rewoundFlag.
+			matches := h.row.matches &^ rewoundFlag
 			c.Resume(append(binary.AppendUvarint(nil, matches|count&rewoundFlag), e.Key...))
 			return false, nil
 		}
@@ -291,7 +300,8 @@ func (h *regularJoin) scan(
 // delete the unmatched result of h.other.
 func (h *regularJoin) meet(c *keyed.Call) error {
 	// The results of a resting left row must not change, so the pair is only noted as stale. The
-	// right side may be behind, however, and a change from before the rest began still applies.
+	// rest began at since + FinalTTL. A right change from before then can still arrive, and is applied
+	// as usual. So is a change whose time predates an edit of the event time (Carried).
 	if h.rests(&h.other) && !c.Carried() && c.Time > h.other.since+h.FinalTTL[verb.Left] {
 		return h.noteStale(c)
 	}
@@ -306,7 +316,7 @@ func (h *regularJoin) meet(c *keyed.Call) error {
 	is, err := h.matchesOrReject(&h.cause, h.row.with(h.other.half))
 	h.ctx.Failing.End()
 	switch {
-	// The pair may have been emitted under the previous filter.
+	// The pair does not match now, but may have matched and been emitted before the edit.
 	case h.rewound && !was && !is:
 		h.deletePair(c, &h.row, &h.other)
 		return err

@@ -10,6 +10,9 @@ import (
 // and inserts (order, payment). The two results have different keys, so they may pass different
 // subtasks. A later step that sees only the deletion would briefly lose the order. This file marks
 // each such change as one half of a replacement, so that the step can wait for the other half.
+//
+// An outer row is a row of a side whose unmatched rows are emitted, such as the order. h.row is the
+// row that the call changes, and h.other is the stored row of the other side that it meets.
 
 // partOfPair returns the mark for the insertion or deletion of the pair of h.row and h.other. The
 // first pair of an outer row replaces its unmatched result, and the deletion of its last pair
@@ -24,20 +27,28 @@ func (h *regularJoin) partOfPair(c *keyed.Call, deleted bool) change.Part {
 	case h.other.matches == edge:
 		return change.Half
 	case !deleted && h.mayPrecedeUnmatched(c):
-		return change.Follower // any other pair is dated after the unmatched row, and wins in every order
+		// A further pair of h.other is no half, but it may reach a later step before the unmatched
+		// result does. It needs a mark only if that result could then displace it.
+		return change.Follower
 	}
 	return change.NoPart
 }
 
-// mayPrecedeUnmatched reports whether the new pair may have no later date than the unmatched result
-// of h.other. A later step that keeps the latest row of a key (dating.go) could then prefer that
-// result, while its deletion is still on its way. If results show Kafka timestamps in place of
-// event times, the dates are Kafka timestamps. The identity of a stream's row begins with its date.
+// mayPrecedeUnmatched reports whether the date of the new pair may be equal to or earlier than that
+// of the unmatched result of h.other. The date is the time by which a later step picks the latest
+// row of a key (dating.go). That step could then prefer the unmatched result, while its deletion is
+// still on its way.
+//
+// If results show Kafka timestamps in place of event times (ShowsKafkaTime), the dates are Kafka
+// timestamps. The identity of a stream's row begins with its date, and that of a table's row does
+// not. If the dates cannot be compared, the result is true.
 func (h *regularJoin) mayPrecedeUnmatched(c *keyed.Call) bool {
 	switch {
 	case c.Time <= h.other.since:
 		return true
-	case h.OfTable[h.other.tree.side()]: // the row lacks its exact Kafka timestamp
+	// The first case has compared event times. A Kafka timestamp cannot be compared, because the
+	// stored row of a table lacks its exact one.
+	case h.OfTable[h.other.tree.side()]:
 		return c.ShowsKafkaTime()
 	case h.OfTable[h.row.tree.side()]:
 		return true
@@ -45,14 +56,17 @@ func (h *regularJoin) mayPrecedeUnmatched(c *keyed.Call) bool {
 	return record.ReadTime(h.row.id) <= record.ReadTime(h.other.id)
 }
 
-// markMove marks a record by which an outer row leaves one join key or enters another. Its results inherit that.
+// markMove handles an update that changes the join key of an outer row. That update arrives as two
+// records, a removal under the old key and an insertion under the new one. markMove marks r as such
+// a half, if a later step waits for replacements (MarksMoves). The results of r inherit the mark.
 func (h *regularJoin) markMove(r *record.Record, e *envelope) {
 	if e.move != 0 && h.ctx.MarksMoves && h.keepsUnmatched(r.Side) {
 		change.Half.Mark(r)
 	}
 }
 
-// updatesOuterRow reports whether both versions of the call's row have a result, with or without a match.
+// updatesOuterRow reports whether the call replaces one version of an outer row by another. Both
+// versions then have a result, with or without a match.
 func (h *regularJoin) updatesOuterRow() bool {
 	return h.old.Value != nil && h.row.Value != nil && h.keepsUnmatched(h.row.tree.side())
 }

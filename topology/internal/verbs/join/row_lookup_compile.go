@@ -11,9 +11,10 @@ import (
 // looksUpRows reports whether the join is a lookup whose left side is a table.
 func (s *State) looksUpRows() bool { return s.Kind == rowsLatest || s.Kind == rowsAsOf }
 
-// rowLookup changes the kind of a lookup whose left side is a table, and not a stream. Its results
-// then go back to the keys of the left rows; see row_lookup.go. Only such a lookup with at: as_of
-// may have join.time and join.history.
+// rowLookup turns a lookup into a row lookup (row_lookup.go) if its left side is a table. The
+// results of that kind have the keys of the left rows (ByLeftKey), so that a change of a left row
+// replaces its result. With at: as_of, it also needs the past versions of the right rows
+// (ReadsVersions). Only a row lookup with at: as_of may have join.time and join.history.
 func (c *compiler) rowLookup(two *verb.TwoInputs) {
 	j := c.join
 	ofTable := j.sides[verb.Left].Shape.Table

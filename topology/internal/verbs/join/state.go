@@ -25,8 +25,9 @@ const (
 	leftTable, rightTable = "left", "right"
 	// referrersTable holds, for each foreign key, a tree of the left rows by their primary keys.
 	referrersTable = star.ReferrersTable
-	// waitingTable holds, for each key of an interval join, a tree for each side; see waiting.
-	// In form 2 it also holds a log for each side; see logHead.
+	// waitingTable holds, for each key of an interval join, a tree for each side with the records
+	// that wait for matches; see type waiting. In intervalForm it also holds a log for each side;
+	// see log.go.
 	waitingTable = "waiting"
 	// countsTable holds the counts of each key of an interval join, or rowStore.sizes.
 	countsTable = "counts"
@@ -89,7 +90,8 @@ type State struct {
 	Rest int64 `json:"left_rest,omitempty"`
 	// DeadlineState describes the option final_at of a regular join.
 	expiry.DeadlineState
-	// Until has join.left_until and join.right_until. Release 23b9540 refuses this member.
+	// Until has join.left_until and join.right_until. Release 23b9540 refuses to restore a
+	// description that has this JSON member.
 	Until [2]string `json:"until,omitzero"`
 	// Time is join.time. History is join.history in milliseconds, and 0 for forever.
 	Time    string `json:"time,omitempty"`
@@ -110,16 +112,20 @@ func (s *State) expires() bool {
 	return s.TTL != [2]int64{} || s.FinalTTL != [2]int64{} || s.HasDeadline()
 }
 
-// Forgets reports whether the stored table lacks the results of expired rows.
+// Forgets reports whether the results of expired rows leave the join's stored table of results,
+// although its readers keep them. The stored table is then incomplete, so the compiler must not
+// recompute a reader from it.
 func (s *State) Forgets() bool { return s.makesTable() && s.expires() }
 
-// Closes reports whether the join forgets records or rows once the watermark has passed them.
+// Closes reports whether the join forgets records or rows once the watermark has passed them. It
+// tells the compiler that a record behind the watermark would give wrong results here.
 func (s *State) Closes() bool {
 	return s.reportsLate() || s.Kind == rowsAsOf || s.Ordered && s.expires()
 }
 
-// Recomputable reports whether the current rows of its tables determine the state, apart from the
-// records that a lookup holds. A join with at: as_of also needs earlier rows.
+// Recomputable reports whether the join's state can be computed again from the current rows of its
+// input tables, as after an edit. The stream records that wait in a lookup do not count. The result
+// is false for a join with at: as_of, which also needs earlier versions of the rows.
 func (s *State) Recomputable() bool {
 	if s.Kind == regular {
 		return s.OfTable == [2]bool{true, true} && !s.expires()
@@ -137,8 +143,8 @@ func (s *State) Waiting() ordering.Waiting { return ordering.Always.If(s.Ordered
 
 // Sorting implements ordering.Sorter. sorts is true if the join sorts its input. inStep is true if
 // each result has the key and the due time of its input record, so that the results are sorted too.
-// An interval join is not in step: after a change from order: arrival, a record can match a stored
-// one with a later time.
+// An interval join is not in step. It may have stored records unsorted before an edit removed
+// order: arrival, so a record can match a stored one with a later time.
 func (s *State) Sorting() (sorts, inStep bool) {
 	return s.Ordered, s.Kind == asOf && !s.Broadcast || s.Kind == primaryKey
 }
@@ -265,8 +271,8 @@ func outdatedRows(option, was, is string) string {
 
 // keepsResults reports whether a regular join can keep its stored results after an edit of
 // join.select. The edit may add, remove and reorder fields, but not change the expression of one.
-// The result is false for a join that can be computed again from its tables, because that gives
-// exact rows.
+// The result is false for a join that can be computed again from its tables. A recomputation is
+// better there, because it also brings the existing results up to date with the new join.select.
 func (s *State) keepsResults(was *State) bool {
 	for name, before := range was.Fields {
 		if now, ok := s.Fields[name]; ok && now != before {
@@ -343,8 +349,9 @@ func (s *State) appendWaiting(dst []byte, e btree.Entry) ([]byte, error) {
 	return append(dst, '}'), err
 }
 
-// appendReferrer appends a left row of a foreign-key join as JSON, for display. A join that is a
-// part of a star (tables_star.go) has only the key of the row.
+// appendReferrer appends a left row of a foreign-key join as JSON, for display. Several
+// foreign-key joins of one left table can run as a unit, called a star (see package star). Such a
+// join stores only the key of the row.
 func (s *State) appendReferrer(dst []byte, e btree.Entry) ([]byte, error) {
 	dst, err := keyed.Values{Format: format.String.String()}.AppendJSON(append(dst, `{"key":`...), present(e.Key))
 	if err != nil {
@@ -357,7 +364,7 @@ func (s *State) appendReferrer(dst []byte, e btree.Entry) ([]byte, error) {
 	return append(dst, '}'), err
 }
 
-// present returns stored bytes as a value that is not nil, which would be a tombstone.
+// present returns stored, but replaces nil by an empty slice, because nil would mean a tombstone.
 func present(stored []byte) []byte {
 	if stored == nil {
 		return []byte{}
@@ -365,7 +372,8 @@ func present(stored []byte) []byte {
 	return stored
 }
 
-// Requote replaces the text of each expression in the description.
+// Requote replaces the text of each expression in the description. Before two descriptions are
+// compared, this gives equivalent expressions the same text, so that they do not count as an edit.
 func (s *State) Requote(replace func(string) string) {
 	s.DeadlineState.Requote(replace)
 	for _, text := range []*string{&s.On, &s.Time, &s.Until[verb.Left], &s.Until[verb.Right]} {

@@ -13,7 +13,8 @@ import (
 )
 
 // This file has the joins of two tables by primary key and by foreign key. In both, a left row has
-// at most one result, which is revised whenever that row or its right row changes.
+// at most one result, which is revised whenever that row or its right row changes. A join is
+// ordered if it processes its records in the order of their due times.
 
 // primaryKeyJoin joins the rows of two tables that have the same key.
 type primaryKeyJoin struct {
@@ -22,8 +23,8 @@ type primaryKeyJoin struct {
 }
 
 // Record implements keyed.Handler. It stores the changed row and emits the result of its key. In an
-// ordered join, the changes of a key with the same due time form a step, and only the last of them
-// needs a result.
+// ordered join, several changes of a key may have the same due time. Only the last of them needs a
+// result, and c.LastOfStep recognizes it.
 func (h *primaryKeyJoin) Record(c *keyed.Call, r *record.Record) error {
 	e, err := h.open(r)
 	if err != nil {
@@ -32,8 +33,9 @@ func (h *primaryKeyJoin) Record(c *keyed.Call, r *record.Record) error {
 	if err := store(c, h.rows[r.Side], e.row); err != nil {
 		return err
 	}
-	// With final rows, each change needs its result. The last change of the step may be a final
-	// one, which finalTables does not pass to this method.
+	// If rows can become final, each change needs its result. The last change of a due time may be
+	// a final one, which finalTables does not pass to this method, so waiting for it would lose the
+	// result.
 	if last, err := c.LastOfStep(); err != nil || !last && !h.FinalRows {
 		return err
 	}
@@ -60,8 +62,8 @@ type foreignKeyJoin struct {
 	referrers  *btree.Tree
 	indexes    *indexes
 	owner, buf []byte
-	// inTimer is true during Timer. An ordered join continues a fan-out by a cursor, but may still
-	// have a timer for one from before an edit gave it event time.
+	// inTimer is true during Timer. An ordered join continues a fan-out (see Record) by a cursor,
+	// and not by a timer. It may still have such a timer from before an edit gave it event time.
 	inTimer bool
 	// admits, if set, reports whether a right change with the given time may revise the result of
 	// the left row with the given key. It serves left_rest; see rest.go.
@@ -83,7 +85,8 @@ func referrer(key, row []byte) *storedRow {
 }
 
 // setReferrer stores a left row, or deletes it for nil, and keeps the index of its tree up to date.
-// A join in a star, which has ctx.Answer, stores only the key; see tables_star.go.
+// ctx.Answer is set if the join is part of a star, a group of foreign-key joins around one table
+// (tables_star.go). Such a join stores only the key of the row.
 func (h *foreignKeyJoin) setReferrer(c *keyed.Call, key, row []byte) error {
 	tree := h.referrers.SelectKey(c.Group, c.Key, nil)
 	if h.indexes.of(c, verb.Left) != nil {
@@ -98,7 +101,10 @@ func (h *foreignKeyJoin) setReferrer(c *keyed.Call, key, row []byte) error {
 	switch {
 	case row == nil:
 		return tree.Delete(key)
-	case h.ctx.Answer != nil: // the entry stays while the row keeps its foreign key, so its leaf can be larger
+	// PutSmall keeps the leaves of the tree small, so that frequent changes are cheap to
+	// checkpoint. An entry of a star does not need that, because it changes only with the row's
+	// foreign key.
+	case h.ctx.Answer != nil:
 		return tree.Put(btree.Entry{Key: key, Value: row[:0]})
 	}
 	return tree.PutSmall(btree.Entry{Key: key, Value: row})
@@ -149,8 +155,10 @@ func (h *foreignKeyJoin) Timer(c *keyed.Call, tag []byte) error {
 	return h.fanOut(c, &cause, nil, next)
 }
 
-// fanOutTag returns the timestamp of a change and the next primary key. If the change has a
-// record.Written, that number comes between them, and record.EndOfTime precedes all as a mark.
+// fanOutTag returns the tag of the timer that continues a fan-out: the timestamp of the change r,
+// followed by next, the primary key at which to resume. r may also keep its Kafka timestamp beside
+// its event time (r.Written). The tag is then record.EndOfTime as a marker, the timestamp,
+// r.Written and next.
 func fanOutTag(r *record.Record, next []byte) []byte {
 	if !r.Written.Known() {
 		return append(record.AppendTime(nil, r.Timestamp), next...)
@@ -172,11 +180,11 @@ func readFanOutTag(tag []byte) (cause record.Record, next []byte) {
 	return cause, next[2*timeSize:]
 }
 
-// leftChange stores or deletes a left row, and sends its result. A row with null in its foreign key
-// matches nothing, and is therefore not stored.
+// leftChange stores or deletes a left row, and sends its result. A row whose foreign key is null
+// (nullKey), or contains a null (nullPart), matches nothing, and is therefore not stored.
 func (h *foreignKeyJoin) leftChange(c *keyed.Call, r *record.Record, e *envelope) (err error) {
 	pair, update := [2]half{verb.Left: e.own()}, stage.Update{Ends: e.row == nil, Move: e.move}
-	if e.nullKey { // its owner is the empty one
+	if e.nullKey { // an empty update.Owner stands for the null key
 		return h.send(c, r, pair, update, false)
 	}
 	if e.nullPart {
@@ -194,7 +202,8 @@ func (h *foreignKeyJoin) leftChange(c *keyed.Call, r *record.Record, e *envelope
 	return h.send(c, r, pair, update, !e.nullPart)
 }
 
-// ownerOf returns stage.Update.Owner for the key of the call. It is never empty.
+// ownerOf returns stage.Update.Owner, which identifies the foreign key, for the key of the call. It
+// is never empty.
 func (h *foreignKeyJoin) ownerOf(c *keyed.Call) []byte {
 	h.owner = stage.AppendOwner(h.owner[:0], c.Key)
 	return h.owner
@@ -204,8 +213,9 @@ func (h *foreignKeyJoin) ownerOf(c *keyed.Call) []byte {
 // change is not nil, an index may limit that to the rows which the change concerns.
 //
 // Once the results are large, the rest is left to a later call: by a cursor in an ordered join, and
-// otherwise by a timer. That call has no change, and so visits all remaining rows. A call with a
-// change therefore finishes a short list of candidates itself.
+// otherwise by a timer. The later call gets nil for change, so it cannot use the index, and visits
+// all remaining rows. To avoid that for a short list of candidates, a call that has change sends up
+// to minIndexed rows however large the results are.
 func (h *foreignKeyJoin) fanOut(c *keyed.Call, r *record.Record, change *pairing.Change, from []byte) error {
 	next, err := h.sendPart(c, r, change, from)
 	switch {

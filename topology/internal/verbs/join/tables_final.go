@@ -35,10 +35,10 @@ type finalTables struct {
 	// tag has the side and the key of the current row, and is the tag of its timer. key and end are
 	// scratch memory for the keys of deferred.
 	tag, key, end []byte
-	// ends tells for which sides the join stores the end of each row's calm period. Those are the
-	// sides with final rows, if the join sorts a backlog but takes live records on arrival. calm
-	// has, for each side, the milliseconds after a change in which a row cannot become final; see
-	// doubt.go.
+	// For some time after a change, its calm period, a row cannot become final. calm has that time
+	// for each side, in milliseconds. ends tells for which sides the join stores when each row's calm
+	// period ends: those with final rows, if the join sorts a backlog but takes live records on
+	// arrival. Until that end, a live record need not wait for a final change of the row (doubt.go).
 	ends [2]bool
 	calm [2]int64
 	// rest is the number of milliseconds for which a final left row stays; see rest.go.
@@ -47,8 +47,9 @@ type finalTables struct {
 	referrers *btree.Tree
 }
 
-// newFinalTables wraps the handler of a join by primary key or by foreign key. With left_rest, it
-// makes a foreign-key join ask before it revises the result of a left row.
+// newFinalTables wraps the handler of a join by primary key or by foreign key. With left_rest, the
+// result of a final left row must not change while the row rests. A foreign-key join then calls
+// admitRevision before a change of a right row updates such a result.
 func newFinalTables(inner tableJoin, out *output, tables map[string]verb.Table) *finalTables {
 	h := &finalTables{
 		tableJoin: inner, right: tables[rightTable], marks: tables[finalTable], deferred: tables[deferredTable],
@@ -73,6 +74,7 @@ func (h *finalTables) Record(c *keyed.Call, r *record.Record) error {
 	if err != nil {
 		return err
 	}
+	// A record with many matches takes several calls. Only the first needs the work below.
 	if c.Cursor != nil {
 		return h.tableJoin.Record(c, r)
 	}
@@ -116,7 +118,7 @@ func (h *finalTables) postpone(c *keyed.Call, r *record.Record, e *envelope) (er
 	if isLeft(r) {
 		h.announceLeft(c, e)
 	}
-	if e.nullKey || e.nullPart { // the row is not stored
+	if e.nullKey || e.nullPart { // a row with null in its join key matches nothing, and is not stored
 		return nil
 	}
 

@@ -17,15 +17,19 @@ import (
 // time, and the auction leaves the state once the watermark has passed it. join.right_until does
 // the same for the other side.
 //
-// A row that stays longer changes no result, so the rows of a key share timers. One timer, called a
-// sweep, covers the rows that were due in one second and that end in one second.
+// Removing a row a little late changes no result, so the rows of a join key share timers, which are
+// called sweeps. Time is divided into whole seconds. Rows share a sweep if their due times fall
+// into the same second, and their bounds (left_until or right_until) also fall into a common
+// second.
 
 const (
 	sweepMillis = 1000
-	// The tag of a sweep is sweepTag plus the side, and the start of the second in which its rows were
-	// due. The tags of the other timers begin with a treeName or with unmatchedTag.
+	// A tag is the bytes that identify a timer. The tag of a sweep is one byte, sweepTag plus the
+	// side, followed by the start of the second in which its rows were due. The tags of the other
+	// timers begin with a treeName or with unmatchedTag.
 	sweepTag = 8
-	// recentSweeps is the number of timers that a subtask remembers, and maxRecentSweep the size of one.
+	// recentSweeps is the number of slots in sweeper.recent. A sweep whose identifying bytes are
+	// longer than maxRecentSweep is not remembered there.
 	recentSweeps, maxRecentSweep = 4096, 256
 )
 
@@ -57,7 +61,9 @@ func newSweeper(out *output, store *rowStore) *sweeper {
 	return s
 }
 
-// isLate reports whether rows that match r may have left. A record that has begun must finish its results.
+// isLate reports whether a sweep may have removed rows that match r. That can happen if the other
+// side has a bound, and r is due (c.Time) after its event time. A call with a cursor is never late:
+// its record has already emitted some results, and must emit the rest.
 func (s *sweeper) isLate(c *keyed.Call, r *record.Record) bool {
 	return s.programs[1-r.Side] != nil && c.Time > r.Timestamp && c.Cursor == nil
 }
@@ -71,7 +77,8 @@ func (s *sweeper) lastMatch(stored *storedRow) int64 {
 	case err == nil && v.Kind() == row.IsInt:
 		return v.Int()
 	}
-	return record.EndOfTime // the condition behind the bound reports the error for each pair
+	// The bound only restates a condition of the join, which reports the error for each pair.
+	return record.EndOfTime
 }
 
 func (s *sweeper) evaluate(stored *storedRow) (_ row.Value, err error) {

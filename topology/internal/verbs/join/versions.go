@@ -12,8 +12,9 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// versions keeps the history of a table. Each key has a tree with its newest version first. The
-// value of an entry is a change without an old row, and without a new row for a delete.
+// versions keeps the history of a table, so that a row lookup with at: as_of can find the row that
+// was valid at an earlier time. Each key has a tree with its newest version first. A version is
+// encoded as an insertion (package change), or as a change with no row at all for a delete.
 type versions struct {
 	tree *btree.Tree
 	// history is the option join.history in milliseconds, and 0 for forever.
@@ -26,7 +27,7 @@ func versionKey(from int64) []byte { return record.AppendTime(nil, ^from) }
 
 func (v versions) of(c *keyed.Call) *btree.Tree { return v.tree.SelectKey(c.Group, c.Key, nil) }
 
-// add stores the row that the key has from the time of the call on. It is nil for a delete. A timer
+// add stores the row that the key has from the time of the call on. row is nil for a delete. A timer
 // removes the replaced version once join.history has passed.
 func (v versions) add(c *keyed.Call, row []byte) error {
 	key := versionKey(c.Time)
@@ -57,7 +58,7 @@ func (v versions) expire(c *keyed.Call, key []byte) error {
 	switch {
 	case v.history == 0:
 		return nil
-	case from+v.history > c.Time: // join.history has grown
+	case from+v.history > c.Time: // an edit has raised join.history since the timer was set
 		return c.Postpone(from + v.history)
 	}
 

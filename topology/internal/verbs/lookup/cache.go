@@ -10,7 +10,7 @@ const forever time.Duration = math.MaxInt64
 // entryOverhead is about the memory of an entry and of its place in the map.
 const entryOverhead = 160
 
-// cacheLimits are the keys of the section cache. With the zero value, nothing is cached.
+// cacheLimits holds the options of lookup.cache. With the zero value, nothing is cached.
 type cacheLimits struct {
 	rows, bytes int64
 	ttl, idle   time.Duration
@@ -18,8 +18,8 @@ type cacheLimits struct {
 	missing bool
 }
 
-// cache holds answers by key, and evicts the least recently used. Its times count from any fixed
-// moment. It belongs to one subtask.
+// cache holds answers by key, and evicts the least recently used. Its times are durations since a
+// fixed moment that the caller chooses. It belongs to one subtask.
 type cache struct {
 	limits      cacheLimits
 	entries     map[string]*cacheEntry

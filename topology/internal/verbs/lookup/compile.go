@@ -44,8 +44,8 @@ type lookup struct {
 	result format.Shape
 	conditions
 
-	// outer is true for type: left, collects with lookup.into, and overTable if the input is a
-	// table.
+	// outer is true for type: left. collects is true if lookup.into is set, which puts all matches
+	// into one list. overTable is true if the input is a table.
 	outer, collects, overTable bool
 	cache                      cacheLimits
 	// unique is true if a second match is an error.
@@ -78,15 +78,15 @@ func compile(vc *verb.Compiler) verb.Compiled {
 	return compiled
 }
 
-// newCompiler reads the keys that describe the table, its key and the cache. output reads the keys
-// that describe the results.
+// newCompiler reads the options that describe the table, its key and the cache. Those that describe
+// the results are read later, by the method output.
 func newCompiler(vc *verb.Compiler) *compiler {
 	section := vc.Args.Get(Name)
 	c := &compiler{Compiler: vc, section: section, lookup: &lookup{
 		outer: section.Get("type").Text == "left", collects: section.Get("into").Given(), overTable: vc.In.Table,
 	}}
-	// A row of a table keeps its key, so it can have only one result, unless into lists the
-	// matches.
+	// A row of a table keeps its key, so it can have only one result, unless lookup.into collects the
+	// matches in one list.
 	c.unique = section.Get("unique").Text == "true" || c.overTable && !c.collects
 	if c.overTable && c.HasKey {
 		c.Errorf(c.Args.Get("key"), "the input is a table, whose rows keep their keys; remove key, and use lookup.by")
@@ -133,8 +133,9 @@ func (c *compiler) compiled(out *verb.Output, rows *store) verb.Compiled {
 	return compiled
 }
 
-// describe returns the description of the operator. It omits the keys in which the instances of one
-// job may differ. Of the section mysql, it keeps local_times, which changes the results.
+// describe returns the description of the operator. It omits the options in which the instances of
+// one job may differ (localKeys). Of the section mysql, it keeps local_times, which changes the
+// results.
 func (c *compiler) describe() string {
 	shared := slices.DeleteFunc(slices.Clone(c.section.Items), func(a verb.Arg) bool {
 		return slices.Contains(localKeys, a.Name)
@@ -235,8 +236,8 @@ func (c *compiler) readCache(section verb.Arg) {
 // then the columns of the table. With lookup.into, the output has only one field, the list of the
 // results.
 //
-// The origin of each field says how it is computed, so that a later edit can be compared with it.
-// Checkpoints store the wording of the origins, so it must not change.
+// The verb.Origin of each field says how it is computed, so that a later edit can be compared with
+// it. Checkpoints store the wording of the origins, so it must not change.
 func (c *compiler) output() *verb.Output {
 	var columns []verb.Column
 	add := func(column verb.Column) {

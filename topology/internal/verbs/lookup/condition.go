@@ -18,7 +18,8 @@ import (
 // database leaves out the rows that fail. So each condition that can be translated is offered to
 // the database. Its answer tells which ones it has decided, and Weir checks the rest.
 
-// conditions are the compiled keys on and prefilter. Their programs read a result.
+// conditions holds the compiled options lookup.on and lookup.prefilter. They are evaluated on a
+// joined result, which has the fields of lookup.keep and then the columns of the table.
 type conditions struct {
 	scope *expression.Scope
 	// on has the conditions that a match must meet.
@@ -34,7 +35,8 @@ type condition struct {
 	offered int
 }
 
-// notOffered is an index that no dblookup.Decided has.
+// notOffered is one past the last valid index of a condition, so dblookup.Decided.Has is always
+// false for it, and Weir checks the condition itself.
 const notOffered = dblookup.MaxConditions
 
 // reads reports whether the condition may read a field.
@@ -103,7 +105,7 @@ func (c *compiler) conjuncts(given verb.Arg) (parts []*expression.Program) {
 
 	for _, e := range whole.SQL().Conjuncts() {
 		part, err := c.compileSQL(e)
-		if err != nil { // the canonical text may exceed a limit
+		if err != nil { // printed again, the part may exceed a limit of the compiler
 			return []*expression.Program{whole}
 		}
 		parts = append(parts, part)
@@ -127,8 +129,9 @@ func (c *compiler) offer(e *expr.Expr) int {
 	earlier := len(c.arguments)
 	translated := c.translate(e)
 
-	// Arguments are a part of the cache's key. Only strings, whose rules of comparison Weir cannot
-	// know, are worth the lost hits.
+	// Each argument becomes a part of the cache's key, which lowers the hit rate. With a cache, a
+	// condition that needs arguments is therefore offered only if it reads a string column. Weir
+	// cannot know the database's rules for comparing strings.
 	isString := func(part *expr.Expr) bool { return c.isColumn(part) && part.Type.Kind == types.String }
 	spoilsCache := c.cache.rows > 0 && len(c.arguments) > earlier && !e.Contains(isString)
 	if translated == nil || spoilsCache {
@@ -140,7 +143,8 @@ func (c *compiler) offer(e *expr.Expr) int {
 	return len(c.table.Conditions) - 1
 }
 
-// isColumn reports whether e is a column of the database table. Those follow the kept fields.
+// isColumn reports whether e is a column of the database table. In a result, those columns come
+// after the fields of lookup.keep.
 func (c *compiler) isColumn(e *expr.Expr) bool {
 	return e.Op == expr.Field && c.result.Fields.Index(e.Name) >= len(c.keep)
 }

@@ -46,7 +46,7 @@ type enricher struct {
 	// toJSON encodes the results for the list of lookup.into.
 	toJSON  *format.Encoder
 	answers *cache
-	// start is the origin of the cache's times.
+	// start is the moment from which the cache measures its times.
 	start time.Time
 
 	// input is the record in ctx.Frame, and candidate the one in onFrame.
@@ -80,7 +80,8 @@ func (e *enricher) topic(source int32) string {
 	return e.ctx.Topic(source)
 }
 
-// load shows r, or the new row of a change, to the expressions. It reports false if there is no value.
+// load makes r, or the new row if r is a change of a table, the input of the expressions. It
+// reports false if there is no value.
 func (e *enricher) load(r *record.Record) (present bool, err error) {
 	e.input = *r
 	if e.overTable {
@@ -128,8 +129,10 @@ func (e *enricher) keyOf(r *record.Record) ([]byte, error) {
 }
 
 // appendArguments appends the values of r that the database needs to check the conditions
-// (condition.go). They are computed from a result whose columns are all null. If one fails, none is
-// appended. Weir then checks their conditions itself, and reports the error if a row reaches it.
+// (condition.go). The conditions read a joined result, but no row of the table is known yet. So the
+// values are computed from a result with the fields of lookup.keep, and null in the table's
+// columns. If one value fails, none is appended. Weir then checks the conditions that need them
+// itself, so the error is reported only if such a condition is evaluated for a row.
 func (e *enricher) appendArguments(key []byte, r *record.Record) []byte {
 	if len(e.arguments) == 0 || e.evaluateKept() != nil || e.combine(nil) != nil {
 		return key
@@ -159,8 +162,9 @@ func (e *enricher) Learn(key, answer []byte, asked time.Time) {
 	e.answers.put(key, answer, asked.Sub(e.start))
 }
 
-// Emit implements call.Enricher. A tombstone passes. A row of a table without a result, also
-// because of an error, becomes a tombstone, so that its old result is deleted.
+// Emit implements call.Enricher. A tombstone is passed on. If the input is a table and a row has no
+// result, because nothing matches or an error occurs, Emit gives a tombstone, so that the row's old
+// result is deleted.
 func (e *enricher) Emit(
 	dst []record.Record, b *record.Batch, r *record.Record, answer []byte,
 ) (_ []record.Record, err error) {
@@ -269,7 +273,7 @@ func (e *enricher) combine(found []byte) (err error) {
 	return err
 }
 
-// loadCandidate shows the result in e.buf to the conditions.
+// loadCandidate makes the result in e.buf the input of the conditions.
 func (e *enricher) loadCandidate(r *record.Record) {
 	e.candidate = *r
 	e.candidate.Value = e.buf

@@ -13,8 +13,8 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
-// A test of a pipeline should not need a database. The key stand_in gives the rows of the table as
-// lines of JSON, and this file answers the lookups from them.
+// A test of a pipeline should not need a database. The option lookup.stand_in gives the rows of the
+// table as lines of JSON, and this file answers the lookups from them.
 
 // standIn has the rows of the table, by their encoded keys. It implements finder.
 type standIn map[string][]dblookup.Row
@@ -47,12 +47,13 @@ func newStandIn(table *dblookup.Options, text string) (standIn, error) {
 	return s, nil
 }
 
-// add stores a row under its key. It leaves out a row with null in its key.
+// add stores a row under its key. It leaves out a row with null in its key, because null equals
+// nothing, so no lookup could find that row.
 func (s standIn) add(table *dblookup.Options, members object) error {
 	var key []byte
 	for _, f := range table.Key {
 		v, err := row.FromJSON(members.cell(f.Name))
-		if err != nil || v.IsNull() { // no key finds the row
+		if err != nil || v.IsNull() {
 			return err
 		}
 

@@ -33,7 +33,8 @@ type finder interface {
 	Close()
 }
 
-// store implements call.Store. It converts the rows outside the goroutine of the subtask.
+// store implements call.Store. It also converts and encodes the rows. Fetch runs in the background,
+// so that work does not hold up the subtask.
 type store struct {
 	finder
 	*lookup
@@ -50,8 +51,8 @@ func (s *store) Probe(ctx context.Context) error {
 
 // Fetch implements call.Store. If some keys make the query fail, it asks for an eighth as many, and
 // doubles that number after each success. A key that fails on its own gets an error as its answer.
-// Fetch continues after such a key, because otherwise each record with that key would repeat the
-// search.
+// Fetch goes on with the next keys after it. If it returned there, each record with the bad key
+// would cost another series of failing queries.
 //
 // Fetch leaves out the remaining keys once the answers have reached enoughBytes, or the timeout has
 // passed. The caller asks for those again.

@@ -19,7 +19,7 @@ import (
 
 // This file converts values to the declared type of a column, and encodes them as parts of a key.
 
-// Keys and answers are lists of parts, each after its length in four bytes.
+// Keys and answers are lists of parts, each prefixed with its length in four bytes.
 const lengthSize = 4
 
 func appendPart(dst, part []byte) []byte {
@@ -35,7 +35,8 @@ func cutPart(list []byte) (part, rest []byte) {
 // as 1.0 and 1, get the same text. It reports false if no value of the kind equals v, as for null.
 // A key is never rounded.
 func appendKeyPart(dst []byte, v row.Value, kind schema.Kind) (_ []byte, ok bool) {
-	if kind == schema.Date { // no date equals a time of day
+	// A time other than midnight equals no date. convert would truncate it, and find a wrong match.
+	if kind == schema.Date {
 		t, _ := timeOf(v, kind)
 		if !t.Equal(t.Truncate(24 * time.Hour)) {
 			return dst, false
@@ -66,7 +67,7 @@ func appendKeyPart(dst []byte, v row.Value, kind schema.Kind) (_ []byte, ok bool
 	return dst, true
 }
 
-// convert returns v as a value of a declared type, and reports whether it is one.
+// convert converts v to the declared type t, and reports whether that is possible.
 func convert(v row.Value, t *schema.Type) (_ row.Value, ok bool) {
 	switch {
 	case v.IsNull(), t.Kind == schema.Any,
@@ -109,8 +110,9 @@ func toNumber(v row.Value, t *schema.Type) (_ row.Value, ok bool) {
 	return row.OfDecimal(digits), err == nil && len(bytes.TrimLeft(whole, "-0")) <= t.Precision-t.Scale
 }
 
-// toTime returns a date or a timestamp as text in UTC, with the declared digits of a second, or
-// three. It accepts the years 1 to 9999, and leaves PostgreSQL's infinity and -infinity unchanged.
+// toTime returns a date or a timestamp as text in UTC, with as many fractional digits of a second
+// as the type declares, or three if it declares none. It accepts the years 1 to 9999, and leaves
+// PostgreSQL's infinity and -infinity unchanged.
 func toTime(v row.Value, to *schema.Type) (_ row.Value, ok bool) {
 	if v.Kind() == row.IsString && string(bytes.TrimPrefix(v.Text(), []byte("-"))) == "infinity" {
 		return v, true

@@ -4,10 +4,11 @@
 // of an outage. This package supplies the keys, the cache and the results.
 //
 // An answer is the encoded list of the rows that the database has for one key (store.go). Keys and
-// answers consist of parts, which are byte strings after their lengths (value.go).
+// answers consist of parts, which are length-prefixed byte strings (value.go).
 //
 // Over a table, the verb looks up only the new row of a change. The stage Rows after the verb
-// stores the result, and takes exactly that back later, whatever the database has by then.
+// stores the result. When the row changes again, that stored result is retracted. A second lookup
+// of the old row would not do, because the database may have changed by then.
 package lookup
 
 import (
@@ -16,7 +17,8 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// Name is the name of the verb, and the kind of its exception to repeatable results.
+// Name is the name of the verb. It also labels the verb in the list of steps whose results a replay
+// may not repeat, which "weir plan" prints; see verb.Nondeterminism.
 const Name = "lookup"
 
 // Verb returns the definition.
@@ -66,9 +68,12 @@ func cacheProperties() []verb.Property {
 	}
 }
 
-// localKeys only tell how an instance gets the rows, so instances that differ in them run the same pipeline.
+// localKeys are the options that only tell how an instance gets the rows, so instances that differ
+// in them run the same pipeline.
 var localKeys = []string{"postgres", "mysql", "cache", "batch", "timeout", "stand_in", "prefilter", "unpadded"}
 
+// roles tells which options can affect the results when two pipelines are compared. The sections
+// postgres and mysql do not, except for the three options in them that are listed here.
 func roles() verb.Roles {
 	all := verb.Roles{}
 	for _, key := range []string{"postgres.table", "mysql.table", "mysql.local_times"} {

@@ -23,7 +23,7 @@ func (s *State) Reshaped(inputs []*keyed.Reshaping) verb.State {
 }
 
 // Reshape implements keyed.Reshaper. It converts the input rows in the queue and those of the
-// waiting records. An entry whose record has gone to on_error has no row.
+// waiting records. The placeholder of a failed record (see waiter) has no row to convert.
 func (s *State) Reshape(inputs []*keyed.Reshaping) verb.Migration {
 	rewrite := inputs[0].Records(false)
 	return rewrite.Migration(func(e verb.Entry) ([]byte, error) {
@@ -38,7 +38,8 @@ func (s *State) Reshape(inputs []*keyed.Reshaping) verb.Migration {
 	})
 }
 
-// Compare implements verb.Comparer. Calls are matched by what they compute, and not by their fields.
+// Compare implements verb.Comparer. Calls are matched by what they compute, and not by the names of
+// the result fields that use them.
 //
 // A call continues from a stored call that computes the same, even if the size of its frame has
 // changed. Any other call starts empty. The user is warned of calls that start empty and of frames
@@ -78,9 +79,10 @@ func (s *State) Compare(stored verb.State) (c verb.Comparison) {
 }
 
 // source returns the index of the stored call that c continues, or -1. The two must agree in
-// function, argument, type, offset and kind of frame: rows or range, and sliding or without a
-// start. Among those, a call with the same size and default is preferred, and then the one with the
-// largest frame.
+// function, argument, type, offset and kind of frame. The frames must both count rows or both be
+// ranges, and must both slide or both reach back to the key's first record. Among the stored calls
+// that agree, one with the same size and default is preferred, and then the one with the largest
+// frame.
 func (c Call) source(stored []Call) int {
 	best := -1
 	for i, was := range stored {
@@ -154,7 +156,8 @@ func rearranged[T any](stored []T, sources []int) []T {
 	return result
 }
 
-// Requote replaces the text of each expression in the description.
+// Requote replaces the text of each expression in the description. Before two descriptions are
+// compared, this gives equivalent expressions the same text, so that they do not count as an edit.
 func (s *State) Requote(replace func(string) string) {
 	for i, c := range s.Calls {
 		s.Calls[i].Argument = replace(c.Argument)

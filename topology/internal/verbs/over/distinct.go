@@ -18,13 +18,15 @@ import (
 //
 // An item is a value in the stored list of the frame; see list.go.
 
-// countsLevel is the level (see list) of the entries that count how many items have each value. The
-// id of the value follows it in the key, in place of a number.
+// countsLevel marks the entries that count how many items have each value. In a frame's table, the
+// key of an entry normally ends with a byte, called its level, and a number; see type list. The key
+// of a count ends with countsLevel and the id of the value instead; see identify.
 const countsLevel = 0xff
 
-// distinct tracks count_distinct. Its value is the result as a varint. The payload of an item
-// identifies an argument, by its SHA-256 if it is at least that long. A frame that does not slide
-// has one item for each different argument, so that expiry can find their counts.
+// distinct tracks count_distinct. Its running value is the result as a varint. Each item holds the id
+// of an argument: its bytes, or their SHA-256 digest if they are 32 or more. A frame that does not
+// slide still keeps one item for each different argument. When the key expires, those items tell
+// which counts must be deleted.
 type distinct struct {
 	*frame
 	// slides is true if old records leave the frame.

@@ -20,11 +20,12 @@ import (
 // A key's head is its main entry, with its counters and the running value of each call. The items
 // of the frames are further entries.
 
-// stepsPerCall limits the old items and waiting records that one call of the handler deals with,
-// beyond one item for each frame. A large frame thus empties in parts, with barriers in between.
+// stepsPerCall limits the old items and waiting records that one keyed.Call deals with, beyond one
+// item for each frame. A large frame thus empties in parts, with barriers in between.
 const stepsPerCall = 32
 
-// errYield ends a call that has used its steps. The call is repeated, and the head has its progress.
+// errYield ends a keyed.Call that has used up stepsPerCall. Package keyed then repeats it, and the
+// stored head tells where to continue.
 var errYield = errors.New("the call continues in the next part")
 
 // peersTag marks the timer that follows the last record of one time. The expiry timer has no tag.
@@ -90,8 +91,9 @@ func (h *handler) load(c *keyed.Call) (found bool, err error) {
 	return false, err
 }
 
-// save ends a call with its outcome. The head is stored after a record error too, because it must
-// match the other tables.
+// save ends a keyed.Call, whose error is outcome. The head is stored even if the record has failed,
+// because the items and the waiting records may have changed already, and the head has their
+// numbers.
 func (h *handler) save(c *keyed.Call, outcome error) error {
 	if errors.Is(outcome, errYield) {
 		// The cursor has no meaning, but must not be empty.
@@ -102,7 +104,8 @@ func (h *handler) save(c *keyed.Call, outcome error) error {
 	return cmp.Or(h.heads.Put(c.Group, c.Key, h.buf), outcome)
 }
 
-// spend takes one of the call's steps, and reports whether there was one.
+// spend takes one of the steps that the current keyed.Call has left, and reports whether there was
+// one.
 func (h *handler) spend() bool {
 	h.steps--
 	return h.steps >= 0
@@ -114,8 +117,8 @@ func (h *handler) ExpiresAt(c *keyed.Call, _ uint8) (int64, error) {
 	return h.timers.LastLive(h.head.time, found), err
 }
 
-// Record implements keyed.Handler. It ignores a tombstone. In the order of event time, a record
-// that is due after its own time is late.
+// Record implements keyed.Handler. It ignores a tombstone. If the operator sorts by event time, a
+// record whose due time (c.Time) is after its event time came behind the watermark, and is late.
 func (h *handler) Record(c *keyed.Call, r *record.Record) error {
 	switch {
 	case r.Value == nil:
@@ -183,6 +186,7 @@ func (h *handler) prepare(c *keyed.Call, now int64) error {
 	if err := h.timers.Renew(c, now); err != nil {
 		return err
 	}
+	// rows is 0 for a new key, and for an expired one that an earlier keyed.Call has begun to empty.
 	if h.head.rows == 0 || h.hasExpired(c, now) {
 		return h.forget(c)
 	}
@@ -203,8 +207,9 @@ func (h *handler) prepare(c *keyed.Call, now int64) error {
 }
 
 // hasExpired reports whether the TTL of the key has passed before a record with the given time, so
-// that the key starts empty. A key whose frames are all ranges of Kafka timestamps never does,
-// because event times say nothing about those ranges.
+// that the key starts empty. The result is always false if all frames are ranges that are measured
+// in Kafka timestamps. The TTL is then only the length of the longest range, and event times cannot
+// tell whether that has passed.
 func (h *handler) hasExpired(c *keyed.Call, now int64) bool {
 	if h.onlyDurations && c.ShowsKafkaTime() {
 		return false
@@ -212,9 +217,10 @@ func (h *handler) hasExpired(c *keyed.Call, now int64) bool {
 	return h.timers.Passed(h.head.time, c.Elapsed(now))
 }
 
-// rangeTime returns the time by which a range places the record of the call, which counts at the
-// given time. In the order of arrival, that is the timestamp which the record shows, but never less
-// than that of the key's previous record.
+// rangeTime returns the position of the current record in a range. now is the time at which the
+// record counts; see process. In the order of arrival, the position is the Kafka timestamp if the
+// outputs show that in place of the event time, and otherwise now. It is never less than the
+// position of the key's previous record.
 func (h *handler) rangeTime(c *keyed.Call, now int64) int64 {
 	if h.ordered {
 		return now

@@ -57,7 +57,8 @@ func (l *list) pop(c *keyed.Call, x *extent) error {
 // position is the time of the record for a range, and otherwise its row number.
 type frame struct {
 	list
-	// track belongs to the head of the current key.
+	// track points into the head of the current key. Its extent is the range of item numbers in
+	// use.
 	*track
 	item []byte
 }

@@ -97,8 +97,9 @@ func compile(c *verb.Compiler) verb.Compiled {
 	}
 	return verb.Compiled{
 		Output: output, State: state, Time: verb.OnArrivalWithExpiry, Arrival: arrival, ReportsLate: p.ordered,
-		// RejectsCleanly does not hold, because a record whose formula fails counts for the others.
-		// Otherwise x - lag(x) would never get a first value.
+		// Traits.RejectsCleanly, which says that a rejected record has no effect, is not set. A
+		// record whose field fails to compute still enters the frames. Otherwise x - lag(x), which
+		// fails on the first record of a key, would fail on every record.
 		Traits: verb.Traits{
 			Label: "OVER window", Results: verb.OneAtMost, OpaqueValues: true,
 			Pace: pace.Needs{Flexible: true, TTL: p.ttl, Order: pace.ByArrival},

@@ -28,8 +28,10 @@ const headTable, waitingTable = "keys", "waiting"
 // frameTable returns the name of the table of call i.
 func frameTable(i int) string { return "frame" + strconv.Itoa(i) }
 
-// State describes the state.
+// State describes what an over operator stores. Checkpoints keep this description, so that a restore
+// can compare it with an edited pipeline; see change.go.
 type State struct {
+	// Resorter lets a restore convert the sort keys of the queued records after an edit.
 	top.Resorter
 
 	// Form is the version of the stored bytes.
@@ -45,7 +47,8 @@ type State struct {
 	Input keyed.Values `json:"input"`
 }
 
-// Waiting tells whether records wait for the watermark. With a lead, they always do.
+// Waiting tells whether records wait for the watermark. With a call of the function lead, they
+// always do, whatever the order, because such a record waits for the records after it.
 func (s *State) Waiting() ordering.Waiting {
 	if slices.ContainsFunc(s.Calls, func(c Call) bool { return c.Function == lead }) {
 		return ordering.Always
@@ -53,7 +56,8 @@ func (s *State) Waiting() ordering.Waiting {
 	return ordering.UnlessArrival.If(s.Timed)
 }
 
-// Closes reports whether a record from before the watermark would count in the wrong frames.
+// Closes tells the compiler whether a record behind the watermark would give wrong results. It would
+// if records are processed in the order of event time, because it would count in the wrong frames.
 func (s *State) Closes() bool { return s.Timed && !s.Arrival }
 
 // Tables implements verb.State.
@@ -124,7 +128,8 @@ func (c Call) appendTracked(dst []byte, t *track) ([]byte, error) {
 	return append(append(dst, ','), object[1:len(object)-1]...), nil
 }
 
-// renderWaiter shows a waiting record, or nothing if it has gone to on_error.
+// renderWaiter shows a waiting record, or nothing if the record has failed and only a placeholder
+// remains; see waiter.
 func (s *State) renderWaiter(e verb.Entry, _ verb.GroupValues) (verb.Rendered, error) {
 	w, err := s.waiter(e.Value)
 	if err != nil || len(w.stored) == 0 {

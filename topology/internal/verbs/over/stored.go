@@ -20,17 +20,20 @@ type extent struct{ first, end int64 }
 
 func (x extent) len() int64 { return x.end - x.first }
 
-// head is the value of a key in headTable. It is stored as varints, in the order of the method
-// numbers. Each track follows, as the two varints of its extent and its value with the length in
-// front. rangeTime comes last, and only if byKafkaTime is true.
+// head is the value of a key in headTable. Its stored form begins with six varints, which
+// head.numbers lists. Each track follows, as the two varints of its extent and its value with the
+// length in front. rangeTime comes last, and only if byKafkaTime is true.
 type head struct {
 	// rows counts the records. It is 0 while the state of an expired key is being removed.
 	rows int64
-	// time is the greatest time of a record, and timer is that of the only expiry timer that counts.
+	// time is the greatest time of a record. timer is the time of the key's current expiry timer. An
+	// expiry timer that fires at another time is outdated, and is ignored.
 	time, timer int64
-	// rangeTime is the time by which ranges have placed the last record; see handler.rangeTime.
+	// rangeTime is the time that the last record has in the frames that are ranges; see
+	// handler.rangeTime.
 	rangeTime int64
-	// byKafkaTime is true if that record has shown a Kafka timestamp in place of its event time.
+	// byKafkaTime is true if rangeTime comes from that record's Kafka timestamp instead of its event
+	// time. Otherwise rangeTime is not stored, and decode sets it to time.
 	byKafkaTime bool
 	// waiting has the numbers of the records in waitingTable, whose rows are not emitted yet. Those
 	// with a number below settled have the results of their ranges.
@@ -93,8 +96,9 @@ func (h *head) decode(stored []byte) error {
 }
 
 // waiter is an entry of waitingTable. It is stored as the result of each call, the origin with its
-// length in front, and the record as keyed.AppendRecord writes it. The record is absent if it has
-// gone to on_error, and only keeps its place for lead.
+// length in front, and the record as keyed.AppendRecord writes it. If the record has failed and
+// gone to on_error, the entry remains without it, as a placeholder. lead counts entries to find the
+// record that a result belongs to, so the numbering must have no gap.
 type waiter struct {
 	results        []row.Value
 	origin, stored []byte

@@ -14,7 +14,7 @@ import (
 // waitingRoom has the records that wait for lead, or for the other records of their time.
 type waitingRoom struct {
 	list
-	// waiter is the entry of the last load.
+	// waiter is the decoded entry that load has last read, and that store writes.
 	waiter
 	encoded []byte
 }
@@ -33,9 +33,9 @@ func (w *waitingRoom) store(c *keyed.Call, n int64) error {
 }
 
 // wait stores r with the results so far. settled is true if they include the ranges. cause is the
-// error of those results, or nil. With an error, r goes to on_error, and an entry without the
-// record keeps its place for lead. The first unsettled record sets the timer that follows its
-// peers.
+// error of those results, or nil. With an error, r goes to on_error, but an empty entry is still
+// stored, so that the offsets of lead count that record. The first unsettled record sets a timer,
+// which fires after all records of its time and settles them.
 func (h *handler) wait(c *keyed.Call, r *record.Record, settled bool, cause error) error {
 	w := &h.waiting
 	copy(w.results, h.results)
@@ -58,7 +58,7 @@ func (h *handler) wait(c *keyed.Call, r *record.Record, settled bool, cause erro
 			return err
 		}
 	}
-	if h.isReady(h.ahead) { // a record completes one row at most
+	if h.isReady(h.ahead) { // one new record can make at most one waiting record ready
 		return h.emitFirst(c)
 	}
 	return nil
@@ -147,12 +147,15 @@ func (h *handler) emitFirst(c *keyed.Call) error {
 	return h.waiting.pop(c, &h.head.waiting)
 }
 
-// emitWaiting emits a row with the origin of r. It takes a copy of the call, so that an error of the
-// call's own record does not discard the row.
+// emitWaiting emits the row of the waiting record r, with the origin that r had. c is passed by
+// value: if the record that the handler is processing fails later, package keyed discards the
+// results that its keyed.Call has counted, and this row must not be among them.
 func (h *handler) emitWaiting(c keyed.Call, r *record.Record) (err error) {
 	defer step.Recover(&err)
 	origin := h.waiting.origin
-	if r.Timestamp < c.Time { // rows that are due together sort by their own times, before all others
+	// A row that has waited is due at c.Time, later than its own time. The prefix makes such rows
+	// sort by their own times, and before the other records that are due at c.Time.
+	if r.Timestamp < c.Time {
 		origin = append(record.AppendTime([]byte{0}, r.Timestamp), origin...)
 	}
 	r.Stamp = &record.Stamp{Due: max(c.Time, r.Timestamp), Origin: string(origin)}
@@ -164,7 +167,7 @@ func (h *handler) emitWaiting(c keyed.Call, r *record.Record) (err error) {
 	return h.emit(&c, h.waiting.results)
 }
 
-// reject applies on_error without ending the call.
+// reject applies on_error to r, without ending the current keyed.Call.
 func (h *handler) reject(r *record.Record, cause error) error {
 	return step.Fatal(step.Refuse(h.ctx.Reject, r, cause))
 }

@@ -12,8 +12,10 @@ import (
 // one in each byte.
 const wordLimit = 100_000_000
 
-// appendPositive appends one value of a rank that is an integer from 1 to below wordLimit squared,
-// as most are.
+// appendPositive appends n as one term of a rank. n must be positive and have at most 16 digits, as
+// most ranked values do. The encoding is the byte positiveTerm, the number of digits in eight
+// bytes, the ASCII digits without trailing zeros, and a zero byte. For a descending term, all bits
+// are inverted.
 func appendPositive(dst []byte, n uint64, descending bool) []byte {
 	const zeros, sign = 0x3030303030303030, 1 << 63
 	var flip, low uint64
@@ -21,7 +23,8 @@ func appendPositive(dst []byte, n uint64, descending bool) []byte {
 		flip = ^flip
 	}
 	// high and low get the 16 digits, one in each byte. The shift then drops the leading zeros, and
-	// unused counts the trailing ones. XOR with zeros gives ASCII, and flip reverses the order.
+	// unused counts the trailing ones. XOR with zeros gives ASCII, and XOR with flip inverts the
+	// bits of a descending term.
 	high, exponent := spreadDigits(n%wordLimit), 8
 	if n >= wordLimit {
 		high, low, exponent = spreadDigits(n/wordLimit), high, 16

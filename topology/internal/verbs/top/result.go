@@ -81,9 +81,11 @@ func (k *ranking) beginList() {
 	k.restart()
 }
 
-// addToList appends a row to the next result, and reports whether the row belongs there. The one
-// row that shows an overflow belongs there, but is not appended. A list that is bounded by bytes
-// omits the texts beyond listedBytes; see omitted.go.
+// addToList appends a row to the next result, and reports whether the row belongs there. Ties can
+// make a list exceed its bound on rows or bytes. The first row beyond that bound counts as
+// belonging there, so that the overflow is noticed, but it is not appended. A list that is bounded
+// by bytes (byBytes) may be too large for memory, so it omits the texts beyond listedBytes; see
+// omitted.go.
 func (k *ranking) addToList(key, text []byte) bool {
 	if admitted := k.admits(key, text); !admitted || k.overflows() {
 		return admitted
@@ -125,13 +127,15 @@ func (k *ranking) appendWithPlace(dst, text []byte, place int) []byte {
 	return append(strconv.AppendInt(dst, int64(place), 10), '}')
 }
 
-// result returns a row of the leading values and the list, which must not be empty.
+// result returns an output row whose last column is the list, which must not be empty. leading has
+// the columns before it, such as the bounds of a window.
 func (k *ranking) result(c *keyed.Call, leading ...row.Value) ([]byte, error) {
 	k.list.text = append(k.list.text, ']')
 	return k.encode(c, k.list.text, leading...)
 }
 
-// encode returns a row of the leading values and a JSON text, or null if that is nil.
+// encode returns an output row with the columns in leading, followed by the JSON value text. That
+// last column is null if text is nil.
 func (k *ranking) encode(c *keyed.Call, text []byte, leading ...row.Value) (_ []byte, err error) {
 	var last row.Value
 	if text != nil {

@@ -12,7 +12,7 @@ import (
 // number. This file converts between the two kinds of keys.
 
 // RowKeys tells how the key of a table's row follows from the key of a list and a position in it.
-// Checkpoints of release d4beb77 store these names.
+// Checkpoints of release d4beb77 store the values of this type, so they must not change.
 type RowKeys string
 
 // The kinds of keys, each with an example for position 2.
@@ -35,7 +35,7 @@ func (k RowKeys) of(list []byte, slot int) (_ []byte, err error) {
 	case IntAndPosition:
 		list = slices.Concat([]byte{'['}, list, []byte{']'})
 	case TextAndPosition:
-		parts, _ := row.FromJSON(append(lazyjson.AppendQuoted([]byte{'['}, list), ']')) // a list cannot fail
+		parts, _ := row.FromJSON(append(lazyjson.AppendQuoted([]byte{'['}, list), ']')) // always valid JSON
 		list, err = parts.AppendCanonical(nil)
 	case PartsAndPosition:
 	default:
@@ -44,14 +44,14 @@ func (k RowKeys) of(list []byte, slot int) (_ []byte, err error) {
 	return RowKey(list, slot), err
 }
 
-// listOf reverses the method of: it returns the key of the only list that can have a row with the
-// given key. key may be any text, also one that no row can have.
+// listOf is the inverse of RowKeys.of. It returns the key of the only list that can have a row with
+// the given key. key may be any text, also one that no row can have.
 func (k RowKeys) listOf(key []byte) []byte {
 	end := bytes.LastIndexByte(key, ',')
 	switch {
 	case k == SameKeys:
 		return key
-	case end < 1:
+	case end < 1: // no row has such a key, so any list serves
 		return []byte("[]")
 	case k == PartsAndPosition:
 		return append(key[:end:end], ']')

@@ -35,10 +35,11 @@ func rowColumns(c *verb.Compiler) (columns []verb.Column) {
 	return columns
 }
 
-// RowKeyMeans returns the meaning of the keys of several rows, given that of the key of their list.
+// RowKeyMeans describes the keys of the results of a top with several rows in each list, for
+// verb.Compiled.KeyMeans. list is the description of the key of the list.
 func RowKeyMeans(list string) string { return "row of the top by " + list }
 
-// RowKey returns the key of one of several rows. It turns [7,"a"] and 2 into [7,"a",2].
+// RowKey appends a slot to the key of a list. It turns [7,"a"] and 2 into [7,"a",2].
 func RowKey(list []byte, slot int) []byte { return appendRowKey(nil, list, slot) }
 
 func appendRowKey(dst, list []byte, slot int) []byte {
@@ -63,8 +64,8 @@ func (k *ranking) checkKey(key []byte) error {
 type rowWriter struct {
 	// objects turns the JSON text of a row back into a row.
 	objects *packed.Objects
-	// numbered is true if a key ends with a slot. withOld is true if the verb emits whole changes,
-	// because the table of its results stores no rows.
+	// numbered is true if a key ends with a slot. withOld is true if each result must carry the
+	// old row too, because no later step stores the rows to look it up (verb.Context.OldRows).
 	numbered, withOld bool
 	// These are scratch memory. were and are have the index of the row in each slot, for the old
 	// and the new list.
@@ -144,8 +145,8 @@ func (k *ranking) sendDifferences(c *keyed.Call, was, is *listing, moves func(i 
 	return nil
 }
 
-// bySlot returns the index of the row in each slot from 1 to size, in the memory of scratch. That of a
-// free slot is beyond the end.
+// bySlot returns the index of the row in each slot from 1 to size, and reuses scratch for the result.
+// For a free slot it has the number of rows in l, which is the index of no row.
 func (l *listing) bySlot(scratch []int, size int) []int {
 	rows := slices.Grow(scratch[:0], size)[:size]
 	for slot := range rows {
@@ -176,9 +177,10 @@ func (k *ranking) publishRows(c *keyed.Call, emit func([]byte)) error {
 	return k.sendDifferences(c, &k.previous, &k.list, k.marksMove, emit)
 }
 
-// marksMove reports whether the readers must learn that row i of the previous list is still in the
-// list. With slots, a row that stays keeps its key, so nothing moves. The row that the current
-// change updates is looked up by its new key in the tree.
+// marksMove reports whether the change that replaces row i of the previous list must be marked as a
+// move, because that row is still in the list under another result key. That never happens if rows
+// keep their slots. If the current change updates row i, the row may have a new key in the tree
+// (assigner.updated), so marksMove looks for that key.
 func (k *ranking) marksMove(i int) bool {
 	if !k.ctx.MarksMoves || k.keepsSlots {
 		return false

@@ -16,16 +16,17 @@ import (
 // C, all three keys change. By default, a row keeps its slot while it is in the list, and a row
 // that enters takes a free one. D then takes slot 3 from C, and only that key changes.
 //
-// Slots are stored only where they differ from the positions, and for a list with more than
-// maxRows.
+// Slots are stored only where they differ from the positions, and for a list that ties have made
+// longer than maxRows, the greatest top.n; see storeSlots.
 
 // The option top.row_key and its values.
 const rowKeyOption, slotKeys, positionKeys = "row_key", "slot", "position"
 
-// slotsTable has the slotting of each list that is a tree.
+// slotsTable stores the slots of each list that is a tree; see type slotting.
 const slotsTable = "slots"
 
-// slotting has the slots of a list. It is stored as changed (record.AppendTime), and a uvarint for each row.
+// slotting has the slots of a list. Its stored form is the field changed, as record.AppendTime
+// writes it, followed by the slot of each row as a uvarint.
 type slotting struct {
 	// order has the slot of each row, best first. It may be empty if the slots are the positions.
 	order []int
@@ -61,16 +62,16 @@ func (s *slotting) differs() bool {
 	return false
 }
 
-// extend gives the rows without an element in order their positions.
+// extend grows s.order to the given number of rows. Each added row gets its position as its slot.
 func (s *slotting) extend(rows int) {
 	for len(s.order) < rows {
 		s.order = append(s.order, len(s.order)+1)
 	}
 }
 
-// insert adds a row at index i, and returns its slot. The list had the given number of rows, no
-// free slot among them, and may have n. The row takes the next unused slot, or in a full list that
-// of the last row, which leaves.
+// insert adds a row at index i, and returns its slot. rows is the length of the list so far, and n
+// is its greatest length. The slots from 1 to rows must all be in use. The new row takes the next
+// unused slot. In a full list, the last row leaves, and the new row takes its slot.
 func (s *slotting) insert(i, rows, n int) (slot int) {
 	s.extend(min(rows+1, n))
 	slot = s.order[len(s.order)-1]
@@ -170,9 +171,11 @@ func (a *assigner) take(slot int) int {
 	return slot
 }
 
-// loadSlots reads the slots of l. It also cuts a list with ties down to the rows that were emitted,
-// which may be fewer than it has now: earlier releases emitted at most maxRows, and an edit of the
-// columns changes how many rows fit into maxTiedBytes.
+// loadSlots reads the slots of l.
+//
+// A list with ties may be limited by maxTiedBytes instead of maxRows (byBytes). loadSlots cuts such
+// a list down to the rows that were emitted, which may be fewer than it has now: earlier releases
+// emitted at most maxRows, and an edit of the columns changes how many rows fit into maxTiedBytes.
 func (k *ranking) loadSlots(c *keyed.Call, l *listing) error {
 	stored, _, err := k.slots.Get(c.Group, c.Key)
 	if err != nil {
@@ -231,8 +234,9 @@ func (k *ranking) renumber(c *keyed.Call) error {
 	return step.Fatal(k.storeSlots(c))
 }
 
-// sendPositions emits the rows of the current list whose slots are not their positions. They are due
-// with the last results of the list, so that a reader which sorts gets them afterwards.
+// sendPositions emits each row of the current list whose slot is not its position, under the key of
+// its position. These results get the due time of the list's last results. With an earlier time, a
+// downstream operator that sorts would apply them before the results that they replace.
 func (k *ranking) sendPositions(c *keyed.Call) error {
 	byPosition := k.list
 	byPosition.slots = slotting{}

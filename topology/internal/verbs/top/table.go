@@ -19,12 +19,17 @@ import (
 // Over a table, a row of the top can be updated or deleted, and a worse row then moves up. So the
 // operator stores all rows of each key in a tree, ordered by rank, with a count for equal rows.
 // After a change that reaches the best rows, it reads them again and emits the difference.
+//
+// Most changes concern rows below the list, that is, worse than its last row. After many of those,
+// the list counts as busy, and further ones are deferred: they wait in memory, and reach the tree
+// only when the list needs them, or at a barrier. See deferred.go.
 
 // retracting is the handler for a table. It keeps every row that may move up when a better one is
 // taken back.
 type retracting struct {
 	*ranking
-	// current is the record of a change with one of its rows.
+	// current is a copy of the input record, with the current row as its value. That is either the
+	// old or the new row of the change.
 	current record.Record
 	// key and text are those of the current row. Before identify, key is only its rank, and text is empty.
 	key, text []byte
@@ -36,8 +41,9 @@ type retracting struct {
 	counter counter
 	// storing is the scratch memory of storeDeferred.
 	storing treeChanges
-	// limit caches where the current list ends, so that a change below it needs no scan. It is an
-	// entry of limits.
+	// limit caches where the current list ends, so that a change below it needs no scan. It also
+	// holds the deferred changes of that list. limits has such entries for many keys; see
+	// limits.go.
 	limit  *limit
 	limits *limits
 	// calls counts the uses of limits. deferredBytes is at least the size of their deferred changes.
@@ -45,7 +51,8 @@ type retracting struct {
 	deferredBytes int
 	// deferredLimit is the value of deferredBytes beyond which all changes are stored.
 	deferredLimit int
-	// finals has the trees of finalTable, and is nil without State.FinalRows.
+	// finals has a second tree for each key, with the rows that are final and can no longer be
+	// taken back; see finalTable. It is nil if no input row can become final.
 	finals *btree.Tree
 	keys   *expiry.Keys
 }
@@ -93,8 +100,9 @@ func inRejectedTree(key []byte) bool {
 // identityBytes is the length up to which the text of a row is part of its key.
 const identityBytes = 256
 
-// appendIdentity appends what tells rows of the same rank apart. A change has only the old row and
-// not its origin, so the row itself must decide.
+// appendIdentity appends what tells rows of the same rank apart. A retraction has only the old row,
+// and does not tell which input record it came from. So the identity must be derived from the
+// content of the row.
 func appendIdentity(dst, text []byte) []byte {
 	if len(text) <= identityBytes {
 		return append(dst, text...)
@@ -105,8 +113,9 @@ func appendIdentity(dst, text []byte) []byte {
 
 // Record implements keyed.Handler. It retracts the old row of the change, inserts the new one, and
 // emits a result if either lies within the list. An old row that cannot be ranked was rejected when
-// it was new, so only its pending error is cancelled; see package failing. If the new row is
-// rejected, the old one is still taken back.
+// it was new, and is not in the tree. Its error waits for the checkpoint before on_error applies,
+// and Record only cancels that error; see package failing. If the new row is rejected, the old one
+// is still taken back.
 func (h *retracting) Record(c *keyed.Call, r *record.Record) error {
 	before, after, err := change.Rows(r.Value)
 	if err != nil {
@@ -124,6 +133,8 @@ func (h *retracting) Record(c *keyed.Call, r *record.Record) error {
 	}
 
 	h.first = h.first[:0]
+	// updated gets the tree keys of the old row (0) and the new row (1), so that the new row can
+	// inherit the old one's slot.
 	h.assigner.updated[0] = h.assigner.updated[0][:0]
 	h.ctx.Failing.Retract(r, failing.ID{Key: c.Key, Row: before})
 	if before != nil && h.readChanged(r, before) == nil {
@@ -322,6 +333,7 @@ func (h *retracting) scanList() (below bool, err error) {
 			count--
 		}
 		// The list ends here if it has refused a row, or if it has n rows and no tie can follow.
+		// Ties can follow only if equal rows share a place (h.shared).
 		full := count > 0 || !h.shared && h.rows == h.n
 		if full {
 			below = bytes.Compare(e.Key, h.first) < 0

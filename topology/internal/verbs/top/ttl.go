@@ -14,9 +14,9 @@ import (
 // This file compares the stored state of a top with an edited pipeline, and removes the lists of
 // keys that expire by ttl or final_at.
 
-// Compare implements verb.Comparer. It does not say which options of window have changed, because
-// the caller reports those. If the lists fit, it tells what happens to their TTL and to their
-// slots.
+// Compare implements verb.Comparer. It refuses stored lists that the edited top cannot use, and
+// otherwise tells what happens to their TTL and to their slots. It does not mention changes of the
+// option window, because the caller reports those.
 func (s *State) Compare(stored verb.State) (c verb.Comparison) {
 	was, ok := stored.(*State)
 	if !ok {
@@ -56,8 +56,8 @@ func (s *State) difference(was *State) string {
 		return "it has changed between the latest row and the best one"
 	case was.Changes != s.Changes, was.Rows != s.Rows, was.Several != s.Several, was.Packed != s.Packed:
 		return "its results have another form"
-	// Form depends on the window, so another Form is an unknown format only if the windows are
-	// equal.
+	// Form, the version of the stored bytes, depends on the window. If the window has changed, that
+	// explains a different Form, and the caller reports it. Otherwise the format is unknown.
 	case was.Form != s.Form && reflect.DeepEqual(was.Window, s.Window):
 		return verb.UnknownFormat
 	}
@@ -71,7 +71,8 @@ type streamHandler interface {
 	// Read ranks a row, and changes no state. apply then offers that row to its list.
 	Read(c *keyed.Call, r *record.Record) error
 	apply(c *keyed.Call, r *record.Record) error
-	// expire removes the list of the key. With final: true, the readers learn of that.
+	// expire removes the list of the key. With final: true, it also tells the downstream operators
+	// that the key's results are final.
 	expire(c *keyed.Call) error
 }
 
@@ -95,7 +96,9 @@ func (h *expiring) Record(c *keyed.Call, r *record.Record) error {
 		return nil
 	}
 	if err := h.ttl.CheckTime(c); err != nil {
-		if h.asRows && !h.several { // as in an aggregate, a record without a time does not renew its key
+		// The record has no valid time. A top that emits a single row for each key treats it as an
+		// aggregate does: the record counts, but does not renew the TTL. Any other top rejects it.
+		if h.asRows && !h.several {
 			return h.streamHandler.Record(c, r)
 		}
 		return err
@@ -112,6 +115,8 @@ func (h *expiring) Record(c *keyed.Call, r *record.Record) error {
 		return err
 	}
 
+	// With final_at, at is the last millisecond before the key's deadline. With a plain ttl, the TTL
+	// counts from the time of the call.
 	if !h.ttl.State().HasDeadline() {
 		at = c.Time
 	}
@@ -128,7 +133,9 @@ func (h *expiring) Record(c *keyed.Call, r *record.Record) error {
 // ExpiresAt implements keyed.Expirer.
 func (h *expiring) ExpiresAt(c *keyed.Call, _ uint8) (int64, error) { return h.keys.ExpiresAt(c) }
 
-// Timer implements keyed.Handler.
+// Timer implements keyed.Handler. It passes on the timers that renumber or resend a list. A timer
+// with startTag begins the TTL of a key that was stored before the top had a TTL. Any other timer
+// removes the list if its key has expired.
 func (h *expiring) Timer(c *keyed.Call, tag []byte) error {
 	switch string(tag) {
 	case renumberTag, stage.ResendTag:

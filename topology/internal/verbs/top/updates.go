@@ -11,7 +11,8 @@ import (
 // A row that takes first place in a top-N can move every other row of that list, and a batch can do
 // that many times. The keeper, which handles the lists that are stored as one entry, therefore
 // collects the changes of a batch first. If the sink needs only the last row of each key at a
-// checkpoint, it merges the updates of each result key before it emits them.
+// checkpoint, it merges the updates of each result key before it emits them. keeper.written is
+// non-nil in that case, and marks the columns that the sink writes.
 
 // updateBytes is the memory of an update and of its share of openLists, without keys and values.
 const updateBytes = 64
@@ -19,20 +20,21 @@ const updateBytes = 64
 // update is a change that the keeper has yet to emit. It concerns one slot of a list, which is the
 // number that ends the key of a result.
 type update struct {
-	// cause is the input record that has led to the update. It is nil once another update stands
-	// for this one.
+	// cause is the input record that has led to the update. It is nil once this update has been
+	// merged into another one.
 	cause *record.Record
 	slot  int
-	// before and after are indexes into openLists.rows. before may be none.
+	// before and after are the old and the new row, as indexes into openLists.rows. before is the
+	// constant none if the slot was unused.
 	before, after int
 	// previous is the update of the same slot with which this one is to be merged, or none.
 	previous int
 }
 
-// addUpdates notes that a new row enters l at the position that the parameter first gives. With
-// slots, that is one update, of an unused slot or of the slot of the row that leaves. With
-// positions, each row from there on moves down, so each of those positions has an update. The
-// result estimates the bytes of the updates and of their records.
+// addUpdates notes that a new row enters l at the position that the parameter first gives. If
+// rows keep their slots (slots.go), that is one update, of an unused slot or of the slot of the row
+// that leaves. If the slots are the positions, each row from there on moves down, so each of those
+// positions has an update. The result estimates the bytes of the updates and of their records.
 func (h *keeper) addUpdates(l *openList, cause *record.Record, row, first int) (size int) {
 	last := min(l.count+1, h.n)
 	if h.keepsSlots {
@@ -60,8 +62,9 @@ func (h *keeper) addUpdate(l *openList, u update) (size int) {
 	return updateBytes + max(h.open.size(u.after)-h.open.size(u.before), 0)
 }
 
-// mergeUpdates joins the updates of each slot. The last one that changes a written column stays,
-// because the sink takes the timestamp, the headers and the order of its records from that one.
+// mergeUpdates merges the updates of each slot. It keeps the last one that changes a column which
+// the sink writes, because that update gives the sink's record its timestamp, its headers and its
+// place in the order.
 func (h *keeper) mergeUpdates() error {
 	for i := len(h.updates) - 1; i >= 0; i-- {
 		if u := &h.updates[i]; u.cause != nil && u.previous != none {
@@ -92,7 +95,8 @@ func (h *keeper) merge(u *update) error {
 		first = &h.updates[first.previous]
 	}
 
-	// A row that ends as it began keeps two updates, because a single one would not reach the sink.
+	// A row may change from A to B and back to A. Without merging, the sink would write A again. A
+	// merged update from A to A would be dropped as no change, so u stays a separate update.
 	shows, err = h.open.differ(first.before, u.after, h.written)
 	if err != nil || !shows {
 		return err
@@ -145,9 +149,9 @@ func (h *keeper) emitUpdates(c *keyed.Call) (err error) {
 	return nil
 }
 
-// send emits an update to the row in h.after. If the readers ask for it, send marks the change as a
-// move: the old row continues at the next position, unless it was at position n and leaves the
-// list.
+// send emits u, whose new row is in h.after. If the downstream operators need to tell a moved row
+// from a deleted one (ctx.MarksMoves), send marks the change as a move: the old row continues at
+// the next position. That does not hold for the last position, n, whose old row leaves the list.
 func (h *keeper) send(c *keyed.Call, u *update, before []byte, emit func([]byte)) {
 	c.ReturnTo(u.cause)
 	h.writer.send(c, u.slot, before, h.after, emit)

@@ -14,9 +14,10 @@ import (
 
 // An accumulator can continue if it gets the same values from the same records. Names do not
 // matter: total: sum(p) may become revenue: sum(price), if p was a copy of price. The table of the
-// aggregate's results must then rename its column too. This file answers those questions, with the
-// help of package provenance. That package traces an expression back to the fields of the sources.
-// In its results, a.Continues(b) means that a is known to give the values that b has given.
+// aggregate's results must then rename its column too. This file compares the records and the
+// values, and finds the renamed columns, with the help of package provenance. That package traces
+// an expression back to the fields of the sources. In its results, a.Continues(b) means that a is
+// known to give the values that b has given.
 //
 // ../../doc.go defines "top" and "stage".
 
@@ -55,8 +56,8 @@ func (p Pair) SameKeyValues() bool {
 	return provenance.KeyValue(p.Now, p.Is).Continues(provenance.KeyValue(p.Before, p.Was))
 }
 
-// resultOwners returns the aggregates whose results two stages Rows store. It reports false for any
-// other steps.
+// resultOwners returns the owners of was and is. It reports whether both steps are stages Rows that
+// store the results of an aggregate.
 func resultOwners(before, now *blueprint.Blueprint, was, is *blueprint.OperatorBlueprint) (Pair, bool) {
 	if was == nil || is.StateKind != stage.Rows {
 		return Pair{}, false
@@ -118,15 +119,17 @@ func SameResults(before, now *blueprint.Blueprint, was, is *blueprint.OperatorBl
 // a TTL. Earlier releases ran those queries as aggregates, so the top must accept the same edits,
 // such as a renamed column. inspect.EditsAsAggregate recognizes it.
 
-// ReadsLastRows reports whether the only input of the step is the table of such a top.
+// ReadsLastRows reports whether the only input of the step is the table of a top that earlier
+// releases ran as an aggregate.
 func (p Pair) ReadsLastRows() bool {
 	return len(p.Is.From) == 1 && len(p.Is.Mirrors) == 1 &&
 		inspect.EditsAsAggregate(p.Now.Operator(stepname.Owner(p.Is.Mirrors[0])))
 }
 
-// renamedRanked returns, by its new name, the stored name of each column that the map before such a
-// top has renamed. was and is may also be the table of the top. A column counts as renamed if its
-// name is gone, and a column with a new name has the same values.
+// renamedRanked is RenamedResults for a top that earlier releases ran as an aggregate. It finds the
+// columns that the edit renames in the map just upstream of the top. was and is are the top or its
+// stage Rows. A column counts as renamed if its name is gone, and a column with a new name has the
+// same values.
 func renamedRanked(before, now *blueprint.Blueprint, was, is *blueprint.OperatorBlueprint) map[string]string {
 	was, is = before.Operator(stepname.Owner(was.Name)), now.Operator(stepname.Owner(is.Name))
 	// Both steps must be such tops with a single input, which is the map to compare.

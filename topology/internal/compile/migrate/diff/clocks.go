@@ -11,8 +11,8 @@ import (
 
 // The clock of a source is where its times come from: a field, or the Kafka timestamp. An edit can
 // make the clock jump. If a topic with events of last year loses its event time, the next record is
-// a year later than the stored ones, and would end each TTL. This file detects such edits, and
-// those that remove a TTL.
+// a year later than the stored ones, so every key with a TTL would expire at once. This file
+// detects such edits, and those that remove a TTL.
 //
 // ../../doc.go defines "backfill" and "top".
 
@@ -50,8 +50,8 @@ func JumpsToKafkaTime(before, now *blueprint.Blueprint, source string) bool {
 
 // ChangedTimeForm looks for a time field whose declared type has changed, as from three fractional
 // digits to six, and on whose text the state of a step depends. The same instant then has another
-// text than in the stored state. The result is SOURCE.FIELD, or "". The field Times of a step lists
-// such fields, and that of a plan has their types.
+// text than in the stored state. The result is SOURCE.FIELD, or "". OperatorBlueprint.Times lists
+// the time fields on which a step depends, and Blueprint.Times has their types.
 func ChangedTimeForm(before, now *blueprint.Blueprint, was, is *blueprint.OperatorBlueprint) string {
 	for _, field := range slices.Concat(was.Times, is.Times) {
 		source := stepname.Owner(field)
@@ -64,15 +64,17 @@ func ChangedTimeForm(before, now *blueprint.Blueprint, was, is *blueprint.Operat
 	return ""
 }
 
-// EndsTTL reports whether the edit removes the TTL of an aggregate or a top whose state can provide
-// the current row of each key.
+// EndsTTL reports whether the edit removes the TTL of an aggregate or a top. The result is true
+// only if the current row of each key can be computed from the state of the new step, as it can
+// from accumulators; see inspect.RowHolderOf.
 func (p Pair) EndsTTL() bool {
 	return inspect.HasTTL(p.Now, p.Was) && inspect.RowHolderOf(p.Now, p.Is) != nil && !inspect.KeysExpire(p.Is)
 }
 
-// EndsFinalRows reports whether the step is the table of an operator that loses its TTL, and only
-// sinks have kept its expired rows. It reports false if the table had a sorted copy or a reader
-// with state. Such a reader would lose the expired rows in its next backfill.
+// EndsFinalRows reports whether the step is the table of an operator whose TTL the edit removes,
+// and the rows that have expired remain only in the output of sinks. It reports false if the table
+// had a sorted copy or a reader with state. Such a reader would lose the expired rows in its next
+// backfill.
 //
 // An example is a count with a TTL that feeds only HAVING and a sink. Its expired groups stay in
 // the topic, and its table can continue as an ordinary one.

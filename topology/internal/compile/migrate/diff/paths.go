@@ -23,7 +23,8 @@ import (
 type Paths struct {
 	// Each path of From must also exist in To.
 	From, To *blueprint.Blueprint
-	// StopAtAggregates ends a path at an aggregate, whose results are no longer the same records.
+	// StopAtAggregates ends a path at an aggregate. An aggregate builds new rows, so the steps on one
+	// side of it never see the records on the other side.
 	StopAtAggregates bool
 	// SkipSelections makes SameInputs ignore the operators that pass or drop records without changing
 	// them.
@@ -46,8 +47,9 @@ func (p *Paths) remember(a, b string, compute func() bool) bool {
 	return same
 }
 
-// SameInputs reports whether each of the streams a in From has a stream among b in To that equal
-// steps compute from the same sources. It ignores operators that only sort.
+// SameInputs reports whether each stream in a has a counterpart in b: a stream that is computed by
+// equal steps from the same sources. a names streams of From, and b streams of To. It ignores
+// operators that only sort.
 func (p *Paths) SameInputs(a, b []string) bool {
 	if p.SkipSelections {
 		a, b = inspect.BeforeSelections(p.From, a), inspect.BeforeSelections(p.To, b)
@@ -92,8 +94,8 @@ func (p *Paths) SameReaders(a, b string) bool {
 	})
 }
 
-// SameReader reports whether the operators a and b do the same, and each path from a to a sink also
-// leaves b.
+// SameReader reports whether the operators a and b do the same, and for each path from a to a sink
+// there is an equal path from b.
 func (p *Paths) SameReader(a, b *blueprint.OperatorBlueprint) bool {
 	return p.SameOperator(a, b) && a.Key == b.Key && (p.endsAt(a) || p.SameReaders(a.Name, b.Name))
 }
@@ -116,7 +118,7 @@ func (p *Paths) BothSidesChanged(a, b *blueprint.OperatorBlueprint) bool {
 // now read it have changed.
 func ChangedAround(before, now *blueprint.Blueprint, was, is *blueprint.OperatorBlueprint) bool {
 	// inputs compares the steps upstream, and readers compares this step and those downstream. Both
-	// stop at an aggregate, whose results are no longer the same records.
+	// stop at an aggregate, which does not pass its input records on.
 	inputs := &Paths{From: before, To: now, StopAtAggregates: true}
 	readers := &Paths{From: now, To: before, StopAtAggregates: true}
 	return !inputs.SameInputs(was.From, is.From) && !readers.SameReader(is, was)
@@ -126,9 +128,9 @@ func ChangedAround(before, now *blueprint.Blueprint, was, is *blueprint.Operator
 // in b, a step of To, take too. With the new plan as From, that means that the new pipeline reads
 // the stored records as the old one would have.
 //
-// The paths begin where a stored record goes next. The stages Rows and Merge hold results, so for
-// total.rows they begin at the readers of total. The stage Order and the operator itself hold
-// input, so for total.order they begin at total.
+// The paths begin where a stored record goes next. The stage Rows and the stage Merge of a
+// foreign-key join hold results, so for total.rows they begin at the readers of total. The stage
+// Order and the operator itself hold input, so for total.order they begin at total.
 func (p *Paths) ReadAsBefore(a, b *blueprint.OperatorBlueprint) bool {
 	switch a.StateKind {
 	case stage.Rows, stage.Merge:

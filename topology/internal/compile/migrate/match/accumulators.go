@@ -14,7 +14,8 @@ import (
 // An aggregate finds its stored accumulators by name and by the text of their calls. Texts can
 // mislead. If a view renames p to price, sum(p) and sum(price) are the same accumulator. If two
 // columns swap their names, one text stands for other values. This file compares the values in
-// terms of the sources, and edits the stored texts so that the verb reaches the right result.
+// terms of the sources, and edits the stored texts so that the verb's own comparison of texts pairs
+// the right accumulators.
 
 // matchAccumulators returns a copy of before in which each aggregate over a stream has the key and
 // the arguments of its successor, wherever those give the same values.
@@ -25,7 +26,8 @@ func matchAccumulators(before, now *blueprint.Blueprint) *blueprint.Blueprint {
 	for i := range now.Operators {
 		is := &now.Operators[i]
 		p := diff.NewPair(before, now, blueprint.Predecessor(before, is.Name, is.Previously), is)
-		// A top that earlier releases ran as an aggregate may rename its key columns too.
+		// Earlier releases ran some tops as aggregates. Such a top has no accumulators, but must still
+		// accept an edit that renames its key columns, as an aggregate does.
 		if inspect.EditsAsAggregate(p.Was) && inspect.EditsAsAggregate(p.Is) && p.SameKeyValues() {
 			rewordKeys(p, &reworded)
 		}
@@ -36,8 +38,8 @@ func matchAccumulators(before, now *blueprint.Blueprint) *blueprint.Blueprint {
 		}
 
 		fields := rewordedFields(p)
-		// Saved is true in a repair, where a corrected call may continue the saved value. Dropping
-		// names the operators whose state the user gives up.
+		// In a repair (Saved), a corrected call such as sum(a - b) may continue the stored sum(a),
+		// unless the user has asked to drop the operator's state (Dropping).
 		if before.Saved && !slices.Contains(before.Dropping, is.Name) {
 			matchByColumns(p, fields)
 		}
@@ -66,7 +68,8 @@ func setArguments(o *blueprint.OperatorBlueprint, fields accumulate.Fields) {
 		return
 	}
 
-	// blueprint.Accumulators has read this text, and nothing in it can fail to be written.
+	// No error is possible: blueprint.Accumulators has parsed this JSON before, and the fields always
+	// marshal.
 	var spec map[string]json.RawMessage
 	_ = json.Unmarshal(o.StateSpec, &spec)
 	spec["fields"], _ = json.Marshal(fields)
@@ -93,7 +96,8 @@ const TiedToName = " tied to its name"
 // records, and the user does not drop its state.
 //
 // A stored a: sum(p) must not continue as b: sum(p) if p may now have other values, so it gets
-// TiedToName. That does not apply if the call keeps its name, or is part of a formula (UsedBy).
+// TiedToName. The exceptions are a call that keeps its name, and one that is part of a formula
+// (UsedBy), such as sum(p) / count(). Those continue even with other values.
 func rewordedFields(p diff.Pair) accumulate.Fields {
 	stored, current := blueprint.Accumulators(p.Was), blueprint.Accumulators(p.Is)
 	resets := slices.Contains(p.Before.Dropping, p.Is.Name)

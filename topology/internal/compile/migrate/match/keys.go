@@ -27,18 +27,20 @@ func newKeyMatcher(before, now *blueprint.Blueprint) keyMatcher {
 	return keyMatcher{provenance.NewLineage(before, nil), provenance.NewLineage(now, unreadAdditions(before, now))}
 }
 
-// match gives a stored step the description of the new key, as far as both are the same. It reports
-// whether that changes the description. Key is the key expression, and KeyMeans is its meaning.
+// match gives a stored step the description of the new key, if the two keys are provably equal. It
+// reports whether that changes the description. Key is the key expression, and KeyMeans is its
+// meaning.
 //
-// The key must name the same fields. Stored records could otherwise lack the field, or have another
-// value in it. matchAccumulators follows renamed fields where no such record exists.
+// Both keys must also name the same fields. A record that the step has stored could otherwise lack
+// the field of the new key, or have another value in it. For aggregates, which store accumulators
+// in place of records, matchAccumulators accepts renamed fields too.
 func (m keyMatcher) match(p diff.Pair) bool {
 	was, is := p.Was, p.Is
 	if was.Key == is.Key && was.KeyMeans == is.KeyMeans {
 		return false
 	}
-	// Such a stage holds finished results, which it only sorts for a sink. No stored entry has to
-	// be found by its key, so any new key will do.
+	// A stage that only sorts finished results for a sink never looks an entry up by the record's
+	// key, so any new key will do.
 	if inspect.SortsResults(was) && inspect.SortsResults(is) {
 		was.Key, was.KeyMeans = is.Key, is.KeyMeans
 		return true
@@ -47,11 +49,12 @@ func (m keyMatcher) match(p diff.Pair) bool {
 		return false
 	}
 
-	// Any of three proofs suffices. The first traces both keys to the sources. The second traces a
-	// result of an added verb by its arguments, because the verb's own description may depend on
-	// spelling. The third is for a very long meaning, which earlier releases stored in full and
-	// today's plan shortens with a digest. The texts then differ without an edit, so it is enough
-	// that the steps upstream are unchanged.
+	// Any of three proofs suffices. The first traces both keys to the sources. The second does so
+	// too, but assumes that each result of an added verb depends on all arguments of that verb. It
+	// ignores how the verb describes the result, because that text may change with a respelling. The
+	// third is for a very long meaning, which earlier releases stored in full and today's plan
+	// shortens with a digest. The texts then differ without an edit, so it is enough that the steps
+	// upstream are unchanged.
 	byArguments := keyMatcher{m.stored.ByArguments(), m.current.ByArguments()}
 	same := m.sameIdentity(p) || byArguments.sameIdentity(p) || released.Unabridged(was, is) && p.SameSteps()
 	if same {
@@ -61,8 +64,9 @@ func (m keyMatcher) match(p diff.Pair) bool {
 }
 
 // sameIdentity reports whether both steps compute the same key from the sources, apart from an
-// added or a removed input. An identity lists the ways in which the inputs give the key, and Within
-// tests for a subset of those.
+// added or a removed input. A provenance.Identity has one hash for each formula by which records
+// get the key, so a union of two inputs can have two. Within reports whether one set of hashes is a
+// subset of the other.
 func (m keyMatcher) sameIdentity(p diff.Pair) bool {
 	stored, current := m.stored.Key(p.Was), m.current.Key(p.Is)
 	return stored.Equal(current) ||

@@ -20,8 +20,9 @@ import (
 )
 
 // A description of state quotes expressions, as in sum(a+b). If the user reformats that to sum(a +
-// b), the verb would see another accumulator. Each function match... here compares one part of two
-// steps by its trees. If they are equal, it copies the new text into a clone of the stored plan.
+// b), the verb would see another accumulator. Each function match... here compares the parsed
+// expressions in one part of a stored and a new step. If they are equal, it copies the new text
+// into a clone of the stored plan.
 //
 // To quote an expression is to contain its text. Only the verb knows where its description does so,
 // which is why matchQuotes asks it through the method Requote.
@@ -58,8 +59,8 @@ func Plans(before, now *blueprint.Blueprint) *decision.Comparison {
 }
 
 // matchArguments gives each stored option that the state depends on (StateArgs) its new text, if
-// both mean the same. The entry dag.TableArg is no option: it describes the steps between the
-// operator and its tables, so those steps are compared.
+// both mean the same. The entry dag.TableArg is not an option. It describes the steps between the
+// operator and the tables that it reads, so those steps are compared instead.
 func matchArguments(p diff.Pair) {
 	p.Was.StateArgs = maps.Clone(p.Was.StateArgs)
 	for path := range p.Was.StateArgs {
@@ -72,9 +73,11 @@ func matchArguments(p diff.Pair) {
 	}
 }
 
-// sameTableSteps reports whether the same steps lie between each input and its stored table.
-// Mirrors names the tables of an operator. An input without such a table must have had none before.
-// A table that no input leads back to cannot be compared, and gives false.
+// sameTableSteps reports whether the same steps lie, in both plans, between each input of an
+// operator and the stage Rows upstream that stores the input's table. Mirrors names the stages from
+// whose tables the operator's state is made. An input without such a stage must have had none
+// before. If no input leads back to one of the Mirrors, its steps cannot be compared, and the
+// result is false.
 func sameTableSteps(p diff.Pair) bool {
 	unseen := slices.Clone(p.Is.Mirrors)
 	same := slices.EqualFunc(p.Was.From, p.Is.From, func(was, is string) bool {
@@ -139,7 +142,9 @@ type quoter interface {
 	Requote(replace func(text string) string)
 }
 
-// columnLister is a quoter that also has a text which lists the formulas of its columns.
+// columnLister is a quoter that also has a text which lists the formulas of its columns. If the
+// columns are unchanged, matchQuotes copies the new text into the stored state, so that a
+// respelling does not count as an edit.
 type columnLister interface {
 	// ListColumnsAs takes that text from a state of the same verb.
 	ListColumnsAs(other verb.State)
@@ -183,8 +188,9 @@ func differsOnlyInQuotes(p diff.Pair) bool {
 		strings.NewReplacer(spellings...).Replace(string(p.Is.StateSpec)) == string(p.Was.StateSpec)
 }
 
-// matchSinkKeys gives the key expression (TableKey) of each stored sink of a table its new
-// spelling. It prefers the new sink with the same name to one that only has the same topic.
+// matchSinkKeys respells the key expression (TableKey) of each stored sink that writes a table. The
+// spelling comes from a new sink with an equal key: the one with the same name, or else one with
+// the same topic.
 func matchSinkKeys(stored, now *blueprint.Blueprint) {
 	for i, was := range stored.Sinks {
 		for _, is := range now.Sinks {

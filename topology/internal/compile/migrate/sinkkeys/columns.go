@@ -10,11 +10,11 @@ import (
 )
 
 // This file splits the key of a sink, such as KEY_OBJECT('region', 'eu', 'id', KEY(1)), into its
-// columns. That matters if an edit changes 'eu' to 'us': no key of the new table gives a former key
-// of the topic.
+// columns. That matters if an edit changes 'eu' to 'us': the topic then has keys with 'eu', which
+// no row of the new table can produce.
 //
-// If a column of a sink's key is a constant, no row can have a former key with another value there.
-// The backfill lists such a key as retired, and writes its tombstone without the key expression.
+// Such a former key is called retired. The backfill lists it in the form that it has in the topic,
+// and writes its tombstone without applying the sink's key expression.
 
 // Columns returns the values in the key of a sink, and their quoted names. The arguments of
 // KEY_OBJECT alternate between a name and a value. Any other key gives one value and no names.

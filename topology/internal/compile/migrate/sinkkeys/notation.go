@@ -23,12 +23,14 @@ type Notation string
 const (
 	byName     Notation = "by name"
 	byPosition Notation = "by position"
-	// asReceived is that of a key that the pipeline does not compute.
+	// asReceived is the notation of a key that the pipeline does not compute.
 	asReceived Notation = "as received"
 )
 
-// NotationOf returns the notation of the keys that an expression gives. It tries the outline first,
-// which is the structure of the key in SQL, and then the syntax of pipeline files.
+// NotationOf returns the notation of the keys that an expression gives. It first examines the
+// outline, a translation of the expression into SQL that shows how the key is composed
+// (keycover.Outline). If that has no named columns, it parses the expression in the syntax of
+// pipeline files.
 func NotationOf(key string) Notation {
 	if outline := keycover.Outline(key); outline != nil {
 		if names, _ := Columns(outline); names != nil {

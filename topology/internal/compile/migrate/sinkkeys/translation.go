@@ -50,9 +50,9 @@ type Translation struct {
 // reports whether there is one. There is none if just one expression is SQL, because the two
 // languages may write one value as different bytes (EscapeAlike).
 //
-// layout has the parts and the types of the new table's key. The parameter only is for a table that
-// has just one key, such as a count without GROUP BY. It holds the pipeline expression of that
-// constant key, and is "" for any other table.
+// layout has the parts and the types of the new table's key. If that table has just one key, as a
+// count without GROUP BY does, the parameter `only` holds the pipeline expression of that constant
+// key. For any other table it is "".
 func Translate(was, is string, layout unique.Key, only string) (Translation, bool) {
 	if was == "" && is == "" {
 		return Translation{}, true
@@ -71,7 +71,8 @@ func Solve(before, now *expr.Expr, inTopic string, layout unique.Key, only strin
 	if before == nil || now == nil {
 		return Translation{}, false
 	}
-	// This applies matchKeyParts to each column. differs has the SQL conditions that retire a key.
+	// matchKeyColumns applies matchKeyParts to each column. differs has the SQL conditions that
+	// retire a key.
 	parts, differs, ok := matchKeyColumns(before, now)
 	if !ok {
 		return Translation{}, false
@@ -82,7 +83,8 @@ func Solve(before, now *expr.Expr, inTopic string, layout unique.Key, only strin
 		// The new expression never reads KEY, so only a table with one constant key fits.
 		text, ok = only, only != ""
 	case text == before.Text:
-		// The new table has the same keys as the topic.
+		// The new key is computed exactly as the former key in the topic was, so the expression for
+		// that key serves as the translation.
 		text = inTopic
 	default:
 		text = AsExpression(text)
@@ -156,9 +158,9 @@ func AsExpression(sql string) string { return "sql(" + strconv.Quote(sql) + ")" 
 // keyPart is a call of KEY on the new table, and its value in terms of the former key.
 type keyPart struct{ read, value *expr.Expr }
 
-// matchKeyParts reports whether the tree was equals the tree is, with some expression in place of
-// each call of KEY. The type of the call must hold the values of that expression, or both must be
-// integers. parts pairs each call with its expression.
+// matchKeyParts reports whether the former tree (`was`) equals the new tree (`is`), except that the
+// former may have any expression where the new one calls KEY. The type of the call must hold the
+// values of that expression, or both must be integers. parts pairs each call with its expression.
 func matchKeyParts(was, is *expr.Expr) (parts []keyPart, ok bool) {
 	// Unwidened removes the outer casts that change no value, such as INT to BIGINT.
 	if read := provenance.Unwidened(is); read.Op == expr.Part && read.Name == "KEY" {
@@ -184,9 +186,9 @@ func matchKeyParts(was, is *expr.Expr) (parts []keyPart, ok bool) {
 }
 
 // composeKey returns the SQL that builds the key of the new table from parts. If KEY(1) is a and
-// KEY(2) is b, that is ROW(a, b). Keys can nest, as in KEY(1, 'id'), and depth counts the arguments
-// that outer calls have followed. ok is false unless each column is read exactly once, and passes
-// hasOneForm.
+// KEY(2) is b, that is ROW(a, b). Keys can nest, as in KEY(1, 'id'), so composeKey recurses. depth
+// is the level of nesting, and thus the index of the argument of KEY that selects a column at this
+// level. ok is false unless each column is read exactly once, and passes hasOneForm.
 func composeKey(parts []keyPart, layout unique.Key, depth int) (text string, ok bool) {
 	// The only call of KEY reads this whole part of the key, so the recursion ends.
 	if len(parts) == 1 && len(parts[0].read.Args) == depth {

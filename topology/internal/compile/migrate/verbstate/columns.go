@@ -25,8 +25,9 @@ import (
 // cannot be converted, or if the number of stored inputs changes. renamed has the stored names of
 // columns, by their new names.
 //
-// If the old job has dropped the values of an unread timestamp, that column may still seem to be
-// stored. It is listed as added, so that a later edit which reads it learns of the nulls.
+// The old job may have stored null for a timestamp column that nothing reads. After a change of its
+// precision, the column would seem to have its values; see PrunedTimes. It is therefore listed as
+// added, so that a later edit which reads it learns of the nulls.
 func (s *Result) reshapings(renamed map[string]string) (inputs []*keyed.Reshaping) {
 	before, now := inspect.StoredInputs(s.Was, s.stored), inspect.StoredInputs(s.Is, s.state)
 	if len(before) != len(now) {
@@ -38,8 +39,10 @@ func (s *Result) reshapings(renamed map[string]string) (inputs []*keyed.Reshapin
 		edits := s.StoredDigitEdits(side, before[side], now[side])
 		maps.Copy(edits.Renamed, renamed)
 		edits.Unread = unreadColumns(s.Pair, side, now[side])
-		// Lenient turns an unread value that does not fit its new type into null, where the restore would
-		// otherwise fail. It applies to a top with the last row of each key, and to its readers.
+		// Lenient turns an unread value that does not fit its new type into null, where the restore
+		// would otherwise fail. It applies to a top that keeps the last row of each key, and to
+		// steps that read its table. Earlier releases ran that query as an aggregate, which accepts
+		// such an edit.
 		edits.Lenient = inspect.EditsAsAggregate(s.Owners().Is) || s.ReadsLastRows()
 		in, ok := edits.Reshaping(before[side], now[side])
 		if !ok {
@@ -54,8 +57,9 @@ func (s *Result) reshapings(renamed map[string]string) (inputs []*keyed.Reshapin
 	return inputs
 }
 
-// unreadColumns returns the columns of one side whose stored values can affect no result. Those are
-// all columns for a top that never emits a stored row again, in either pipeline.
+// unreadColumns returns the columns of one side whose stored values can affect no result. If the
+// step is a top that emits no stored row again, in the old and in the new pipeline, those are all
+// columns.
 func unreadColumns(p diff.Pair, side int, now keyed.Values) []string {
 	if len(now.Columns) == 0 {
 		return nil
@@ -69,15 +73,16 @@ func unreadColumns(p diff.Pair, side int, now keyed.Values) []string {
 	return slices.DeleteFunc(inspect.ColumnNames(now), read.Has)
 }
 
-// matchColumns gives the stored rows the columns that the inputs have now, if the state can do
-// that. It updates s.stored, and adds the migration with a note for each kind of change. An early
-// return leaves any difference in place for compareRest. renamed has the stored names of columns,
-// by their new names.
+// matchColumns plans the conversion of the stored rows to the columns that the inputs have now, if
+// the state supports that. It updates s.stored, and adds the migration with a note for each kind of
+// change. An early return leaves any difference in place, and compareRest (compare.go) then accepts
+// or refuses it. renamed has the stored names of columns, by their new names.
 func (s *Result) matchColumns(renamed map[string]string) {
 	st, isStage := s.state.(*stage.State)
-	// A stage that is made from other tables (Mirrors) is not converted, because its rows must be
-	// computed again. The exceptions are the results of a regular join (Pairs), and rows that the
-	// operator before the stage stores (Borrowed).
+	// A stage whose rows are derived from the tables of other operators (listed in Mirrors) is not
+	// converted, because its rows must be computed again. Two kinds are converted all the same: the
+	// stage with the results of a regular join (Pairs), and a stage whose rows are stored by the
+	// operator before it (Borrowed).
 	if isStage && !st.Pairs && !st.Borrowed && len(s.Is.Mirrors) > 0 {
 		return
 	}

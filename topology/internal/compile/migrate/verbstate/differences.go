@@ -46,9 +46,9 @@ func changedArguments(p diff.Pair, stored map[string]string) string {
 	return strings.Join(changes, "; ")
 }
 
-// changedArgument describes a change of the input columns, of the steps between a table and its
-// reader (TableArg), or of the order of a top. It returns "" if it has no better words than the
-// plain form.
+// changedArgument describes a change of the input columns, of the stateless steps between a stored
+// table and this step (TableArg), or of the order of a top. It returns "" if it has no better words
+// than the plain form.
 func changedArgument(p diff.Pair, path, was, is string) string {
 	stored, current := p.Was.Step.Inputs, p.Is.Step.Inputs
 	switch side := slices.Index(inspect.InputArgs[:], path); {
@@ -62,7 +62,9 @@ func changedArgument(p diff.Pair, path, was, is string) string {
 	return ""
 }
 
-// changedTableSteps describes the changed formulas between a reader and its tables, or returns "".
+// changedTableSteps describes the changed formulas (column expressions and conditions) in the
+// stateless steps between the step and the stored tables that it reads. It returns "" if there are
+// none.
 func changedTableSteps(p diff.Pair) string {
 	did, does := tableFormulas(p.Before, p.Was), tableFormulas(p.Now, p.Is)
 	removed, added := notAmong(did, does), notAmong(does, did)
@@ -140,7 +142,7 @@ func membersOf(state verb.State) map[string]string {
 			add(strings.TrimPrefix(path+"."+name, "."), member)
 		}
 	}
-	text, _ := json.Marshal(state) // it was read from JSON
+	text, _ := json.Marshal(state) // cannot fail: checkpoints store every state description as JSON
 	add("", text)
 	return members
 }
@@ -155,10 +157,12 @@ var offsetTerm = regexp.MustCompile(`, METADATA\('offset'\)::BIGINT( desc)?$`)
 // script. The parameters was and is hold the stored and the new order as generated SQL. The result
 // is "" if only the tie-breaker differs.
 func changedRankOrder(p diff.Pair, was, is string) string {
-	// Message rewrites generated SQL for the user. The separator lets it see both orders at once.
+	// Message rewrites generated SQL for the user. It drops the types of fields, unless two
+	// expressions in its text would then look equal. Both orders go through one call, so that a
+	// changed type stays visible.
 	const separator = "\x00"
 	words := steps.NewWording(slices.Concat(inspect.StepsUpTo(p.Now, p.Is.Name), inspect.StepsUpTo(p.Before, p.Was.Name)))
-	both := words.Message(was + separator + is) // one message keeps the types that tell the two apart
+	both := words.Message(was + separator + is) //
 	was, is, _ = strings.Cut(both, separator)
 	// The generated texts differ, but read the same in the words of the script.
 	if was == is {

@@ -16,18 +16,20 @@ import (
 // of each other step downstream of that source. Such an edit should not cost the other queries
 // their state, and neither should the opposite edit.
 //
-// The danger is a jump of the clock, as for a topic that was loaded today with the events of last
-// year. If it loses event time, the clock jumps ahead, and would expire all keys. A TTL therefore
-// starts again; see ttl.go. If it gains event time, the clock may jump back. A step that compares
-// times, such as a deduplication within an hour, is then refused.
+// The danger is a jump of the clock, which follows the Kafka timestamps in a source without event
+// time. Take a topic that was loaded today with the events of last year. If its source loses event
+// time, the clock jumps a year ahead, and would expire all keys. A TTL therefore starts again; see
+// ttl.go. If the source gains event time, the clock may jump back. A step that compares times, such
+// as a deduplication within an hour, then cannot keep its state.
 //
 // A step also loses event time if a join before it stops sorting. The records then still carry
 // their event times, so nothing jumps. Without event time, a step releases the records that have
 // waited in it.
 
 // matchEventTime accepts that the input has gained or lost event time, if the entries stay valid.
-// It does so by changing s.stored. An early return leaves any difference in place for compareRest.
-// Only a state that implements dag.TimeNeutral can make the switch.
+// It does so by changing s.stored. An early return leaves any difference in place, and compareRest
+// (compare.go) then accepts or refuses it. Only a state that implements dag.TimeNeutral can make
+// the switch.
 func (s *Result) matchEventTime(before, now *blueprint.Blueprint) {
 	// These two adapt a TTL to a clock that jumps back or ahead; see ttl.go.
 	s.markFormerClock()
@@ -46,15 +48,16 @@ func (s *Result) matchEventTime(before, now *blueprint.Blueprint) {
 	if losesTimes && s.needsEventTimes(expires, sameClock) {
 		return
 	}
-	// The clock is continuous if it stays, or if the new event time goes on from the Kafka
-	// timestamps.
+	// The clock does not jump if the stored times stay comparable, or if the step gains event time
+	// and its sources continue from the Kafka timestamps that they have reached.
 	continuous := sameClock || state.HasEventTime() && continuesClocks(before, now, s.Is.Name)
 	// The clock may jump back, which gives wrong results in a step that compares times.
 	if !continuous && inspect.ComparesTimes(now, s.Is) {
 		return
 	}
 
-	// The verb has the last word. It returns nil if its results depend on the stored times.
+	// The verb can still refuse: WithEventTime returns nil if its results depend on the stored
+	// times.
 	adapted := stored.WithEventTime(state.HasEventTime())
 	if adapted == nil {
 		return
@@ -89,7 +92,8 @@ func (s *Result) matchDescribedInput() {
 // times stay comparable with the new ones.
 func (s *Result) needsEventTimes(expires, sameClock bool) bool {
 	// The stored times matter to a TTL, and to any step that does not ignore its clock. Records may
-	// wait in a step that sorts, and in one that queues a backlog for its TTL.
+	// wait in a step that sorts, and in one with a TTL, which queues records to sort them while it
+	// reads a backlog.
 	usesTimes := expires || !ignoresClock(s.Pair)
 	mayWait := expires || !s.Was.Step.Arrival
 	return usesTimes && !sameClock || mayWait && !readsWaitingRecords(s.Pair)
@@ -97,8 +101,8 @@ func (s *Result) needsEventTimes(expires, sameClock bool) bool {
 
 // ignoresClock reports whether a jump of the clock is harmless to the stored step, apart from any
 // TTL. That holds for a step that takes records on arrival, for one that only passes or drops
-// records, and for a verb whose state declares it. A stage Rows that sorts gets the answer of its
-// operator.
+// records, and for a verb whose state declares it. A stage Rows that sorts is judged by the state
+// of the operator that it belongs to.
 func ignoresClock(p diff.Pair) bool {
 	o := p.Was
 	if o.Step.Arrival || o.Step.OnlySelects() {
@@ -116,8 +120,9 @@ func ignoresClock(p diff.Pair) bool {
 // readsWaitingRecords reports whether the step can still read the records that wait in it. Stored
 // records are normally converted by comparing the old and the new description of the input. A verb
 // may lose that description together with its event time, and then nothing converts them. In that
-// case, the columns of the input must stay the same. A step that queues only backlogs always
-// passes, because package waiting judges its records.
+// case, the columns of the input must stay the same. The result is always true for a step that
+// queues records only while it reads a backlog, because package waiting checks and converts those
+// records.
 func readsWaitingRecords(p diff.Pair) bool {
 	if !inspect.DescribesInput(p.Was) || inspect.DescribesInput(p.Is) || p.QueuesOnlyBacklog() {
 		return true
@@ -132,8 +137,8 @@ func readsWaitingRecords(p diff.Pair) bool {
 }
 
 // continuesClocks reports whether no source of an operator jumps from Kafka timestamps to event
-// time. A source does not jump if it counts Kafka timestamps until both agree
-// (ContinuesFromKafkaTime).
+// time. A source does not jump if its clock can continue from the Kafka timestamps that it has
+// reached; inspect.ContinuesFromKafkaTime has the conditions.
 func continuesClocks(before, now *blueprint.Blueprint, operator string) bool {
 	g := blueprint.GraphOf(now)
 	return g != nil && !slices.ContainsFunc(inspect.SourcesOf(now, operator), func(name string) bool {

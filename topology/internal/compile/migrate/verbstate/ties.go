@@ -12,20 +12,21 @@ import (
 // under a sort key with those values. This file lets such a step survive an edit from TIMESTAMP(3)
 // to TIMESTAMP(6), or back.
 //
-// Event time counts milliseconds, so a time with more digits is also the first entry of then_by.
-// That entry comes, goes or changes with the precision, and so must the sort keys of the waiting
-// records.
+// Event time has only milliseconds. To order by a more precise time column, the SQL compiler
+// therefore adds that column to then_by as its first entry. An edit of the precision adds, removes
+// or changes that entry, and the stored sort keys must be rewritten to match.
 
 // resorter is the verb.State of a verb with then_by.
 type resorter interface {
-	// Resort drops the first entry of each sort key if had is true, and puts column first unless that
-	// is "".
+	// Resort returns the function that rewrites a stored sort key. had is true if the key begins
+	// with the old time column, which is then dropped. Unless column is "", the value of that
+	// column is put first. schema describes the converted records.
 	Resort(had bool, schema row.Schema, column string) keyed.Resort
 }
 
 // matchTieOrder accepts a then_by that differs only in a leading time column whose precision
-// changes. It sets s.resort, which rewrites the sort keys of the waiting records. The candidates
-// are the columns that the conversion of the input casts.
+// changes. It sets s.resort, which rewrites the sort keys of the waiting records. It examines the
+// columns whose type the edit changes (Casts).
 //
 // From TIMESTAMP(3) to TIMESTAMP(6), then_by: [id] becomes [ts, id]. former is then "", column is
 // ts, and the rest is [id] in both.

@@ -36,10 +36,11 @@ func (r *planner) matchFields(w *action.WaitingRecords, to *decision.Transition,
 		return
 	}
 
-	// The new step has no backlog, and may still keep the records waiting. With DrainsAtOnce, it
-	// would process them at the start.
+	// If the new step queues no backlog, later edits do not update the marks of its records. A marked
+	// record could then stay in it with outdated positions, so it is refused. The exception is a step
+	// that processes all its queued records at the start (DrainsAtOnce).
 	if _, stays := backlogOf(r.now, to.To); !stays && !inspect.DrainsAtOnce(r.now.Operator(to.To)) {
-		w.RefusesMarked = true // no later edit would renew the marks
+		w.RefusesMarked = true
 		return
 	}
 
@@ -67,10 +68,10 @@ func (r *planner) matchFields(w *action.WaitingRecords, to *decision.Transition,
 	if w.Obstacle == "" || !converts || !r.allowsSkipping(was, is, sources) {
 		return
 	}
-	// The conversion would give the records other columns. That is ruled out if the aggregate needs
-	// whole rows, in which case there is no list of needed names.
+	// The conversion would give the records other columns. That is ruled out if a call of the
+	// aggregate reads whole rows, because the call would see the difference. Names returns nil then.
 	if columns.Changes() {
-		if r.graph.Operator(is.Name).NeededColumns(verb.Left).Names() == nil { // a call takes whole rows
+		if r.graph.Operator(is.Name).NeededColumns(verb.Left).Names() == nil {
 			return
 		}
 		w.Columns = columns
@@ -96,9 +97,9 @@ func (r *planner) allowsSkipping(was, is *blueprint.OperatorBlueprint, sources [
 }
 
 // mayFailIfEmpty reports whether an expression may fail on the result of an accumulator that has
-// skipped all records. A count is then 0, so total / n fails. Other functions count as null. The
-// search follows that value through the operators downstream. A formula within the aggregate
-// (UsedBy) is assumed to fail.
+// skipped all records. A count is then 0, so total / n fails. The result of any other function is
+// taken to be null. The search follows that value through the operators downstream. A formula
+// within the aggregate (UsedBy) is assumed to fail.
 func (r *planner) mayFailIfEmpty(aggregate string, field accumulate.Field) bool {
 	if field.UsedBy != "" {
 		return true
@@ -119,7 +120,8 @@ func (r *planner) mayFailIfEmpty(aggregate string, field accumulate.Field) bool 
 			if result == provenance.Failing {
 				return true
 			}
-			if result == provenance.BecomesNull && o.Keyed { // it may count the nulls
+			// An operator with state may turn nulls into a value, as count(x) turns them into 0.
+			if result == provenance.BecomesNull && o.Keyed {
 				result = provenance.BecomesDefault
 			}
 			// The column that e computes keeps its worst outcome. From best to worst, the outcomes
@@ -130,10 +132,11 @@ func (r *planner) mayFailIfEmpty(aggregate string, field accumulate.Field) bool 
 	return false
 }
 
-// refillStage saves the records of a stage Order whose input has changed so much that the earlier
-// phases of the comparison report a loss or a null column. It reports whether it can. The stage
-// must hold only a backlog, and its records must fit the owner of the stage after a conversion, or
-// with marks. The restore then drops the stage's entries, and puts the records into a new queue.
+// refillStage tries to keep the records of a stage Order whose input has changed so much that the
+// earlier phases of the comparison report a loss or a null column. It reports whether they can be
+// kept. The stage must hold only a backlog, and its records must fit the owner of the stage after a
+// conversion, or with marks. The restore then drops the stage's entries, and puts the records into
+// a new queue.
 func (r *planner) refillStage(t *decision.Transition) bool {
 	stored, isBacklog := backlogOf(r.before, t.From)
 	w := cmp.Or(r.planRecords(t, t), &action.WaitingRecords{Step: t.Source()})

@@ -17,14 +17,15 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// A step that takes records on arrival normally has an empty queue. It has records only in a
-// backlog, or if an earlier edit has just ended its sorting. Refusing each change of its input for
-// that would be too strict. These functions recognize such steps, so that their records are
-// converted if possible, and the restore fails only if it finds one that does not fit.
+// A step that takes records on arrival normally has an empty queue. The queue has records only
+// while the job catches up on a backlog, or if an earlier edit has just ended its sorting. Refusing
+// each change of its input for that would be too strict. These functions recognize such steps, so
+// that their records are converted if possible, and the restore fails only if it finds one that
+// does not fit.
 //
-// For example, a first edit gives a deduplication order: arrival, and the job stops again before it
-// has released all sorted records. Those are its leftovers. A second edit that reads a new column
-// is accepted, and fails only if any remain.
+// For example, a first edit sets the option "order: arrival" on a deduplication, and the job stops
+// again before it has released all sorted records. Those are its leftovers. A second edit that
+// reads a new column is accepted, and fails only if any remain.
 //
 // ../../doc.go defines "backlog" and "stage".
 
@@ -47,8 +48,8 @@ func (r *planner) pairOf(t *decision.Transition) diff.Pair {
 }
 
 // isAffectedStage reports whether t is a stage Order that passes records on as they arrive, and
-// needs a decision here. It does if it or its owner can queue a backlog, or if the edit does not
-// fit its records.
+// needs a decision here. A decision is needed if the stage or its owner can queue a backlog, or if
+// the edit does not fit its records.
 func (r *planner) isAffectedStage(t *decision.Transition) bool {
 	_, precedesBacklog := backlogOf(r.before, t.From)
 	return inspect.IsArrivalStage(r.before.Operator(t.From)) && (precedesBacklog || misfits(t))
@@ -74,10 +75,10 @@ func (r *planner) leftovers(t *decision.Transition) *action.WaitingRecords {
 	return w
 }
 
-// noteLacking makes later checkpoints remember the unread columns that are null or outdated in the
-// records of w. If an edit adds the column tip and nothing reads it, the records continue with null
-// there. A second edit that reads tip must know that. from is the step that has stored the records,
-// and to is the step that gets them.
+// noteLacking makes later checkpoints remember which columns are null or outdated in the records of
+// w, among the columns that nothing reads yet. If an edit adds the column tip and nothing reads it,
+// the records continue with null there. A second edit that reads tip must know that. from is the
+// step that has stored the records, and to is the step that gets them.
 func (r *planner) noteLacking(w *action.WaitingRecords, from, to *decision.Transition) {
 	if w.Obstacle != "" {
 		return
@@ -85,7 +86,8 @@ func (r *planner) noteLacking(w *action.WaitingRecords, from, to *decision.Trans
 	o := r.graph.Operator(stepname.Owner(to.To))
 	is := r.now.Operator(o.Name)
 	columns := cmp.Or(w.Columns, new(keyed.Reshaping))
-	// A top with only the last row of each key converts its queue in its own migration.
+	// A top that keeps only the last row of each key, and never emits it again, has its queue
+	// converted along with its other state. That conversion is in to.Inputs, and not in w.
 	if to.Inputs() != nil && inspect.ShowsNoStoredRow(r.now, is) {
 		columns = to.Inputs()[0]
 	}
@@ -107,8 +109,9 @@ func (r *planner) noteLacking(w *action.WaitingRecords, from, to *decision.Trans
 }
 
 // storesOnlyBacklog reports whether the new step of t reads no stored records but those of a
-// backlog. QueuesOnlyBacklog looks at the stored step of a pair, so the new step is paired with
-// itself.
+// backlog. That holds for a step that stores no records, for a stage Order or another queue that
+// takes records on arrival, and for a top that never emits a stored row again. QueuesOnlyBacklog
+// looks at the stored step of a pair, so the new step is paired with itself.
 func (r *planner) storesOnlyBacklog(t *decision.Transition) bool {
 	is := r.now.Operator(t.To)
 	return !inspect.StoresRecords(r.graph.Verbs, is) || inspect.IsArrivalStage(is) ||

@@ -13,10 +13,10 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// Suppose that a query sorts orders by time for the topic sorted, and an edit changes or removes
-// that query. The orders of the last seconds are still waiting, and will not be read again. This
-// file decides where they go: they stay in the stage, or the restore writes them first, to their
-// topic or to one that replaces it.
+// Suppose that a query sorts payments by time for the topic sorted, and an edit changes or removes
+// that query. The payments of the last few seconds still wait in the stage that sorts them, and
+// will not be read from Kafka again. This file decides where they go: they stay in the stage, or
+// the restore writes them before any new result, to their topic or to one that replaces it.
 //
 // A stage that sorts only for a sink holds finished records; see stage.State.Encoded. They are
 // results of the old pipeline, and need only their topic.
@@ -58,10 +58,10 @@ func (r *planner) forwardResultsOf(t *decision.Transition) {
 	}
 }
 
-// forwardWithoutSink saves the records for a topic that no sink writes any more. Weir no longer
-// copies that topic to a destination such as PostgreSQL. So the records go to a new topic that
-// continues the delivery, if there is one. If the destination stays but cannot take them, they are
-// a loss. Otherwise they go to the old topic, with a warning.
+// forwardWithoutSink handles the records that wait for a topic that no sink writes any more. Weir
+// no longer copies that topic to a destination such as PostgreSQL. So the records go to a new topic
+// from which Weir delivers them in its place, if there is one. If the destination stays but cannot
+// take them, they are a loss. Otherwise they go to the old topic, with a warning.
 func (r *planner) forwardWithoutSink(t *decision.Transition, topic string) {
 	// heirs are the sinks that may take the records. continues is true if the new pipeline may
 	// still deliver to the old destination.
@@ -95,9 +95,9 @@ func (r *planner) forwardWithoutSink(t *decision.Transition, topic string) {
 	action.Get[*action.Forward](t.Actions).LosesSink = true
 }
 
-// sameDestination returns the sinks that may deliver to the place that a stored stage sorts for. A
-// sink without a database table counts only if its topic is new, because its description does not
-// identify its destination.
+// sameDestination returns the sinks that may deliver to the destination for which a stored stage
+// has sorted its results. A sink without a database table counts only if its topic is new, because
+// its description does not identify its destination.
 func (r *planner) sameDestination(step string) []*dag.SinkNode {
 	was := inspect.OrderStateOf(r.before.Operator(step)).Destination
 	return slices.DeleteFunc(r.graph.ReadingBack(), func(k *dag.SinkNode) bool {

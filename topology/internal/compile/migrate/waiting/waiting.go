@@ -18,9 +18,9 @@ import (
 )
 
 // For each stored queue, this file asks three questions. Do the records have the columns that the
-// new pipeline reads? Are their times from the same clock? Will each reader still get them exactly
-// once? The answer is an action.WaitingRecords, with a conversion or with an obstacle such as "they
-// lack the field tip".
+// new pipeline reads? Do their times come from the same clock as before (a field, or the Kafka
+// timestamp)? Will each reader still get them exactly once? The answer is an action.WaitingRecords,
+// with a conversion or with an obstacle such as "they lack the field tip".
 //
 // Take a count by shop with a TTL, and an edit of the map before it. If the edit adds a column that
 // nothing reads, the waiting records get null there. If it changes the source's time column to the
@@ -64,7 +64,9 @@ func convertOwnRecords(t *decision.Transition, w *action.WaitingRecords) {
 	}
 }
 
-// keepOnlyRecords withdraws the loss of a stage Order, whose records w converts or checks.
+// keepOnlyRecords changes the verdict on a stage Order to kept, and removes the changes reported so
+// far, such as a loss. The restore drops the stage's entries, and converts or checks its waiting
+// records as w describes.
 func keepOnlyRecords(t *decision.Transition, w *action.WaitingRecords, reason string) {
 	t.Empty, t.Changes = false, nil
 	t.Do(action.DropEntries(), action.ConvertWaiting{Records: w})
@@ -94,10 +96,14 @@ func (r *planner) convertQueues() {
 		// From here on, the stored step can queue a backlog for a TTL.
 		case r.before.Operator(t.From).StateKind == stage.Order:
 			r.planOrderStage(t)
-		// A backfill computes this step again, but cannot replace a change whose row has become final.
+		// A backfill computes this step again from its input table. A waiting change may concern a row
+		// that has since become final and left that table. The scan would not bring that row, so the
+		// restore refuses any waiting record.
 		case action.Has[*action.KeepFinalRows](t.Actions):
 			convertOwnRecords(t, &action.WaitingRecords{Step: t.Source(), Obstacle: "its table may no longer have their rows"})
-		case !t.Empty: // the scan of a backfill replaces the changes that wait in a computed reader
+		// A step that starts empty needs no conversion. If a backfill computes it again, the scanned
+		// rows already include the changes that waited in it.
+		case !t.Empty:
 			convertOwnRecords(t, r.planRecords(t, t))
 		}
 	}
@@ -113,6 +119,8 @@ func (r *planner) queuesBacklog(step string) bool {
 // findBypassed sets r.bypassed for the queues around which the edit moves a reader; see rewired.go.
 func (r *planner) findBypassed() {
 	wiring := newRewiring(r.before, r.now, r.list)
+	// Assume that records wait in each continuing operator (wiring.current) that can queue a
+	// backlog, and in each one that gets the queue of a removed stage.
 	for _, t := range r.list {
 		if owner := stepname.Owner(t.From); r.queuesBacklog(t.From) && wiring.current[owner] != "" {
 			wiring.waiting[owner] = ordering.Always
@@ -188,7 +196,8 @@ func (r *planner) planRecords(from, to *decision.Transition) *action.WaitingReco
 		r.matchFields(w, to, stored, input)
 	}
 
-	// Carried records have times of another clock, and run before all new ones; see clocks.go.
+	// If the edit switches the clock of a source, old and new records cannot be sorted together. The
+	// old ones are then "carried": the step processes them before all new ones; see clocks.go.
 	w.Carried = r.usesTimes(o) && r.getsOtherClock(was, o, stored, input)
 	switch {
 	// Only the records of a backlog can be carried, and only if nothing needs their times.
@@ -197,8 +206,8 @@ func (r *planner) planRecords(from, to *decision.Transition) *action.WaitingReco
 	// The edit removes the TTL for which the records wait, and the new step would not release them.
 	case isBacklog && !drains && r.pairOf(to).EndsTTL():
 		w.Obstacle = action.LacksTTL
-	// Such an aggregate does not hold the watermark back for its queue, so a window downstream
-	// could close before it has their results.
+	// An aggregate that drains its queue at once does not hold the watermark back for it, so a window
+	// downstream could close before the results of the queued records arrive.
 	case drains && o.Out.Timed && r.hasOrderedReader(o.Name):
 		w.Obstacle = "the watermark could overtake their results"
 	}
@@ -225,9 +234,12 @@ func (r *planner) matchColumns(
 	// Format is empty for a join or a merge, whose backlog has no description of its columns.
 	if stored.Values.Format != "" && !judged {
 		w.Columns, w.Obstacle = r.conversionOf(r.before.Operator(stepname.Owner(to.From)), is, stored, input)
-	} else if inspect.ShowsNoStoredRow(r.now, is) { // its migration converts the records
+	} else if inspect.ShowsNoStoredRow(r.now, is) {
+		// This is a top whose state migration converts the waiting records too, so only the obstacle
+		// is needed here.
 		_, w.Obstacle = r.conversionOf(was, is, stored, input)
-		// That migration would turn a value of a Partial column into null if it does not fit.
+		// Partial lists the retyped columns in which that migration would replace a value by null if
+		// the value does not fit the new type.
 		if to.Inputs() != nil && len(to.Inputs()[0].Partial) > 0 {
 			w.Obstacle = "their values of " + r.pairOf(to).Terms().Column(to.Inputs()[0].Partial[0]) +
 				" may not fit the new type"
@@ -287,7 +299,8 @@ func (r *planner) conversionOf(
 	}
 
 	// The columns exist, but must also mean the same. One of three proofs is enough: they have the
-	// same values in terms of the sources, the same steps compute them, or their reader is unchanged.
+	// same values in terms of the sources, the same steps compute them, or this operator and the
+	// steps downstream are unchanged, and so treat the records as the old pipeline would have.
 	continues := !stored.Changes && continuesRecords(p, columns, read)
 	// The conversion handles another precision of a timestamp (Casts), so the comparison ignores
 	// it.

@@ -39,40 +39,47 @@
 //
 // # Added partitions
 //
-// A key can move when its topic gains partitions, and an upsert must apply its old values first. If
-// the count grows to a multiple, keys move only to new partitions. So the first write of a partition
-// waits until its predecessors have reached the ends that they had at Resume. A predecessor has a
-// lower number, which rules out a cycle. The rule needs no history, so it also holds for a table that
-// is restored or filled again. A change that a predecessor has parked is dropped before its key is written.
+// A key can move when its topic gains partitions, while older values of it are still unwritten in
+// its old partition. If those were written last, the table would keep an outdated row. If the
+// partition count grows to a multiple, keys move only to new partitions. The predecessors of a
+// partition are those from which its keys may have come (growth.go). Before its first write, a
+// writer waits until each predecessor is written up to the end offset that it had when this writer
+// started (Resume).
+//
+// A predecessor has a lower number, so writers cannot wait in a cycle. The rule needs no record of
+// earlier partition counts, so it also holds for a table that is restored or filled again. A change
+// that a predecessor has parked is dropped before a newer record of its key is written.
 //
 // # Order
 //
-// A table with a key ends as if each change had been a statement of its own. The catalog tells how
-// many changes can share a statement without altering that result (grouping).
+// A table with a key ends up with the same rows as if each change had been a statement of its own.
+// The catalog tells how many changes can share a statement without altering that result (grouping).
 //
 // The job marks a tombstone as provisional if the row may return (package deletion). A writer skips
-// such a tombstone, because either the row or a repeated tombstone follows. Another Kafka key may
-// write the same row meanwhile (respelled.go).
+// such a tombstone, because either the row or a repeated tombstone follows. respelled.go handles
+// the case that another spelling of the key writes the same row meanwhile.
 //
 // # Parked changes
 //
-// The job keeps only the order of each key. So the change that frees a unique value, or adds a
-// parent, can arrive after the change that needs it. If a constraint between rows refuses a change
-// of a table with a key, the writer parks the change: it sets the change aside and goes on with
-// other keys. A later change of the key replaces it, and the writer retries it from time to time
-// (parking.go). Only such a partition uses savepoints (trial.go).
+// The job keeps changes in order only within each key. So the change that frees a unique value, or
+// adds the row to which a foreign key refers, can arrive after the change that needs it. If a
+// constraint between rows refuses a change of a table with a key, the writer parks the change: it
+// sets the change aside and goes on with other keys. A later change of the key replaces it, and the
+// writer retries it from time to time (parking.go). Only a partition with parked changes uses SQL
+// savepoints, to undo a single failed statement (trial.go).
 //
-// The transaction that passes a parked change stores its offset (parked_store.go), and the one that writes
-// it deletes that offset. After a restart, the writer reads the partition again from the oldest parked
-// change, and takes only the parked ones. Changes that wait for each other are written in one transaction
-// for all partitions and tables (search.go, cycles.go).
+// The transaction that moves on past a parked change stores that change's offset (parked_store.go).
+// The transaction that finally writes the change deletes that offset. After a restart, the writer
+// reads the partition again from the oldest parked change, and takes only the parked ones. Changes
+// that wait for each other are written in one transaction for all partitions and tables (search.go,
+// cycles.go).
 //
 // # Refused records
 //
-// A server tells only in the words of a message which row it has refused. The writer therefore
-// halves the batch until the record is alone. Each half is a transaction of its own, so the search
-// also finds the violation of a deferred constraint. blame tells a bad row from a bad table, and
-// Sink.Redrive writes rejected records again.
+// An error of the server identifies the refused row only in free text. The writer therefore halves
+// the batch until the bad record is alone. Each half is a transaction of its own, so the search
+// also finds the violation of a deferred constraint. The session's method blame decides whether the
+// row or the table's definition is at fault, and Sink.Redrive writes rejected records again.
 //
 // # Goroutines
 //

@@ -27,13 +27,14 @@ var (
 		"field as their key, tombstones too, or name another column in postgres.key or mysql.key")
 )
 
-// UntypedKey stands for the unknown type of a part of a key. It is a string, which takes any key.
+// UntypedKey stands for the unknown type of a part of a key. It is the type string, because any key
+// can be stored as a string.
 var UntypedKey = &schema.Type{Kind: schema.String}
 
 // setKey fills the key columns of a row from a Kafka key. The row already has the fields of the
 // record's value. The key is read as JSON if there are several key columns, if its format is json,
-// or if the column is an array. So is a key such as {"id":7} that names its only column. Any other
-// key goes into the column whole.
+// or if the column is an array. A key such as {"id":7}, which names the only key column, is read as
+// JSON too. Any other key goes into the column whole.
 func (b *batch) setKey(t *table, row []cell, key []byte) error {
 	format := t.target.KeyFormat
 	if key == nil {
@@ -53,6 +54,8 @@ func (b *batch) setKey(t *table, row []cell, key []byte) error {
 	}
 
 	switch named := t.namesItsColumn(key); {
+	// In a text column, an earlier release stored the whole key {"id":"x"} instead of x. The table
+	// may still have such rows; see wholeKey.
 	case named && c.takesWholeKeys:
 		return b.setNamedTextKey(t, row, key)
 	case named:
@@ -190,7 +193,9 @@ func (c *column) sameNumber(a, b []byte) bool {
 	switch {
 	case errA != nil || errB != nil || x != y || !json.Valid(a) || !json.Valid(b):
 		return false
-	case c.class == floatClass, x == 0: // the exponent of a zero can be too large for a fraction
+	// A zero skips the exact comparison, because its text can have an exponent that is too large
+	// for big.Rat.
+	case c.class == floatClass, x == 0:
 		return true
 	}
 

@@ -11,17 +11,20 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
-// The records of parked changes stay in the topic, and weir_offsets tells which they are. That needs
-// no further table, and a backup or a refill treats them together with the offsets. This is a
-// stored format, whose version is the digit in parkedSuffix:
+// The records of parked changes stay in the topic, and weir_offsets tells which they are. That
+// needs no further table, and these rows stay consistent with the offsets when an administrator
+// restores a backup or resets the offsets to fill the table again. In the layout below, "the count"
+// is the partition count of the topic. This is a stored format, whose version is the digit in
+// parkedSuffix:
 //
 //	topic                next_offset                                  partitions
 //	TOPIC                that of the oldest parked change             the negated count
 //	TOPIC@parked.1       the offset after the last taken record       the count
 //	TOPIC@parked.1/41    41; any other value skips the change         the count
 //
-// The last two kinds of rows count only while partitions is negative in the first. A release that
-// does not park writes the partition again from the oldest parked change, and so makes them void.
+// The last two kinds of rows count only while partitions is negative in the first. Otherwise they
+// are void, and are ignored. An older release of Weir that cannot park changes writes the partition
+// again from the oldest parked change. It stores a positive count, and so makes them void.
 const parkedSuffix = "@parked.1"
 
 // withoutParked is a condition that leaves out the rows of parked changes.
@@ -30,9 +33,9 @@ const withoutParked = " AND topic NOT LIKE '%@parked.%'"
 // maxParkedRows limits the rows of one statement.
 const maxParkedRows = 256
 
-// parkedRows has next_offset for each extra row of a partition. The map's key is what follows
-// parkedSuffix in the column topic: "" for the row with the offset after the last taken record, and
-// "/41" for the change at offset 41.
+// parkedRows has next_offset for each extra row of a partition, that is, each row whose topic has
+// parkedSuffix. The map's key is what follows parkedSuffix in the column topic: "" for the row with
+// the offset after the last taken record, and "/41" for the change at offset 41.
 type parkedRows map[string]int64
 
 func nameOfParked(offset int64) string { return "/" + strconv.FormatInt(offset, 10) }
@@ -61,8 +64,9 @@ func (rows parkedRows) offsets(at cursor) (parked []int64) {
 	return parked
 }
 
-// grantForParking returns the statement that the user needs before a change is parked, or "". Without
-// DELETE, the row of that change would stay forever.
+// grantForParking returns the GRANT statement that an administrator must run before a change can be
+// parked, or "" if the database user has the privilege. Without DELETE on weir_offsets, the row of
+// a parked change would stay forever.
 func (o offsets) grantForParking(ctx context.Context) (string, error) {
 	if allowed, err := o.conn.hasPrivilege(ctx, offsetsName(o.of), "DELETE"); allowed || err != nil {
 		return "", err

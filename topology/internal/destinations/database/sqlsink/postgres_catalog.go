@@ -12,15 +12,15 @@ import (
 // This file reads the definition of a table from the catalog of PostgreSQL.
 
 // tableQuery finds a table by its exact name $1, or else by its name in lower case $2. It returns
-// the schema, whether the table is an ordinary or partitioned one that is logged, whether it has
-// row security, and the name.
+// the schema, whether the table is an ordinary or partitioned one that is neither UNLOGGED nor
+// temporary, whether it has row security, and the name.
 const tableQuery = `SELECT n.nspname, c.relkind IN ('r', 'p') AND c.relpersistence = 'p', c.relrowsecurity, c.relname
 FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace WHERE c.oid = coalesce(to_regclass($1), to_regclass($2))`
 
 // columnsQuery follows the type of each column through domains and arrays to a scalar type. Each
 // row has: 0 name, 1 NOT NULL, 2 has a default, 3 declared type, 4 type for casts, 5 is an array, 6
 // name of the scalar type, 7 its modifier, 8 is generated, 9 is GENERATED ALWAYS AS IDENTITY, 10 is
-// a string type, 11 takes different texts for equal.
+// a string type, 11 can treat different texts as equal, as citext does with Ann and ann.
 const columnsQuery = `WITH RECURSIVE step(num, type, modifier, array_type) AS (
 	SELECT attnum, atttypid, atttypmod, NULL::oid FROM pg_attribute
 	WHERE attrelid = $1::regclass AND attnum > 0 AND NOT attisdropped
@@ -109,8 +109,10 @@ func (t *table) readDependencies(ctx context.Context, c *pgSession) error {
 	t.refersToItself = found[5] == "t"
 
 	switch {
-	// Foreign keys to this table are checked at the end of a statement. That can change the result
-	// if the table also has a foreign key of its own, or a second unique index.
+	// Foreign keys to this table are checked at the end of a statement. If changes share a
+	// statement, that check also sees the later ones. The result can then differ from that of
+	// separate statements, if the table also has a foreign key of its own, or a second unique
+	// index.
 	case actsAtStatementEnd, isReferenced && (references || hasOtherUnique):
 		t.grouping = byRow
 	case isReferenced, hasOtherUnique, t.hasTriggers:
@@ -132,7 +134,8 @@ UNION SELECT attname FROM pg_constraint JOIN pg_attribute ON attrelid = conrelid
 EXCEPT SELECT attname FROM pg_constraint JOIN pg_attribute ON attrelid = confrelid AND attnum = ANY (confkey)
 	WHERE confrelid IN (TABLE tree)`
 
-// checkStatements has the server plan the inserts, which checks the privileges and the unique index.
+// checkStatements runs EXPLAIN on the sink's inserts. That writes nothing, but fails if the user
+// lacks a privilege, or the key has no unique index.
 func checkStatements(ctx context.Context, c *pgSession, t *table) error {
 	explain := func(sql string, parameters int) error {
 		_, err := c.pg.ExecParams(ctx, "EXPLAIN "+sql, make([][]byte, parameters), nil, nil, nil).Close()

@@ -64,12 +64,15 @@ func (c *pgSession) define(ctx context.Context, sql string, altered *table) erro
 	if altered == nil {
 		return err
 	}
-	return c.offsets(altered).evictAfter(ctx, err) // a stalled writer locks the table too
+	// A paused writer also holds a lock on the table, which blocks ALTER TABLE. If the statement
+	// has timed out on a lock, end such sessions, so that the next try can succeed.
+	return c.offsets(altered).evictAfter(ctx, err)
 }
 
 // transactAfter runs the statements in lock and then body in one transaction. The server gets the
 // timeout too, so that it releases the locks of a client that has vanished. A wait for a lock ends
-// after a sixth of the timeout.
+// after a sixth of the timeout, so that it fails with the lock error on which evictAfter acts, and
+// not with a general timeout.
 func (c *pgSession) transactAfter(ctx context.Context, lock string, body func() error) error {
 	ms := c.timeout.Milliseconds()
 	err := c.exec(ctx, fmt.Sprintf("BEGIN ISOLATION LEVEL READ COMMITTED; SET LOCAL statement_timeout = %d; "+

@@ -31,8 +31,9 @@ func (c *pgSession) writeRows(ctx context.Context, t *table) error {
 	return ofRows(c.writeRuns(ctx, t))
 }
 
-// writeRuns writes the runs of the batch in order. COPY runs at once, whereas all other statements
-// go through a pipeline.
+// writeRuns writes the runs of the batch in order. A run is a sequence of changes that write the
+// same columns. A COPY is executed immediately. All other statements are queued in a pipeline,
+// which sends them without waiting for each response.
 func (c *pgSession) writeRuns(ctx context.Context, t *table) error {
 	if err := useWholeKeys(ctx, c, t); err != nil {
 		return err
@@ -151,9 +152,9 @@ func (t *table) statement(columns []int, before, after string) statement {
 	}
 }
 
-// insertStatement returns an upsert if the sink has a key. If a key column takes different texts
-// for equal, as citext does, the upsert stores the record's text. It never updates a column that is
-// GENERATED ALWAYS AS IDENTITY, which the server forbids; see identityCheck.
+// insertStatement returns an upsert if the sink has a key. If a key column can treat different
+// texts as equal, as citext does, the upsert stores the record's text. It never updates a column
+// that is GENERATED ALWAYS AS IDENTITY, which the server forbids; see identityCheck.
 func (t *table) insertStatement(columns []int) statement {
 	insert := fmt.Sprintf("INSERT INTO %s AS target (%s) OVERRIDING SYSTEM VALUE ", t.name, t.names(columns))
 	if len(t.key) == 0 {
@@ -175,8 +176,10 @@ func (t *table) insertStatement(columns []int) statement {
 	return t.statement(columns, insert, fmt.Sprintf(" ON CONFLICT (%s) DO %s", t.names(t.key), action))
 }
 
-// deleteStatement adds the WHERE clause to removal, which is a DELETE or an UPDATE. It compares
-// such keys as those of citext byte by byte, so that a tombstone of ann spares the row of Ann.
+// deleteStatement returns the statement for tombstones, by adding a WHERE clause to removal. That
+// is a DELETE, or an UPDATE if the batch only sets columns to NULL (batch.clear). If a key column
+// can treat different texts as equal, as citext does, the clause also compares it byte by byte.
+// Otherwise a tombstone of ann would delete the row of Ann.
 func (t *table) deleteStatement(removal string) statement {
 	compared := t.names(t.key)
 	for _, i := range t.key {
@@ -188,9 +191,10 @@ func (t *table) deleteStatement(removal string) statement {
 		") AS wanted("+t.names(t.key)+"))")
 }
 
-// replaceStatement deletes rows and inserts them again in one statement. A foreign key with NO
-// ACTION is checked only at the end of the statement, when the rows are back. The count in the last
-// line makes the server finish the DELETE before it inserts.
+// replaceStatement deletes rows and inserts them again in one statement. It serves changes that
+// block each other, such as two rows that swap a unique value; see tangle.replace. A foreign key
+// with NO ACTION is checked only at the end of the statement, when the rows are back. The count in
+// the last line makes the server finish the DELETE before it inserts.
 func (t *table) replaceStatement(columns []int) statement {
 	return t.statement(columns, fmt.Sprintf("WITH weir_wanted(%s) AS (", t.names(columns)), fmt.Sprintf(`),
 		weir_gone AS (DELETE FROM %s WHERE (%s) IN (SELECT %[2]s FROM weir_wanted) RETURNING 1)

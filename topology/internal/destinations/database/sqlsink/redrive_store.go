@@ -18,8 +18,8 @@ const maxPageRejects, maxPageKeyBytes = 100_000, 32 << 20
 type reject struct {
 	version
 	key []byte
-	// rows identifies the rows of the table of rejects that hold the record. A record that was read
-	// twice has two.
+	// rows identifies the rows of the table of rejects that hold the record. There are two if the
+	// sink has read and rejected the record twice.
 	rows string
 }
 
@@ -29,9 +29,9 @@ type rejectStore struct {
 	topic string
 }
 
-// page returns the next rejects after a place, sorted by partition and offset. Each row of
-// dialect.pageQuery has: 0 partition, 1 offset, 2 digest of the value, 3 whether there is a key, 4
-// the key in hexadecimal, 5 the IDs for reject.rows.
+// page returns the next rejects that follow the partition and offset in after, sorted by partition
+// and offset. Each row of dialect.pageQuery has: 0 partition, 1 offset, 2 digest of the value, 3
+// whether there is a key, 4 the key in hexadecimal, 5 the IDs for reject.rows.
 func (s rejectStore) page(ctx context.Context, c *conn, after place) ([]reject, error) {
 	rows, err := s.pageRows(ctx, c, after)
 	if err != nil {
@@ -106,9 +106,9 @@ func parsePlace(partition, offset string) (place, error) {
 	return place{int32(p), o}, errors.Join(badPartition, badOffset)
 }
 
-// parseBytes decodes a binary column that was selected as two: IS NOT NULL, and its hexadecimal
-// digits. The first is needed because session.query returns "" for NULL. The result is nil only for
-// NULL.
+// parseBytes decodes a binary column that a query returns as two values: whether it IS NOT NULL,
+// and its hexadecimal digits. The first is needed because session.query returns "" for NULL. The
+// result is nil only for NULL.
 func parseBytes(notNull, digits string) ([]byte, error) {
 	if !isTrue(notNull) {
 		return nil, nil

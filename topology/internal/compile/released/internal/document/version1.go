@@ -17,8 +17,9 @@ import (
 //	version 0:  "operators": [{"name": "(event times 1)", "does": "{...}"}]
 //	version 1:  "event_times": {...}
 //
-// The form of a state is the version of its layout. Version 0 noted form 2 beside the description
-// of the state, and version 1 has it inside.
+// A plan has a JSON description of each operator's state. The form of a state is the version of its
+// layout. Version 0 noted form 2 in a separate member of the operator, and version 1 has it inside
+// the description.
 
 // disguised maps the name of each fake operator of version 0 to its member in version 1.
 var disguised = map[string]string{
@@ -27,7 +28,7 @@ var disguised = map[string]string{
 	"(added fields)":         "added_fields",
 }
 
-// ToVersion1 converts a plan of the releases up to d4beb77.
+// ToVersion1 converts a plan of version 0, which the releases up to commit d4beb77 wrote.
 func ToVersion1(plan Object) error {
 	var stored, operators []Object
 	if err := plan.get("operators", &stored); err != nil {
@@ -57,12 +58,14 @@ func ToVersion1(plan Object) error {
 
 // describeSecondForm moves the form of an operator's state into the description of that state.
 // Version 0 always described form 1, and added the member state_form if the entries were in form 2.
-// The description is the member state for a running aggregate, and state_spec for other operators.
+// The description is the member "state" for a running aggregate, which is one without a window, and
+// "state_spec" for other operators.
 //
 // A running aggregate gets the form that it has stored, and aggregate.Layout.Compare converts it
 // later. An interval join always gets form 2, because entries of form 1 are valid in form 2. A
-// hopping window (Merges) always gets form 2 too. If its entries are in form 1, it also gets the
-// state_form panes.Unpacked, so that the restore converts them.
+// hopping window that merges several panes into each result (window.Options.Merges) always gets
+// form 2 too. If its entries are in form 1, it also gets the state_form panes.Unpacked, so that the
+// restore converts them.
 func describeSecondForm(o Object) error {
 	var kind string
 	var form int
@@ -77,7 +80,7 @@ func describeSecondForm(o Object) error {
 		o["state"] = inSecondForm(o["state"])
 		delete(o, "state_form")
 	}
-	// The rest concerns only interval joins and hopping windows. A top can have such a window too.
+	// The rest concerns only interval joins and hopping windows. The verb top can have such a window.
 	if !slices.Contains([]string{"join", "top", "aggregate/window"}, kind) {
 		return nil
 	}

@@ -1,4 +1,5 @@
-// Package panes converts the hopping windows of plan version 0 that have stored their panes without packs.
+// Package panes converts the state of hopping windows from an old layout. That layout occurs in
+// checkpoints with plan version 0, which the releases up to 0.4.0 wrote.
 //
 // A pane is the slice of time that overlapping windows share: a window of an hour that hops by ten
 // minutes has six. The old layout has one entry for each pane. Today, a window finds the panes of a
@@ -19,12 +20,14 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// Unpacked is the member state_form of a converted hopping window whose keys have no packs yet.
+// Unpacked marks a hopping window whose keys have no packs yet. Package document puts it into the
+// JSON member state_form of that operator when it converts a stored plan, so that the restore uses
+// Pack.
 const Unpacked = 1
 
-// Pack returns the conversion of the entries of such a window. The restore passes a temporary
-// directory to Scratch, calls Value for each stored entry, and then calls Finish, which may add
-// entries.
+// Pack returns the conversion of the entries of a window that is marked Unpacked. The restore
+// passes a temporary directory to Scratch, calls Value for each stored entry, and then calls
+// Finish, which may add entries.
 func Pack() verb.Comparison {
 	return verb.Comparison{
 		Notes: []string{"its windows are converted from the layout of an earlier release"},
@@ -44,7 +47,7 @@ type packer struct{ open, sealed spool }
 func (p *packer) useDir(dir string) { p.open.dir, p.sealed.dir = dir, dir }
 
 // note keeps an entry, and records its key in a spool if it is a pane. A window.Outside describes
-// panes of one key that are stored outside of its pack.
+// panes of one key that have entries of their own, as all panes of the old layout do.
 func (p *packer) note(e verb.Entry) (_ []byte, keep bool, err error) {
 	panes, err := window.OutsideOf(e)
 	switch {

@@ -19,7 +19,8 @@ import (
 // orderOption matches the option order at the end of the description of an operator with state.
 var orderOption = regexp.MustCompile(`([;,] order: (arrival|event_time)|, on arrival)$`)
 
-// onArrival reports whether an operator with state, or its order stage, has order: arrival.
+// onArrival reports whether o has order: arrival. o may be an operator with state, or an order
+// stage: the step that otherwise sorts records by event time.
 func onArrival(o *blueprint.OperatorBlueprint) bool {
 	return o.Does == "pass records on as they arrive" || strings.HasSuffix(orderOption.FindString(o.Does), "arrival")
 }
@@ -52,8 +53,10 @@ func computationOf(o *blueprint.OperatorBlueprint) string {
 	return does
 }
 
-// withoutDeadline returns the description of o with final: true in place of final_at. No pattern can
-// tell where that expression ends, so its text comes from the description of the state.
+// withoutDeadline returns the description of o with "final: true" in place of "final_at:
+// EXPRESSION". That option gives the deadline: the time at which a row becomes final. timingOptions
+// can match the replacement, but no regular expression can tell where EXPRESSION ends. So its exact
+// text is taken from the description of the state.
 func withoutDeadline(o *blueprint.OperatorBlueprint) string {
 	// A running aggregate describes its state in State, and any other verb in the JSON of
 	// StateSpec.

@@ -33,7 +33,8 @@ func valuesOf(text string) (v keyed.Values, ok bool) {
 	return v, true
 }
 
-// resultFields is a result of computationOf, divided by the fields of its results.
+// resultFields is the description of an operator, as computationOf returns it, split into one
+// formula for each output field and a remainder.
 type resultFields struct {
 	// Formulas has the text that computes each named field. That of a dropped field is empty.
 	Formulas map[string]string
@@ -46,8 +47,9 @@ type resultFields struct {
 }
 
 // fieldsOf divides the description of a map, a set, an aggregate, a join or an over. For any other
-// description, and for one that it cannot divide with certainty, Rest is the whole computation. An
-// over is not divided either if a Go program has replaced that verb.
+// description, and for one that it cannot divide with certainty, Rest is the whole computation. If
+// a Go program has its own verb named over, the description need not have the built-in format, so
+// it is not divided either.
 func fieldsOf(o *blueprint.OperatorBlueprint, verbs *dag.Registry) resultFields {
 	does, over := computationOf(o), o.StateKind == "over" && !verbs.Replaces("over")
 	sections := splitOutside(does, "; ")

@@ -23,8 +23,9 @@ import (
 
 // ownKey returns the key of o as an expression over its input, or the zero value if that is not certain.
 //
-// The prose does not show which operator has set a key. If an earlier one has, the names in the key may
-// stand for other columns by now. The stored meaning then differs from that over the input of o.
+// The prose does not show which operator has set a key. If an operator upstream has set it, a step
+// in between may have redefined the columns that the key names. ownKey detects that, because the
+// meaning that it computes from the input of o then differs from the stored one.
 func ownKey(b *blueprint.Blueprint, o *blueprint.OperatorBlueprint) steps.Value {
 	// OrElse separates the different keys that the inputs of a union have, so o has not set them.
 	if o.Key == "" || strings.Contains(o.Key, dag.OrElse) {
@@ -35,7 +36,8 @@ func ownKey(b *blueprint.Blueprint, o *blueprint.OperatorBlueprint) steps.Value 
 		return steps.Value{}
 	}
 
-	// A key may state a type, as "shop as int" does. The tree covers that type, so a change shows.
+	// A key may state a type, as "shop as int" does. The type is added to the expression tree as a
+	// call, so that a comparison of two trees notices a changed type.
 	text, typeName := dag.CutKeyType(o.Key)
 	key := steps.Parse(text)
 	key.Text, key.Decimal = o.Key, strings.Contains(o.KeyMeans, dag.AsDecimal)
@@ -73,8 +75,8 @@ type printer struct {
 	lost bool
 }
 
-// meaning returns an expression over the streams in terms of source fields. Behind map: {n: a + b},
-// n > 1 gives "n > 1 where n = a + b".
+// meaning rewrites text, an expression that reads the fields of streams, in terms of source fields.
+// If the stream comes from map: {n: a + b}, then n > 1 gives "n > 1 where n = a + b".
 func (p *printer) meaning(streams []string, text string) string {
 	if dag.IsName(text) {
 		return p.field(streams, text)
@@ -154,7 +156,8 @@ func Unabridged(was, is *blueprint.OperatorBlueprint) bool {
 var word = regexp.MustCompile(`\w+`)
 
 // SameWords reports whether the meanings of two keys have the same set of words. former maps the
-// new name of each renamed field to its stored name.
+// new name of each renamed field to its stored name. Package repeats uses this loose test to
+// recognize a key whose meaning differs only because a call has been split into two operators.
 func SameWords(was, is *blueprint.OperatorBlueprint, former map[string]string) bool {
 	wordsOf := func(means string) map[string]bool {
 		words := map[string]bool{}

@@ -1,9 +1,10 @@
-// Package prose converts the plans of the releases up to d4beb77, which describe their operators in
-// prose, into typed steps.
+// Package prose converts the plans of the releases up to 0.4.0 (commit d4beb77), which describe
+// their operators in prose, into typed steps.
 //
 // Such a plan has only a text like "map net: total - tax" for each operator. The comparison of two
 // plans needs a steps.Step, here one with the kind map and the column net. What cannot be parsed
-// stays one opaque option, so any change of that text counts as an edit.
+// stays one opaque option, so any change of that text counts as an edit: a change of the pipeline,
+// after which the restore must check whether the stored state still fits.
 //
 // That text is the field Does of an operator. The package must keep reading what each release has
 // written, so it has its own copy of their wording, and does not ask today's verbs.
@@ -48,6 +49,7 @@ func convert(b *blueprint.Blueprint, verbs *dag.Registry) *blueprint.Blueprint {
 	}
 	for i := range converted.Operators {
 		o := &converted.Operators[i]
+		// verb.Left is the index of the first or only input.
 		o.Step.Keys[verb.Left] = ownKey(converted, o)
 	}
 	return converted
@@ -64,6 +66,7 @@ func stepOf(o *blueprint.OperatorBlueprint, verbs *dag.Registry) *steps.Step {
 		Kind: steps.Kind(strings.TrimSuffix(name, ";")), Inputs: storedInputs(o), Partial: true, ReadsAll: true,
 		Arrival: onArrival(o), Immediate: isImmediate(o),
 	}
+	// All verbs that a Go program has added share one kind.
 	if verbs.IsAdded(string(s.Kind)) {
 		s.Kind = steps.Added
 	}
@@ -101,15 +104,18 @@ func stepOf(o *blueprint.OperatorBlueprint, verbs *dag.Registry) *steps.Step {
 	if o.HasState() {
 		add("description", verb.RoleTiming, steps.Value{Text: o.Does})
 	}
-	// An argument that affects the results is in the description too, so these count only as timing.
+	// The options in StateArgs get RoleTiming, even those that affect the results. Such an option
+	// is also part of the description, so an option with RoleResults above already shows its
+	// change.
 	for _, path := range dag.SortedKeys(o.StateArgs) {
 		add(path, verb.RoleTiming, plainList(o.StateArgs[path])...)
 	}
 	return s
 }
 
-// column parses the formula of one result column of a verb of the given kind. In a join, OverSides
-// makes left.id one field.
+// column parses the formula of one result column of a verb of the given kind. In a join, left.id
+// would be parsed as the member id of a field named left. OverSides turns it into one field named
+// "left.id".
 func column(kind steps.Kind, name, text string) steps.Value {
 	v := steps.Parse(text)
 	switch kind {

@@ -15,10 +15,12 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// A call over a table stores its result with each row, so that it can take the row back without
-// calling again. A repeat, the second call of SELECT token(), token(), has no such rows in an old
-// checkpoint. This file makes them from those of the first call: (id 7, t "x") becomes (id 7, t
-// "x", t2 "x"). That is what the readers have got, so they can retract it.
+// A call is an operator that calls a user's function. If its input is a table, it stores the result
+// with each row, so that it can later retract the row without calling the function again. A repeat,
+// the second call of SELECT token(), token(), has no such rows in an old checkpoint. This file
+// makes them from those of the first call: (id 7, t "x") becomes (id 7, t "x", t2 "x"). The
+// operators downstream have received "x" for both columns, so a retraction must carry the same
+// values.
 //
 // ../../../doc.go defines "in-flight record".
 
@@ -44,10 +46,11 @@ func (r *Added) resultsOf(step string) *storedResults {
 	s := &storedResults{call: r.graph.Operator(name)}
 	for _, o := range callsUpTo(r.graph, name) {
 		switch {
-		// The stored rows lack the field of each repeat in the chain, even one before the holder.
+		// The stored rows lack the field of each repeat in the chain, even one upstream of the
+		// holder.
 		case slices.Contains(r.operators, o.Name):
 			s.added = slices.Concat(o.Edits(), s.added)
-		// Any other step before the holder has already had its effect on the stored rows.
+		// Any other step upstream of the holder has already had its effect on the stored rows.
 		case s.holder != nil:
 		case o.Rows != nil:
 			s.holder = o

@@ -1,6 +1,7 @@
-// Package repeats converts the plans in which the releases up to d4beb77 made one call for
-// SELECT token(), token(). The second call is now an operator of its own, called a repeat. A checkpoint
-// without it is read as if the repeat had always run, and had always got the result of the first call.
+// Package repeats converts the stored plans of releases up to commit d4beb77. Those releases called
+// the function only once for SELECT token(), token(). The second call is now an operator of its
+// own, called a repeat. A checkpoint without it is read as if the repeat had always run, and had
+// always got the result of the first call.
 //
 // The stored plan gets the missing operator, so that the upgrade does not count as an edit:
 //
@@ -38,9 +39,10 @@ type Added struct {
 type SameSteps = func(before, now *blueprint.Blueprint, was, is *blueprint.OperatorBlueprint) bool
 
 // Add returns the stored plan with the repeats that only the new plan (now) has, and a description
-// of them. It adds them only if their readers have so far used the result of the first call.
-// Otherwise it returns the plan unchanged, and the repeats count as an edit. It also adds none if a
-// Go program has rewired the graph, or if the checkpoint was taken during a backfill.
+// of them. It adds them only if the operators that now read a repeat's result read that of the
+// first call in the stored plan, and are otherwise unchanged. Otherwise it returns the plan
+// unchanged, and the repeats count as an edit. It also adds none if a Go program has rewired the
+// graph, or if the checkpoint was taken during a backfill.
 func Add(stored, now *blueprint.Blueprint, sameSteps SameSteps) (*blueprint.Blueprint, *Added) {
 	g := blueprint.GraphOf(now)
 	if g == nil || g.Edited || stored.Backfill != nil {
@@ -104,10 +106,10 @@ func callsUpTo(g *dag.Graph, name string) (chain []*dag.OperatorNode) {
 	return chain
 }
 
-// affectedSteps returns the repeats, the operators that read them, and the calls and filters before
-// those. shared is true if the stored plan differs in these only by using the first call's result.
-// It is false if a reader has state and is not a call, because its stored records may lack the
-// field of a repeat.
+// affectedSteps returns the repeats, the operators that read them, and the chain of calls and
+// filters directly upstream of each. shared is true if the stored plan differs in these only by
+// using the first call's result. It is false if a reader has state and is not a call, because its
+// stored records may lack the field of a repeat.
 //
 // In the example, names has both calls and the map. With t in place of t2, the new map equals the
 // stored one, so shared is true.
@@ -175,7 +177,8 @@ func (r *Added) insert(stored, now *blueprint.Blueprint, affected []string) *blu
 }
 
 // addColumns adds the result columns of the repeats to the description of the state of a stored
-// step (was). It changes nothing if its successor (is) differs from it in more than those columns.
+// step (was). The parameter `is` has the same step in the new plan. Nothing changes if the inputs
+// of the two differ in more than those columns.
 func (r *Added) addColumns(was, is *blueprint.OperatorBlueprint) {
 	o := r.graph.Operator(stepname.Owner(is.Name))
 	shape := &o.In
@@ -213,8 +216,9 @@ func (r *Added) matchReaders(rebased, now *blueprint.Blueprint, sameSteps SameSt
 		if slices.EqualFunc(was.Mirrors, is.Mirrors, holds) {
 			was.Mirrors = is.Mirrors
 		}
-		// The key is the same expression over equal steps, and its two meanings have the same words
-		// apart from the fields of the repeats.
+		// KeyMeans is the text that tells how the key is computed from the sources. It is updated
+		// only if the key is the same expression over equal steps, and the old and the new text
+		// have the same words apart from the fields of the repeats.
 		if was.Key == is.Key && sameSteps(rebased, now, was, is) && prose.SameWords(was, is, r.first) {
 			was.KeyMeans = is.KeyMeans
 		}
