@@ -33,8 +33,8 @@ func StampRows(b *clause.Builder, q clause.Context, at syntax.Pos, in *clause.In
 	in.Names.Columns, in.Names.Stamp = columns, stamp.Read
 }
 
-// carryStamp makes s, one side of a join, store and pass on stamp, the PROCTIME() of its changing
-// rows. It returns the expression that reads that value afterward.
+// carryStamp makes a window step store and pass on stamp, the PROCTIME() of its changing rows. s is
+// the input of that step. It returns the expression that reads that value afterward.
 func carryStamp(s *relation.Side, stamp *expr.Expr) *expr.Expr {
 	field := s.Fields.Claim("proctime")
 	s.Used[field] = relation.Column{Field: field, Value: stamp}
