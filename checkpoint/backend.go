@@ -135,7 +135,9 @@ func (d *Dir) missing(ctx context.Context, folder string, names []string) ([]str
 	return plainBackend{d}.missing(ctx, folder, names)
 }
 
-// topicBackend removes many files in a few requests, and finds listed files that have lost chunks.
+// topicBackend is the backend of a store in a Kafka topic. It removes many files in a few requests.
+// A file is stored there as several records (chunks), and missing also reports a file that is still
+// listed but has lost some of them.
 type topicBackend struct {
 	plainBackend
 	topic *Kafka
@@ -152,7 +154,8 @@ func (b topicBackend) missing(ctx context.Context, _ string, names []string) ([]
 	return b.topic.Missing(ctx, names)
 }
 
-// bucketBackend saves requests: one for the size of a blob, and those that would list state files.
+// bucketBackend is the backend of an S3 bucket, and avoids needless requests. It opens a blob
+// without asking for its size, and lists the manifests without listing the state files.
 type bucketBackend struct {
 	plainBackend
 	bucket *S3
@@ -171,7 +174,8 @@ func (b bucketBackend) removeAll(ctx context.Context, names []string) (int, erro
 }
 
 // Versioned reports whether a write has shown that the store is a versioned bucket. Each removal
-// leaves a delete marker there, which the server has to pass in all later listings.
+// leaves a delete marker there. The server has to skip over those in all later listings, which
+// slows them down.
 func (c *Catalog) Versioned() bool {
 	bucket, ok := c.store.(*S3)
 	return ok && s3store.Versioned(bucket)

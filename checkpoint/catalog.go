@@ -28,7 +28,7 @@ type Catalog struct {
 	second Store
 	mu     struct {
 		sync.Mutex
-		// swept is when Collect last had the store swept.
+		// swept is when Collect last began to remove the leftovers of dead writers.
 		swept time.Time
 		// read caches the file lists of the manifests that the last Collect retained.
 		read filesByManifest
@@ -48,7 +48,8 @@ func NewCatalog(store Store, job string) (*Catalog, error) {
 	return &Catalog{store: store, job: job}, nil
 }
 
-// Close closes the connections of the catalog's stores, which the results of Of share.
+// Close closes the connections of the catalog's stores. Catalogs made by [Catalog.Of] use the same
+// connections.
 func (c *Catalog) Close() {
 	for _, store := range []Store{c.store, c.second} {
 		if connected, ok := store.(interface{ Close() }); ok {
@@ -206,7 +207,8 @@ func (c *Catalog) refs(names []string) []Ref {
 	return refs
 }
 
-// Prepared returns the manifests after a committed checkpoint, oldest first: what a recovery may have to roll forward.
+// Prepared returns the manifests after a committed checkpoint, oldest first. Their transactions
+// were not known to be committed, so a recovery may have to commit them.
 func (c *Catalog) Prepared(ctx context.Context, committed record.CheckpointID) ([]Ref, error) {
 	refs, err := c.List(ctx)
 	refs = slices.DeleteFunc(refs, func(r Ref) bool { return r.Checkpoint <= committed })
@@ -242,7 +244,8 @@ func (c *Catalog) verify(ctx context.Context, blob record.Blob) (err error) {
 // shared is the directory of the files that checkpoints refer to.
 func (c *Catalog) shared() string { return c.job + "/shared" }
 
-// Upload stores the file at path, which never changes again, under a name that begins with the run and a slash.
+// Upload stores the file at path under name, in the job's shared directory. The caller must begin
+// name with the run and a slash, and must never change the file again.
 func (c *Catalog) Upload(ctx context.Context, name, path string) (record.Blob, error) {
 	return backendOf(c.store).createUnreferencedFrom(ctx, c.shared()+"/"+name, path)
 }
@@ -268,6 +271,7 @@ func (c *Catalog) Content(ctx context.Context, blob record.Blob) (content []byte
 	}
 	defer func() { err = errors.Join(err, f.Close()) }()
 	var buf bytes.Buffer
+	// One byte beyond the size is enough to detect a file that is too long.
 	err = contract.Verify(ctx, blob, io.LimitReader(f, blob.Size+1), &buf)
 	return buf.Bytes(), err
 }
@@ -308,7 +312,8 @@ func missing(blob record.Blob, err error) error {
 	return err
 }
 
-// Link puts a file that a manifest refers to at path without reading it, if it can; see Store.Link.
+// Link hard-links a file that a manifest refers to at path, and reports whether it did. That works
+// only if the store is on the file system of path; see Store.Link.
 func (c *Catalog) Link(ctx context.Context, blob record.Blob, path string) (bool, error) {
 	done, err := c.store.Link(ctx, blob, path)
 	return done, missing(blob, err)

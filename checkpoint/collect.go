@@ -91,9 +91,11 @@ func (c *Catalog) Collect(ctx context.Context, r Retention, now time.Time) (Coll
 // unable to commit a checkpoint that has no manifest yet.
 //
 // last is the location of the newest relevant manifest, or "". If the listing lacks it, the listing
-// is incomplete and nothing is removed. Nothing is removed either if alone returns an error. alone
-// is called after the listing, so the files of an instance that takes over later are not in the
-// listing.
+// is incomplete and nothing is removed.
+//
+// The callback alone must return an error if another instance has taken the job over, and nothing
+// is removed then either. It is called after the listing, so the files of an instance that takes
+// over later are not in the listing.
 func (c *Catalog) CollectOrphans(ctx context.Context, run, last string, alone func(context.Context) error) error {
 	attempt, ok := RunAttempt(run)
 	if !ok {
@@ -159,6 +161,9 @@ func (c *Catalog) takeWritten() (files filesByManifest) {
 	return files
 }
 
+// yetToRemove returns the files of removed manifests that an interrupted Collect has not deleted.
+// noteFreed keeps them in memory, because a later Collect could not otherwise tell them from the
+// files of a checkpoint in progress.
 func (c *Catalog) yetToRemove() map[string]bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -203,7 +208,7 @@ type collection struct {
 	needed  map[string]bool // files that a manifest which stays refers to
 	freed   map[string]bool // files that a removed manifest refers to
 	before  filesByManifest // the cache of the previous collection; read-only
-	written filesByManifest // the manifests that this catalog has written since
+	written filesByManifest // the manifests written by this catalog after that collection
 	read    filesByManifest // the cache of the retained manifests, for the next collection
 	done    Collected
 	// current is true if no newer run than the caller's has stored a checkpoint. Only then may the
@@ -347,9 +352,10 @@ func (k *collection) removePins(ctx context.Context) (err error) {
 
 // removeBlobs deletes those of the named files that lie in the shared directory and that no
 // retained manifest needs. Such a file may still belong to a checkpoint in progress, so it is
-// deleted only if a removed manifest referred to it, or if it is an orphan of an earlier attempt. A
-// file of a head start follows another rule: it is deleted if k.current is true and its pins have
-// ended.
+// deleted only if a removed manifest referred to it, or if it is an orphan of an earlier attempt.
+//
+// weir rebuild stores the files of a head start under the token of its pin. Such a file is deleted
+// once no live pin has that token, unless a newer run might be using it (k.current is false).
 func (k *collection) removeBlobs(ctx context.Context, names []string) (err error) {
 	var unused []string
 	for _, name := range names {

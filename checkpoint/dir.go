@@ -138,7 +138,8 @@ func (d *Dir) store(
 	return blob, publish(ctx, f, from, blob)
 }
 
-// publish syncs the content first, so that the name never stands for a partial file.
+// publish is the default publisher: it gives the temporary file f, at the path from, its final
+// name. It syncs the content first, so that the name never stands for a partial file.
 func (d *Dir) publish(ctx context.Context, f *os.File, from string, blob record.Blob) error {
 	if err := d.disk.sync(f); err != nil {
 		return err
@@ -146,8 +147,9 @@ func (d *Dir) publish(ctx context.Context, f *os.File, from string, blob record.
 	return d.name(ctx, from, blob)
 }
 
-// name gives the temporary file at the path from, whose content is durable, the name of blob, and
-// makes that name durable. If the name is taken, it succeeds only if the content is the same.
+// name links a temporary file to its final name, blob.Name, and makes that link durable. The
+// parameter from is the path of the file, whose content must be durable already. If the name is
+// taken, the call succeeds only if the content is the same.
 func (d *Dir) name(ctx context.Context, from string, blob record.Blob) error {
 	to := d.path(blob.Name)
 	failpoint.Pass(failpoint.FileUnpublished)
@@ -297,7 +299,8 @@ func (d *Dir) List(ctx context.Context, folder string) ([]string, error) {
 	return names, err
 }
 
-// Remove implements Store. It also removes directories that become empty, but not durably.
+// Remove implements Store. It also removes directories that become empty. That is not synced, so an
+// empty directory may be back after a power cut.
 func (d *Dir) Remove(_ context.Context, name string) error {
 	if !ValidName(name) {
 		return fmt.Errorf("%q is no name for a checkpoint file", name)
@@ -376,8 +379,10 @@ func (d *Dir) makeFolder(path string) error {
 		return err
 	}
 	err = d.disk.syncFolder(filepath.Dir(path))
+	// If the parent is inaccessible or on a read-only file system, no writer can just have created
+	// the existing directory in it. The failed sync then does not matter.
 	if there && (errors.Is(err, fs.ErrPermission) || errors.Is(err, syscall.EINVAL)) {
-		return nil // it cannot be new: the parent is inaccessible, or the file system is read-only
+		return nil
 	}
 	return err
 }

@@ -5,15 +5,17 @@ import (
 	"slices"
 )
 
-// Some notes are lists that the job updates, such as its time marks. But a file in the store never
+// Notes are short texts in the store that belong to no checkpoint (notes.go). Some of them are
+// lists that the job updates, such as its list of [TimeMark]. But a file in the store never
 // changes. So an update stores the whole new list under a new name, and then removes the old one. A
 // crash in between leaves both, and a reader merges them.
 
-// notedList is a list that is stored as one note (notes.go). The key of the note is its encoded
-// text, so each version of the list has its own file. A kind of notes has several lists only during
-// an update, or after a crash in one.
+// notedList is a list that is stored as one note. The key of the note is its encoded text, so each
+// version of the list has its own file. Each list has its own [Notes], which holds several versions
+// only during an update, or after a crash in one.
 type notedList[T comparable] []T
 
+// validate implements document. Any list is valid.
 func (notedList[T]) validate() error { return nil }
 
 // readList returns the elements of all lists in notes, each once.

@@ -9,8 +9,10 @@ import (
 	"github.com/weirstream/weir/internal/remote/store/contract"
 )
 
-// Rebuild is a request to compute the state again and to correct the outputs. A job has at most one, in
-// <job>/rollbacks/rebuild.json. The coordinator removes it before the first manifest without its Repair.
+// Rebuild is a request to compute the state again and to correct the outputs. A job has at most
+// one, in <job>/rollbacks/rebuild.json. While the job carries it out, each manifest has a [Repair]
+// with the same ID. The coordinator removes the request before it writes the first manifest that no
+// longer has that Repair.
 type Rebuild struct {
 	ID string `json:"id"`
 	// Expires is when the request ends, unless its replay has begun.
@@ -24,8 +26,8 @@ type Rebuild struct {
 	// from an empty state.
 	Savepoint string `json:"savepoint,omitempty"`
 	Digest    string `json:"savepoint_blake3,omitempty"`
-	// Pause asks the running pipeline to write all results that are due before the replay begins.
-	// That is the phase Pausing.
+	// Pause adds the phase [Pausing] before the replay. In that phase, the former pipeline writes
+	// all results that are due at the cut.
 	Pause bool `json:"pause,omitempty"`
 	// AtHandover delays that pause until the cluster has chosen the new revision.
 	AtHandover bool `json:"at_handover,omitempty"`
@@ -33,14 +35,15 @@ type Rebuild struct {
 	HeadStart bool `json:"head_start,omitempty"`
 	// Accepted names the risks to which the user has consented.
 	Accepted []string `json:"accepted,omitempty"`
-	// Since is the time before which no row is to change, or zero. It needs version 2.
+	// Since is the time before which no row is to change, or zero. It needs version 2 of the file
+	// format; see RecordVersion.
 	Since time.Time `json:"since,omitzero"`
 	// Scope limits what the rebuild may change. It is the scope with which the head start was
 	// computed. It needs version 2, and is nil if the replay computes all outputs from all input.
 	Scope *Scope `json:"scope,omitempty"`
-	// Keep lists the output topics that keep their state and rows, even if their input is complete.
-	// The field Also lists the topics that are corrected although their queries are unchanged. Both
-	// need version 3.
+	// Keep lists the output topics that keep their state and rows, even if Kafka still has all the
+	// input to compute them again. The field Also lists the topics that are corrected although
+	// their queries are unchanged. Both need version 3, as does a Scope with stored tables.
 	Keep []string `json:"keep,omitempty"`
 	Also []string `json:"also,omitempty"`
 }
@@ -88,5 +91,7 @@ func (c *Catalog) RemoveRebuild(ctx context.Context) error {
 	return c.store.Remove(ctx, c.rebuildFile())
 }
 
-// CanceledRebuilds has a note for each revision whose rebuild was canceled, until a command deploys it again.
+// CanceledRebuilds returns the [Notes] that name each revision whose rebuild was canceled. Such a
+// revision refuses to start, because without the request it would be applied as an ordinary edit. A
+// command that deploys the revision again removes its note.
 func (c *Catalog) CanceledRebuilds() Notes { return c.Notes("canceled-rebuilds") }

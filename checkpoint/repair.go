@@ -20,7 +20,8 @@ type Phase string
 
 // The phases, in their order.
 const (
-	// Pausing lets the former pipeline write all that is due at the cut. Only a rebuild can have it.
+	// Pausing lets the former pipeline write all results that are due at the cut. Only a rebuild
+	// can have this phase.
 	Pausing Phase = "pausing"
 	// Replaying reads the input up to the cut, and keeps the last row of each key in state.
 	Replaying Phase = "replaying"
@@ -30,8 +31,8 @@ const (
 
 // Repair is a rollback or a rebuild whose outputs are not yet correct.
 type Repair struct {
-	// ID identifies the rebuild or the rollback. A rollback has one such as rollback-0000000042,
-	// after the checkpoint that it leaves.
+	// ID identifies the rebuild or the rollback. The ID of a rollback, such as rollback-0000000042,
+	// has the number of the job's last checkpoint before the rollback.
 	ID    string `json:"id"`
 	Phase Phase  `json:"phase"`
 	// Done is true if the phase has no work left.
@@ -43,12 +44,11 @@ type Repair struct {
 	// queries.
 	Kept      []string `json:"kept,omitempty"`
 	KeptSteps []string `json:"kept_steps,omitempty"`
-	// KeptFrom is the last manifest before a rollback with kept topics. It needs
-	// SelectiveRecordVersion.
+	// KeptFrom is the last manifest before a rollback with kept topics.
 	KeptFrom record.Blob `json:"kept_from,omitzero"`
-	// JobRows has the job's number of rows at the cut for each table that the replay reads from its
-	// topic. It is nil once the rows of the replay are counted too, and needs
-	// SelectiveRecordVersion.
+	// JobRows has, for each table that the replay reads from its topic, the number of rows that the
+	// job had at the cut. If the replay ends with fewer rows, it has lacked input, which goes into
+	// Doubts. JobRows is nil after that comparison.
 	JobRows map[string]int64 `json:"job_rows,omitempty"`
 	// Starts has the positions at which the replay began.
 	Starts []record.Position `json:"starts,omitempty"`
@@ -63,8 +63,7 @@ type Repair struct {
 	Exact bool `json:"exact,omitempty"`
 	// Remaining is the number of input offsets before the cut.
 	Remaining int64 `json:"remaining,omitempty"`
-	// Doubts are signs that the replay has not read the input as the job did. They need at least
-	// RepairRecordVersion.
+	// Doubts are signs that the replay has not read the input as the job did.
 	Doubts Doubts `json:"doubts,omitzero"`
 	// Silent are the topics to which the replay writes nothing.
 	Silent []string `json:"silent,omitempty"`
@@ -74,8 +73,8 @@ type Repair struct {
 	Horizons map[string]Horizon `json:"horizons,omitempty"`
 }
 
-// RecordVersion returns the oldest version of the format that can hold r. Each case lists the
-// fields that a version has added.
+// RecordVersion returns the oldest version of the stored format that can hold r, so that as many
+// earlier releases as possible can read it. Each case lists the fields that a version has added.
 func (r *Repair) RecordVersion() int {
 	switch {
 	case r.KeptFrom.Name != "" || len(r.JobRows) > 0 || r.Doubts.Table != "":
@@ -121,8 +120,9 @@ type Correction struct {
 	Partial bool `json:"partial,omitempty"`
 	// OwnsAll is true if the rows of other producers count as those of the job.
 	OwnsAll bool `json:"owns_all,omitempty"`
-	// Rewrite is true if a tombstone may have deleted the row of another key in a database, so that
-	// all rows are written again. RewriteTo has the ends of the partitions once that has begun.
+	// Rewrite is true if the topic feeds a database in which a tombstone of the repair may also
+	// have deleted the row of another key. All rows are then written again, to bring such rows
+	// back. RewriteTo has the ends of the partitions once that has begun.
 	Rewrite   bool    `json:"rewrite,omitempty"`
 	RewriteTo []int64 `json:"rewrite_to,omitempty"`
 	Tally
@@ -133,17 +133,20 @@ type Tally struct {
 	// Changed and Deleted count the written rows and tombstones.
 	Changed int64 `json:"changed"`
 	Deleted int64 `json:"deleted"`
-	// Unknown counts the keys that stay because their right row is unknown. Foreign counts those that stay
-	// because another producer wrote them, or because they belong in another partition.
+	// Unknown counts the keys that stay as they are because the repair cannot tell their correct
+	// row. Foreign counts those that stay because another producer wrote them, or because they
+	// belong in another partition.
 	Unknown int64 `json:"unknown,omitempty"`
 	Foreign int64 `json:"foreign,omitempty"`
 	// Refused counts the corrections that the topic did not take.
 	Refused int64 `json:"refused,omitempty"`
 	// Denied is true if the job cannot read the topic. It then writes all rows of the replay.
 	Denied bool `json:"denied,omitempty"`
-	// Thinned is true if Kafka has removed records that may have been the only trace of a wrong row.
+	// Thinned is true if Kafka has removed records that the job wrote. The repair cannot find a
+	// wrong key that has no record left in the topic.
 	Thinned bool `json:"thinned,omitempty"`
-	// Unread is the number of offsets that are not yet compared, and Pending that of undecided keys.
+	// Unread is the number of offsets of the topic that are not yet compared. Pending is the number
+	// of keys that are put off until the topic has been read.
 	Unread  int64 `json:"unread,omitempty"`
 	Pending int64 `json:"pending,omitempty"`
 }
@@ -164,7 +167,7 @@ func (t *Tally) Add(other Tally) {
 // Finished reports whether no work is left.
 func (t *Tally) Finished() bool { return t.Unread == 0 && t.Pending == 0 }
 
-// RollbackID returns the ID of the rollback that leaves the given checkpoint.
+// RollbackID returns the ID of a rollback. left is the job's last checkpoint before that rollback.
 func RollbackID(left record.CheckpointID) string { return fmt.Sprintf("rollback-%010d", left) }
 
 // In reports whether the repair is in one of the phases. r may be nil.
@@ -215,7 +218,8 @@ func (r *Repair) check(f *faults) {
 
 func (c *Catalog) repairFile(id string) string { return c.job + "/rollbacks/repaired-" + id + ".json" }
 
-// RecordRepair stores the outcome of a repair, which is never collected. It may be repeated.
+// RecordRepair stores the outcome of a repair in a file that is never collected. If that file
+// exists already, it stays as it is, and the call succeeds.
 func (c *Catalog) RecordRepair(ctx context.Context, r *Repair) error {
 	if err := c.writeDocument(ctx, c.repairFile(r.ID), r); !errors.Is(err, ErrExists) {
 		return err

@@ -12,9 +12,9 @@ import (
 
 // Files are the names below the directory of a job.
 type Files struct {
-	// Saved belong to savepoints, and Own are all others that a Catalog has written.
+	// Saved has the files of savepoints, and Own has all other files that a Catalog has written.
 	Own, Saved []string
-	// Foreign do not fit the layout of a Catalog.
+	// Foreign has the files whose names do not fit the layout of a Catalog.
 	Foreign []string
 }
 
@@ -44,12 +44,15 @@ func (c *Catalog) Files(ctx context.Context) (f Files, _ error) {
 	return f, err
 }
 
-// RemoveFiles deletes results of Files, and abandoned uploads. The job must not be running.
+// RemoveFiles deletes the named files, which the caller takes from [Catalog.Files]. It also removes
+// abandoned uploads. The job must not be running.
 func (c *Catalog) RemoveFiles(ctx context.Context, names []string) error {
 	if _, err := backendOf(c.store).removeAll(ctx, names); err != nil {
 		return err
 	}
-	return c.store.Sweep(ctx, c.job, time.Now().Add(-abandoned)) // newer uploads may be those of other jobs
+	// In a directory store, all jobs share one directory for unfinished uploads. A recent upload
+	// may belong to another job that is running, so only old ones are removed.
+	return c.store.Sweep(ctx, c.job, time.Now().Add(-abandoned))
 }
 
 // CheckRemoval creates and removes a file, to find out whether this user may change the store.

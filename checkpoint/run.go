@@ -22,7 +22,8 @@ func NewRun(attempt record.Attempt, instance string) string {
 	return fmt.Sprintf("%06d.%s%s", attempt, instance, strings.ToLower(rand.Text()[:12]))
 }
 
-// RunInstance returns the id of the instance that NewRun was given, "" where the name has none.
+// RunInstance returns the instance ID that was passed to NewRun. It returns "" if run is malformed,
+// or too short to contain an ID.
 func RunInstance(run string) string {
 	parts := runForm.FindStringSubmatch(run)
 	if parts == nil || len(parts[2]) <= InstanceIDLength {
@@ -35,8 +36,8 @@ func RunInstance(run string) string {
 // instance followed by random characters.
 var runForm = regexp.MustCompile(`^([0-9]{6,18})\.([a-z0-9]+)$`)
 
-// CompareRuns orders runs by attempt and then by name, so that two competing instances agree on
-// which of them continues.
+// CompareRuns orders runs by attempt, oldest first. The name breaks a tie, so that two competing
+// instances with the same attempt agree on which run is the newest.
 func CompareRuns(a, b string) int {
 	first, _ := RunAttempt(a)
 	second, _ := RunAttempt(b)

@@ -7,13 +7,15 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
-// These versions add table files. They are written only for a pipeline that has one.
+// These are the first versions of the manifest and savepoint formats that can list a [TableFile].
+// They are written only for a pipeline that has one.
 const (
 	TableFileManifestVersion  = 7
 	TableFileSavepointVersion = 6
 )
 
-// TableFile is the stored copy of the file from which a source has its table.
+// TableFile belongs to a source that reads its table from a file instead of a topic. It names the
+// copy of that file in the checkpoint store.
 type TableFile struct {
 	Source string `json:"source"`
 	// Name is the last element of the file's path, and Modified is its modification time.

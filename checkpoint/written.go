@@ -14,26 +14,33 @@ import (
 // explains the terms.
 
 // Written relates a checkpoint to the records in the job's output topics. A repair needs it.
+//
+// A manifest stores the fields with the tag json:"-" in state handles of their own, because earlier
+// releases would refuse them as JSON members; see packed.
 type Written struct {
 	// Revision is that of the pipeline.
 	Revision string `json:"revision"`
 	// Producers are the latest producer IDs of the job's transactions, oldest first.
 	Producers []int64 `json:"producers,omitempty"`
 	// SharedTables are the tables that a temporal join shares with another stream. The join has its
-	// own watermark for such a table, which no checkpoint stores. That is a risk for a replay.
+	// own watermark for such a table, which no checkpoint stores. A cut is therefore not exact for
+	// that join: after a repair, it may append a record twice, or with an outdated version of a
+	// row.
 	SharedTables []string `json:"shared_tables,omitempty"`
 	// LostTopics names the sources that have read a topic which no longer exists.
 	LostTopics []string `json:"lost_topics,omitempty"`
 	// EventTimes has an entry for each source with event time.
 	EventTimes map[string]EventTime `json:"event_times,omitempty"`
 	Topics     []WrittenTopic       `json:"topics,omitempty"`
-	// Former are the topics that belong to the transaction although the pipeline no longer writes them.
+	// Former are the topics that an edit has removed from the pipeline while results were waiting
+	// for them. They still get those results, and so belong to the transaction.
 	Former []Topic `json:"former,omitempty"`
 	// Lateness counts the late input records, without those of replays. A savepoint does not store
 	// it.
 	Lateness Lateness `json:"-"`
-	// Inherited is true if an upsert topic had records before the job's first transaction in it, or
-	// if an edit has dropped state. A savepoint does not store it.
+	// Inherited is true if an upsert topic may have rows that the job's state does not explain: it
+	// had records before the job's first transaction in it, or an edit has dropped state. A
+	// savepoint does not store it.
 	Inherited bool `json:"-"`
 	// Settled names the newest settled checkpoint. Read it with Manifest.LastSettled. A savepoint
 	// does not store it.
@@ -118,8 +125,8 @@ func cutAhead(positions []record.Position) ([]record.Position, map[int]int64) {
 }
 
 // packed returns m in the form that is stored. Written and Clock.Ahead move into further state
-// handles, in this order: the flag of inherited.go, the supplements of supplements.go, and the
-// appendix. m itself is unchanged.
+// handles, in this order: one for Written.Inherited (inherited.go), one for each other newer field
+// of Written (supplements.go), and the appendix. m itself is unchanged.
 func (m *Manifest) packed() *Manifest {
 	positions, ahead := cutAhead(m.Positions)
 	if m.Written == nil && len(ahead) == 0 {

@@ -16,8 +16,8 @@ import (
 )
 
 // Cluster configures a job that runs on several instances. In a valid Config with Enabled set, the
-// defaults of ID, Advertise and Expect are resolved. Advertise stays empty if an ephemeral instance
-// must find its IP address.
+// defaults of ID, Advertise and Expect are resolved. The exception is an ephemeral instance that
+// listens on a wildcard address: its Advertise stays empty, and it finds its IP address at run time.
 type Cluster struct {
 	// Enabled is true if the file has this section, or a variable or flag sets one of its keys.
 	// Otherwise the job has a single instance, and the other fields are ignored.
@@ -72,14 +72,15 @@ type PeerTLS struct {
 // Secure reports whether connections between instances use TLS.
 func (t PeerTLS) Secure() bool { return t.Cert != "" || t.Key != "" || t.CA != "" }
 
-// resolve finds out whether there is a cluster, and fills in what follows from other values.
+// resolve sets Enabled. For a cluster, it then fills in the defaults that depend on other settings
+// or on the machine, such as ID, Expect and Advertise.
 func (c *Cluster) resolve(l *layers, job, stateDir string) {
 	c.Enabled = l.given("cluster")
 	if !c.Enabled {
 		return
 	}
 	if c.ID == "" {
-		// Without a host name the id stays empty, which validate tells.
+		// Without a host name the id stays empty, and validateAddresses reports that.
 		c.ID, _ = os.Hostname()
 	}
 	if c.Ephemeral {
@@ -189,9 +190,10 @@ func (c *Cluster) validateAddresses(check checker) {
 		"%q is not an address that other instances can connect to, expected host:port", c.Advertise)
 }
 
-// isDialable reports whether a text is the address of one machine.
+// isDialable reports whether address is a valid host:port whose host is not a wildcard, such as
+// 0.0.0.0.
 func isDialable(address string) bool {
-	host, _, _ := net.SplitHostPort(address) // IsAddress tells whether it is one
+	host, _, _ := net.SplitHostPort(address) // IsAddress rejects a malformed address
 	return IsAddress(address) && !net.ParseIP(host).IsUnspecified()
 }
 
@@ -208,7 +210,8 @@ func (c *Cluster) validateMembers(check checker, zeroExpect string) {
 		check(!slices.Contains(c.Peers[:i], p), "cluster.peers", "%s appears twice, expected once", p)
 	}
 	if peers > 0 {
-		// Two halves of the peers that do not see each other must not both form a cluster.
+		// Expect instances are enough to bootstrap. If that were at most half of the peers, a network
+		// partition could let two groups each form a cluster.
 		check(c.Expect <= peers && 2*c.Expect > peers, "cluster.expect",
 			"is %d with %d peers, expected more than half of them and "+
 				"at most all", c.Expect, peers)
@@ -226,7 +229,8 @@ func (c *Config) zeroExpect() string {
 	return "is 0"
 }
 
-// validateTimes checks what hashicorp/raft demands of its timeouts (Config, ValidateConfig).
+// validateTimes checks the relations between the timeouts that hashicorp/raft requires; see
+// raft.ValidateConfig.
 func (c *Cluster) validateTimes(check checker) {
 	check(c.LeaseTimeout <= c.HeartbeatTimeout, "cluster.lease_timeout",
 		"%s is more than cluster.heartbeat_timeout, expected at most %s",

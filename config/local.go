@@ -18,6 +18,7 @@ func (d *document) deploymentSections() [][]string {
 		{"sources", "*", "start"}, {registrySection}, {"savepoints"}, {"tracing"}, {clustersSection},
 	}
 	for _, k := range d.verbs.DestinationKinds() {
+		// A trial run drops a sink's destination, unless its kind declares that trial runs keep it.
 		if !k.InTrials {
 			sections = append(sections, []string{"sinks", "*", k.Name})
 		}
@@ -34,7 +35,8 @@ func (d *document) inDeployment(path string) bool {
 	})
 }
 
-// ignores reports whether the variable of the key at path must not be read.
+// ignores reports whether the environment variable that can set the key at path must not be read.
+// That is so in a trial run, for the keys of the sections that it omits.
 func (d *document) ignores(path string) bool { return d.local && d.inDeployment(path) }
 
 // Local is a pipeline for a trial run on this machine. It lacks the sections cluster, http,
@@ -58,8 +60,8 @@ type Local struct {
 
 // LoadLocal checks a pipeline file as Load does, and prepares it for a trial run. An error in the
 // omitted sections is only a warning if the deployment could resolve it: a missing file, an unset
-// variable, or an incomplete section. A header for a service whose variable or file is missing is
-// left out, with a warning.
+// variable, or an incomplete section. If the value of an HTTP header for a service comes from a
+// variable or a file that is missing, that header is left out, with a warning.
 func LoadLocal(file string) (*Local, error) { return LoadLocalWith(file, nil) }
 
 // LoadLocalWith checks a pipeline file that may use the given verbs, and prepares it for a trial
@@ -128,7 +130,8 @@ func (l *Local) waive(whole *document) []Fault {
 }
 
 // Warnings returns the warnings about the file. members lists, by source name, the top-level
-// members of the trial's JSON values, so that hidden fields are found even if they are undeclared.
+// members of the trial's JSON values. It allows a warning about an undeclared field that is hidden
+// by a name which every record has, such as timestamp.
 func (l *Local) Warnings(members map[string][]string) []Fault {
 	return slices.Concat(l.warnings, l.doc.lint(l.Config, members))
 }

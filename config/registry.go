@@ -22,7 +22,8 @@ type SchemaRegistry struct {
 	OAuth          SchemaRegistryOAuth `key:"oauth"`
 	TLS            SchemaRegistryTLS   `key:"tls"`
 
-	// These follow the keys that end in _file, and are nil without them.
+	// PasswordFile and TokenFile read the files that password_file and token_file name, and read
+	// them again after a change. Each is nil if its key is not set.
 	PasswordFile, TokenFile *secret.Text
 }
 
@@ -33,7 +34,8 @@ type SchemaRegistryOAuth struct {
 	ClientSecret string   `key:"client_secret" secret:"true" doc:"Client secret at the token endpoint."`
 	Scopes       []string `key:"scopes" doc:"Scopes to request."`
 
-	// ClientSecretFile follows the key client_secret_file, and is nil without it.
+	// ClientSecretFile reads the file that client_secret_file names, and reads it again after a
+	// change. It is nil if that key is not set.
 	ClientSecretFile *secret.Text
 }
 
@@ -91,7 +93,7 @@ func (s *SchemaRegistry) validate(check checker) {
 
 // validateOAuth checks schema_registry.oauth, which must be complete if any of its keys is set. It
 // also checks Confluent Cloud's two IDs, which accompany a bearer token. They are sent as HTTP
-// headers, so they must have the same characters as a token.
+// headers, so they may contain only the characters that are valid in a bearer token.
 func (s *SchemaRegistry) validateOAuth(check checker) {
 	const at = "schema_registry."
 	o := &s.OAuth
@@ -116,9 +118,10 @@ func (s *SchemaRegistry) validateOAuth(check checker) {
 	}
 }
 
-// validateURLs reports an invalid URL, and then replaces all URLs with stars. Even an invalid
-// configuration can be displayed. A comma in a password splits one URL into several entries, so the
-// other entries may hold parts of the password too.
+// validateURLs reports an invalid URL. Such a URL may contain a password, and even an invalid
+// configuration can be displayed, so it then replaces the whole list with stars. Hiding one entry is
+// not enough, because a comma in the password splits the URL into several entries. The last of
+// those has the @, so checking from the end gives the error about credentials.
 func (s *SchemaRegistry) validateURLs(check checker) {
 	for _, u := range slices.Backward(s.URL) {
 		if err := registry.CheckURL(u); err != nil {

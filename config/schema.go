@@ -165,8 +165,9 @@ func operatorSchema(list []property, verbs *topology.Registry) object {
 	for _, v := range verbs.Verbs() {
 		choices = append(choices, object{"required": append([]string{v.Name}, required(v.Options)...)})
 		for _, p := range v.Options {
-			// Such an option implies its verb, as drop implies set. With the verb present, only the
-			// choice above may match, because oneOf demands exactly one.
+			// An option with Selects may stand without its verb: an operator with only drop has the
+			// verb set. This choice requires the verb to be absent. Otherwise an operator with both
+			// would match the choice above too, and oneOf demands exactly one match.
 			if p.Selects {
 				choices = append(choices, object{"required": []string{p.Name}, "not": object{"required": []string{v.Name}}})
 			}

@@ -18,8 +18,9 @@ import (
 // URLs, so that no error quotes them. It also notes which of them this machine lacks, because a
 // trial run goes on without those.
 
-// secrets reads a mapping with secret values. The result is not nil. A typing mistake can turn a value
-// into a key, as in {Authorization:Bearer abc}, so the errors do not name such keys.
+// secrets reads a mapping with secret values, such as HTTP headers. It never returns a nil slice. A
+// typing mistake can make a secret part of a key: without a space after the colon, YAML reads
+// {Authorization:Bearer abc} as one key. The error therefore gives the entry's number, not its key.
 func (d *document) secrets(n *yaml.Node, path string) []verb.Arg {
 	list := []verb.Arg{}
 	for i := 0; n.Kind == yaml.MappingNode && i+1 < len(n.Content); i += 2 {
@@ -40,10 +41,14 @@ func (d *document) secrets(n *yaml.Node, path string) []verb.Arg {
 	return list
 }
 
+// lookupAddress matches the keys with the URL and the login of the database that a lookup, or the
+// option fill of a source, reads.
 var lookupAddress = regexp.MustCompile(
 	`^(operators\.[^.]+\.lookup|sources\.[^.]+\.fill)\.(postgres|mysql)\.(url|username|password)$`)
 
-// isAddress reports whether path is a key of a destination or a lookup that only a running job needs.
+// isAddress reports whether the key at path tells how to connect to a destination or to a database
+// that the pipeline reads, such as its URL or its password. Only a deployed job needs such a key, so
+// a trial run goes on if its variable is not set.
 func (d *document) isAddress(path string) bool {
 	parts := strings.Split(path, ".")
 	// The key of a destination has the path sinks.NAME.KIND.KEY, as in sinks.out.postgres.url.
@@ -83,8 +88,10 @@ func (d *document) secretText(n *yaml.Node, path string) (string, bool) {
 // header for a service.
 var headerFilePath = regexp.MustCompile(`^(operators\.[^.]+\.(call|apply)|sinks\.[^.]+\.deliver)\.header_files\.`)
 
-// dropAbsentSecrets removes the entries whose secrets this machine lacks from a document that has been
-// read. It returns a warning for each missing file; an unset variable is in d.unresolved already.
+// dropAbsentSecrets prepares the YAML tree for a trial run. It removes each entry that refers to a
+// secret which this machine lacks: an unset variable, or a missing header file. Call it after
+// d.config, which fills d.unsetSecrets. It returns a warning for each missing file. An unset
+// variable needs none, because it is already noted in d.unresolved.
 func (d *document) dropAbsentSecrets() (warnings []Fault) {
 	absent := map[*yaml.Node]bool{}
 	for path, n := range d.nodes {

@@ -14,7 +14,9 @@ import (
 // the topology.Spec.
 
 // addForms sets the other forms of spec. It leaves out a join order that changes the sources or
-// what the sinks write. whole is the Spec of the entire job, whereas spec may be a form itself.
+// what the sinks write. spec is either the job's Spec or, in a call from formOf, a form, which has
+// only the items of the script. whole is always the Spec of the entire job, and supplies the job's
+// name and the items that messages may name.
 func (d *document) addForms(spec *topology.Spec, whole topology.Spec) {
 	if d.script == nil {
 		return
@@ -53,7 +55,8 @@ func (d *document) formOf(p *lower.Pipeline, whole topology.Spec) *topology.Scri
 	}
 }
 
-// specOf returns the sources, operators and sinks of a script alone. It reports no errors.
+// specOf returns the sources, operators and sinks of the lowered script p, without any that the
+// pipeline file defines itself. It reads them into a new document, whose errors are discarded.
 func (d *document) specOf(p *lower.Pipeline) topology.Spec {
 	alone := newDocument(d.name)
 	alone.verbs, alone.clusters, alone.script = d.verbs, d.clusters, d.script

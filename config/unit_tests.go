@@ -18,14 +18,16 @@ import (
 type TestOptions struct {
 	// Verbs are the verbs that operators may use; nil stands for the built-in ones.
 	Verbs *topology.Registry
-	// StandIns names the functions whose services the test does not call.
+	// StandIns names the functions that the test replaces, so that their services are not called.
 	StandIns []string
-	// View names a view of the script whose rows also go to a topic. It may be empty.
+	// View names a view of the script that the test observes. The pipeline is changed to also write
+	// the rows of that view to a topic, from which the test reads them. It may be empty.
 	View string
 }
 
-// LoadForTest prepares a pipeline file for a run that reaches no broker, store or destination, and
-// so needs no variable for their addresses. It is for Weir's commands.
+// LoadForTest prepares a pipeline file for weir test. A test connects to no real broker, store or
+// destination, so the environment variables in their addresses need not be set. LoadForTest is
+// exported only for Weir's own commands.
 func LoadForTest(file string, o TestOptions) (*Local, error) {
 	text, err := readFile(file)
 	if err != nil {
@@ -50,7 +52,8 @@ func LoadForTest(file string, o TestOptions) (*Local, error) {
 
 const unusedURL, unusedPath = "https://unused.invalid", "/unused"
 
-// unusedAddresses has a valid value for each address that LoadLocal keeps, and that no test uses.
+// unusedAddresses has placeholders for the addresses that no test uses, but that newLocal still
+// validates. A placeholder replaces a reference to an unset variable, so that the validation passes.
 var unusedAddresses = map[string]string{
 	"kafka.brokers":          "unused.invalid:9092",
 	"checkpoint.store":       "file://" + unusedPath,
@@ -91,7 +94,8 @@ func nodesAt(n *yaml.Node, path string) (found []*yaml.Node) {
 	return found
 }
 
-// ScriptViews returns the names of the views of a script. It is for Weir's commands.
+// ScriptViews returns the names of the views of a script. It is exported only for Weir's own
+// commands.
 func (c *Config) ScriptViews() []string {
 	if c.doc == nil || c.doc.script == nil {
 		return nil

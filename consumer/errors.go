@@ -31,7 +31,8 @@ func (e *GapError) Error() string {
 // OperatorDecides reports that the error needs an administrator. A restart cannot fix it.
 func (e *GapError) OperatorDecides() bool { return true }
 
-// Loss returns the source whose loss may be accepted. Reading then continues after the gap.
+// Loss returns the source's name, which the CLI prints in its advice to use --accept-loss. With that
+// flag, reading continues after the gap.
 func (e *GapError) Loss() string { return e.Source }
 
 // resume returns the offset at which reading can continue.
@@ -42,9 +43,11 @@ func (e *GapError) resume() int64 {
 	return e.End
 }
 
-// lost returns the error for a gap. If the partition has advanced since the restore, the gap may
-// lie entirely after the last checkpoint, so the error permits a restart. The next attempt resumes
-// from that checkpoint, and detects the gap again if it affects that position.
+// lost returns the error for a gap. A *GapError stops the job until an administrator acts. But if
+// the partition has advanced since the restore, the position in the last checkpoint may still be
+// valid, as when a truncation has removed only records that were read after it. lost then returns a
+// plain error, which permits a restart. The next attempt resumes from that checkpoint, and detects
+// the gap again if it affects that position.
 func (p *partition) lost(gap *GapError) error {
 	if p.next > p.start.Offset {
 		return errors.New(gap.Error() + "; the job resumes from its last checkpoint")
@@ -55,7 +58,8 @@ func (p *partition) lost(gap *GapError) error {
 // RecreatedError says that a topic is not the one that the positions belong to.
 type RecreatedError struct {
 	Source, Topic string
-	// Partition is one that is missing, or -1 where the topic's id has changed from Old to New.
+	// Partition is a partition that the checkpoint has and the topic lacks. It is -1 if the evidence
+	// is instead that the topic's ID has changed from Old to New.
 	Partition int32
 	Old, New  record.TopicID
 }
@@ -81,7 +85,8 @@ func copyHint(source string) string {
 // OperatorDecides reports that the error needs an administrator. A restart cannot fix it.
 func (e *RecreatedError) OperatorDecides() bool { return true }
 
-// Loss is the source whose loss may be accepted: the new topic is read from its beginning.
+// Loss returns the name to give to --accept-loss, with which the job reads the new topic from its
+// beginning.
 func (e *RecreatedError) Loss() string { return e.Source }
 
 // UnreadableError says that what a partition holds at an offset cannot be decoded, however often it is fetched.
@@ -104,7 +109,8 @@ func (e *UnreadableError) Unwrap() error { return e.Cause }
 // OperatorDecides reports that the error needs an administrator. A restart cannot fix it.
 func (e *UnreadableError) OperatorDecides() bool { return true }
 
-// errTooLarge is a cause of an UnreadableError beside those of the decoder.
+// errTooLarge is the Cause of an UnreadableError if even the largest fetch does not return the whole
+// record batch.
 var errTooLarge = errors.New("it is larger than the largest fetch, or damaged")
 
 func (p *partition) unreadable(offset int64, cause error) error {

@@ -33,6 +33,7 @@ func (c *Consumer) Run(ctx context.Context) error {
 		g.Go(func() error { return c.manage(ctx, g, at) })
 	}
 	g.Go(func() error { return c.findTableEnds(ctx) })
+	// With a rack, partitions may be fetched from followers, which do not know the true end of a log.
 	if c.cluster.Rack() != "" {
 		g.Go(func() error { return c.pollLeaders(ctx) })
 	}
@@ -76,7 +77,7 @@ func (c *Consumer) manage(ctx context.Context, g *errgroup.Group, at *site) erro
 }
 
 // assign gives each partition without a holder to the fetcher of its leader or read replica. It
-// reports whether some remain.
+// reports whether any partition is still without a holder, because its leader is unknown.
 func (c *Consumer) assign(ctx context.Context, g *errgroup.Group, at *site) (remain bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -92,10 +93,10 @@ func (c *Consumer) assign(ctx context.Context, g *errgroup.Group, at *site) (rem
 		}
 		addr, epoch, err := c.cluster.Leader(p.topic, p.at.Partition)
 		if held[p] {
-			// Make the holder give the partition up if the leader epoch has changed, or if its
-			// follower is out of sync. The holder cannot always notice that itself: a leader that
-			// is cut off from the cluster does not know that it was replaced, and keeps returning
-			// empty responses.
+			// Make the holder give the partition up if the leader epoch has changed, or if it
+			// fetches from a follower that has left the in-sync replicas. The holder cannot always
+			// notice that itself: a leader that is cut off from the cluster does not know that it
+			// was replaced, and keeps returning empty responses.
 			p.deposed.Store(err == nil && epoch != p.leaderEpoch || c.followerOutOfSync(p))
 			continue
 		}
@@ -151,11 +152,14 @@ func (c *Consumer) refresh(ctx context.Context, at *site) error {
 }
 
 // unheard handles err, the failure of a metadata request. It returns an error if no broker of the
-// job's own cluster has responded for UnheardAfter. For a remote cluster it only records the
-// outage.
+// job's own cluster has responded for Options.UnheardAfter, where 0 means no limit. Only failures of
+// a connection to a broker count (kafka.OfBroker).
+//
+// For a remote cluster it only records the outage. Ending the attempt would stop the other sources
+// too, and no new attempt could start while that cluster is down.
 func (c *Consumer) unheard(at *site, err error) error {
 	switch limit := c.opts.UnheardAfter; {
-	case at.cluster != c.cluster: // a new attempt could not start, and the other sources can continue
+	case at.cluster != c.cluster:
 		at.outage.Store(&err)
 	case limit == 0 || !kafka.OfBroker(err):
 	case at.unheardSince.IsZero():
@@ -188,7 +192,7 @@ func (c *Consumer) discover(ctx context.Context, source int32, s Source) error {
 		}
 	}
 	c.mu.Unlock()
-	added = c.led(s, added)
+	added = c.led(s, added) // keep those with a leader; the manager retries the others
 	if len(added) == 0 {
 		return nil
 	}
@@ -210,8 +214,10 @@ func (c *Consumer) discover(ctx context.Context, source int32, s Source) error {
 			Source: s.Name, Topic: s.Topic, TopicID: c.ids[source], ClusterID: at.id, Partition: p,
 			Offset: starts[p], LeaderEpoch: -1,
 		})
-		part.first = true
-		part.push(&fetched{partition: part}) // no records: from here on the subtask knows of it, and so do its checkpoints
+		part.first = true // it starts at its earliest offset, and nothing is fetched yet
+		// Push an empty fetch, so that the subtask learns of the partition and includes it in its
+		// checkpoints even before it has records.
+		part.push(&fetched{partition: part})
 	}
 	return nil
 }

@@ -11,7 +11,8 @@ import (
 )
 
 // site is a Kafka cluster with sources. Each has a manager goroutine of its own, so that an outage
-// of one cluster delays no leader change in another.
+// of one cluster delays no leader change in another. A cluster is called remote if it is one of
+// the setting kafka_clusters, and not the job's own.
 type site struct {
 	cluster *kafka.Cluster
 	// id is the ID of the Kafka cluster, which is stored with the positions of its topics.
@@ -26,7 +27,8 @@ type site struct {
 
 	// The manager owns the following fields.
 
-	// unstarted is true if a partition has no leader that could tell where it starts.
+	// unstarted is true if the start offset of a partition is still unknown, because the partition
+	// has no leader to ask for it.
 	unstarted bool
 	// unheardSince is when the brokers stopped responding to metadata requests, or zero.
 	unheardSince time.Time
@@ -55,7 +57,8 @@ func (c *Consumer) siteOf(topic string) *site {
 	return c.sites[in]
 }
 
-// bare returns the name that the topic of p has in its cluster.
+// bare returns the name that the topic of p has in its cluster. Within Weir, the topic of a remote
+// cluster is named CLUSTER:TOPIC, and the brokers must get it without that prefix.
 func (f *fetcher) bare(p *partition) string {
 	_, name := f.consumer.cluster.Route(p.topic)
 	return name
@@ -71,7 +74,9 @@ func (c *Consumer) Outages() (errs []error) {
 	return errs
 }
 
-// owns fails if a stored position in the topic of s is from another cluster.
+// owns returns an error if the stored position p was taken in another Kafka cluster than at. It
+// checks only a position in the current topic of s. The caller checks separately whether a position
+// belongs to another topic.
 func (at *site) owns(p record.Position, s Source) error {
 	if p.Topic != s.Topic {
 		return nil
@@ -79,9 +84,9 @@ func (at *site) owns(p record.Position, s Source) error {
 	return at.sameCluster(s, p.ClusterID)
 }
 
-// sameCluster returns an *OtherClusterError if the brokers report another cluster ID than the
-// parameter before, which is the ID that the positions of s belong to. If either ID is unknown
-// (empty), there is nothing to compare.
+// sameCluster returns an *OtherClusterError if the cluster ID has changed. The parameter before is
+// the ID that the positions of s belong to, and it is compared with the ID that the brokers report
+// now. If either ID is unknown (empty), there is nothing to compare.
 func (at *site) sameCluster(s Source, before string) error {
 	if now := at.cluster.ID(); before != "" && now != "" && now != before {
 		return &OtherClusterError{Source: s.Name, Cluster: at.cluster.Name(), Old: before, New: now}

@@ -27,7 +27,9 @@ func (p *partition) dropSkipped(records []record.Record) []record.Record {
 	return records
 }
 
-// dropOmitted removes, in place, the records for which Options.Omits returns true.
+// dropOmitted removes, in place, the records for which Options.Omits returns true. A job sets that
+// option while it replays its input, to filter out dead letters that were written back to that input
+// (redriven).
 func (p *partition) dropOmitted(records []record.Record) []record.Record {
 	omits := p.lane.consumer.opts.Omits
 	if omits == nil {

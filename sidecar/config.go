@@ -33,7 +33,8 @@ func FromConfig(c *config.Config, version string, logger *slog.Logger) (Settings
 		}
 	}
 	memory := osprocess.MemoryLimit(c, logger)
-	// Whether parallelism was left unset is noted before Within adapts the settings to the memory.
+	// If parallelism is not set, the job may run fewer subtasks for topics with few partitions.
+	// Test that before Within, which may fill in a parallelism that suits the memory.
 	fitsTopics := c.Parallelism == 0
 	c = c.Within(memory)
 	s := Settings{
@@ -121,7 +122,8 @@ func Connection(c *config.Config) kafka.Options {
 		if o.Remotes == nil {
 			o.Remotes = map[string]kafka.Remote{}
 		}
-		// The topics of another cluster are listed only if the pattern of a source refers to it.
+		// A listing of all topics asks another cluster only if the topic pattern of a source refers
+		// to that cluster.
 		listed := slices.ContainsFunc(c.Spec.Sources, func(s topology.SourceSpec) bool {
 			of, _ := c.ClusterOf(s.TopicPattern)
 			return of == in

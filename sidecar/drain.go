@@ -7,11 +7,12 @@ import (
 )
 
 // errDrainBlocked ends an attempt whose final barrier waits for an unreachable service. The next
-// attempt restores the last checkpoint, so it repeats the unanswered records.
+// attempt restores the last checkpoint, so it sends the service those records again that got no
+// response.
 var errDrainBlocked = errors.New("the final checkpoint waits for an unreachable service or a full disk")
 
-// drainPatience is how long a drain may take before an unreachable service ends it. Without
-// unanswered records it succeeds in spite of the outage.
+// drainPatience is how long a drain may take before an unreachable service ends it. If no record
+// waits for a response from that service, the drain succeeds in spite of the outage.
 const drainPatience = time.Second
 
 // drain asks for a final checkpoint, after which the job restarts or this instance stops.
@@ -20,7 +21,8 @@ func (a *attempt) drain() {
 	a.coordinator.Stop()
 }
 
-// watchBlocked returns an error if a worker is cut off or a drain cannot complete, and nil when ctx ends.
+// watchBlocked returns an error if a worker cannot reach a broker (CutOff) or a drain cannot
+// complete. It returns nil when ctx ends.
 func (a *attempt) watchBlocked(ctx context.Context) error {
 	tick := time.NewTicker(drainPatience)
 	defer tick.Stop()

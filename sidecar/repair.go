@@ -17,8 +17,8 @@ import (
 // job corrects the output topics. An attempt runs only one phase. The orders are the request for a
 // rebuild, which weir rebuild writes to the checkpoint store.
 
-// The time between two looks at the request and the progress grows from minRepairPoll to maxRepairPoll, or to
-// maxRequestPoll in a job without a repair.
+// The coordinator polls the request for a rebuild and the progress of a repair. The interval grows
+// from minRepairPoll to maxRepairPoll, or to maxRequestPoll in a job without a repair.
 const minRepairPoll, maxRepairPoll, maxRequestPoll = 100 * time.Millisecond, 500 * time.Millisecond, 5 * time.Second
 
 // watchRepair shows the progress of a repair, and drains the attempt when another phase is due.
@@ -35,18 +35,21 @@ func (a *attempt) watchRepair(ctx context.Context) error {
 		pause.Max = maxRepairPoll
 	}
 	for a.tracker.Await(ctx, pause.Next()) == nil {
+		// Store where the event time of the input has leapt, and where records were far out of
+		// order. A later repair needs those notes, when Kafka may have deleted the records.
 		a.quiet.Store(ctx, a.catalog)
 		a.unsorted.Store(ctx, a.catalog)
 		orders, err := a.readOrders(ctx, a.WrittenBefore.Revision)
-		if err != nil { // checkpoints report a failing store
+		if err != nil { // a failing store also fails the checkpoints, which report it
 			continue
 		}
 
 		r := a.tracker.Progress()
 		orders.HandsOver = a.handsOver
 		orders.Earlier = a.EarlierRevisions
-		// The attempt ends if another phase is due, if it was started as the pause for another
-		// revision but has no repair under way, or if a rollback waits for a restart.
+		// The attempt ends in three cases. Another phase is due. Or the attempt exists only to
+		// pause before another revision takes over (handsOver), and no repair is under way. Or a
+		// rollback is requested, which only a new attempt can carry out.
 		if orders.EndsAttempt(r) || a.handsOver && r == nil || a.owesRollback(ctx) {
 			a.status.NoteDrain(a.Number, "a repair begins or ends a phase")
 			a.drain()
@@ -64,9 +67,10 @@ func (a *attempt) watchRepair(ctx context.Context) error {
 	return nil
 }
 
-// noteCompactionLags stores the min.compaction.lag.ms that the outputs have now. A later rollback
-// needs earlier rows of those topics, and can rely on a lag only from the time at which it was
-// seen.
+// noteCompactionLags stores the min.compaction.lag.ms that the output topics have now. A later
+// rollback may delete a key only if compaction cannot have removed an earlier record of it, and
+// this setting can prove that. It proves nothing about records from before it was set, so the job
+// notes since when it has seen each value.
 func (a *attempt) noteCompactionLags(ctx context.Context) {
 	limited, cancel := context.WithTimeout(ctx, maxRequestPoll)
 	defer cancel()
@@ -86,8 +90,9 @@ func (a *attempt) owesRollback(ctx context.Context) bool {
 }
 
 // repairNeedsCheckpoint reports whether the repair r has read its input or written its corrections,
-// and needs a further checkpoint to finish the phase. No record may arrive to cause that
-// checkpoint, so the coordinator must request it.
+// and needs a further checkpoint to finish the phase. There may be no new record to cause that
+// checkpoint, so the coordinator must request it. While the repair corrects, the answer also
+// depends on the databases that the output topics feed; see repair.Databases.
 func (a *attempt) repairNeedsCheckpoint(ctx context.Context, r *checkpoint.Repair) bool {
 	if r.In(checkpoint.Correcting) {
 		ctx, cancel := context.WithTimeout(ctx, maxRequestPoll) // a rollback must not wait for the database
@@ -97,8 +102,9 @@ func (a *attempt) repairNeedsCheckpoint(ctx context.Context, r *checkpoint.Repai
 	return r != nil && r.Remaining == 0 && !r.Done
 }
 
-// handOver returns an error if the next attempt belongs to another revision. If a rebuild needs a pause
-// before that, the next attempt is that pause.
+// handOver returns an error if the cluster has chosen another revision than that of this instance
+// (Outvoted), so that the next attempt must run elsewhere. If a rebuild needs this pipeline to
+// pause first, it returns nil instead, and marks the next attempt as that pause.
 func (s *supervisor) handOver(ctx context.Context) error {
 	s.resolver.HandsOver = false
 	if !s.membership.Outvoted() {
@@ -121,7 +127,7 @@ func (s *services) readOrders(ctx context.Context, own string) (repair.Orders, e
 	return orders, err
 }
 
-// pausePatience bounds the time in which a coordinator finds out whether it has paused for a rebuild.
+// pausePatience limits how long owesPause tries to read the last committed checkpoint.
 const pausePatience = time.Minute
 
 // owesPause reports whether this pipeline must pause before another revision takes over. A rebuild

@@ -12,7 +12,8 @@ import (
 func Revision(s Settings) (string, error) { return revision.Of(&s) }
 
 // revisionCheck returns a function that fails if the pipeline of this instance could not continue
-// the job.
+// the job. It first repeats the deferred checks: those checks of the start (package preflight) that
+// failed because a topic was missing.
 func (j *Job) revisionCheck() func(context.Context) error {
 	var checker restore.Checker
 	return func(ctx context.Context) error {
@@ -23,10 +24,9 @@ func (j *Job) revisionCheck() func(context.Context) error {
 	}
 }
 
-// afterPreflight returns a function that calls coordinate once the deferred checks have passed.
-// Those are the checks of the start (package preflight) that failed because a topic was missing.
-// The function waits for such a topic, unless this instance is stopping, or an instance with
-// another revision could run the job meanwhile.
+// afterPreflight returns a function that calls coordinate once the deferred checks have passed. If
+// a topic is still missing, the function waits for it. It does not wait if this instance is
+// stopping, or if an instance with another revision could run the job meanwhile.
 func (j *Job) afterPreflight(node *cluster.Node, coordinate func(context.Context) error) func(context.Context) error {
 	alone := func() bool { return !j.shutdown.Requested() && !node.SeesOtherRevision() }
 	return func(ctx context.Context) error {

@@ -30,7 +30,8 @@ func (a *attempt) buildTransactions() {
 	})
 }
 
-// written collects the last output offsets of each transaction from the subtasks of all instances.
+// written collects, from the subtasks of all instances, the offset at which the records of each
+// transaction end in each output partition.
 type written struct {
 	mu sync.Mutex
 	by map[record.Identity][]txsink.LastOffset
@@ -42,7 +43,7 @@ func (w *written) add(id record.Identity, offsets []txsink.LastOffset) {
 	w.by[id] = append(w.by[id], offsets...)
 }
 
-// take returns and forgets what was gathered of a transaction.
+// take returns the offsets of a transaction, and removes them from w.
 func (w *written) take(id record.Identity) []txsink.LastOffset {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -51,14 +52,15 @@ func (w *written) take(id record.Identity) []txsink.LastOffset {
 	return offsets
 }
 
-// transactions fits txsink.Transactions to the coordinator.
+// transactions adapts txsink.Transactions to the interface coordinator.Transactions. The embedded
+// agreement replicates the progress of each commit through Raft.
 type transactions struct {
 	*txsink.Transactions
 	agreement
 }
 
-// CommitOffsets implements coordinator.Transactions. The offsets of other clusters are in the
-// manifest only.
+// CommitOffsets implements coordinator.Transactions. It commits only the positions in the job's own
+// Kafka cluster (inputs.Local). Those of sources in other clusters are stored only in the manifest.
 func (t *transactions) CommitOffsets(ctx context.Context, id record.Identity, positions []record.Position) error {
 	return t.Transactions.CommitOffsets(ctx, id, inputs.Local(positions))
 }
@@ -81,9 +83,10 @@ func (t *transactions) Commit(
 	return err
 }
 
-// Release implements coordinator.Transactions. It first waits for Raft, so that a coordinator that
-// lost leadership during the commit stops here. Its InitProducerId would abort the successor's
-// transaction under the same ID, because a broker aborts before it compares epochs.
+// Release implements coordinator.Transactions. It first waits until Raft has replicated the last
+// commit, so that a coordinator that lost leadership during the commit stops here. Otherwise the
+// InitProducerId request of Release would abort the successor's transaction under the same ID,
+// because a broker aborts before it compares epochs.
 func (t *transactions) Release(ctx context.Context, slot int, id record.Identity) error {
 	if err := t.heard(ctx); err != nil {
 		return err

@@ -24,7 +24,8 @@ func (a *attempt) assignSubtasks(ctx context.Context) (err error) {
 		in.Members = append(in.Members, m.ID)
 	}
 	members := in.Members
-	// The coordinator is the first member. It still coordinates, but gets no subtasks.
+	// The coordinator is the first member. If it is excluded, it still coordinates, but gets no
+	// subtasks.
 	if a.team.CoordinatorExcluded {
 		in.Members = members[1:]
 	}
@@ -74,7 +75,7 @@ func (a *attempt) awaitStop(done <-chan struct{}) {
 			a.settings.Logger.Info("taking a checkpoint to rebalance the subtasks", "attempt", a.Number, "because", reason)
 			a.status.NoteDrain(a.Number, "rebalance, because "+reason)
 			a.drain()
-			changed = nil
+			changed = nil // the attempt is draining, so further changes of the members do not matter
 		}
 		select {
 		case <-a.shutdown:

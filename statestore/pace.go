@@ -11,12 +11,13 @@ import (
 // window is smaller than leastWindow bytes.
 const firstWindow, leastWindow = 4 << 20, 128 << 10
 
-// Pace keeps snapshots small enough for a checkpoint store that takes only so many bytes per second.
-// A snapshot that outlasted its transaction would fail the attempt, and so would its repetition.
+// Pace keeps snapshots small enough for a checkpoint store that takes only so many bytes per
+// second. If storing a snapshot took longer than the timeout of its Kafka transaction, the attempt
+// would fail. The next attempt would make an equally large snapshot, and fail too.
 //
-// The window is a second dirty limit of each Pebble store. Like a congestion window, it doubles while
-// snapshots that use it are stored quickly, and shrinks after a slow one. The stores of a process
-// share one Pace, and any goroutine may use it.
+// The window is a second dirty limit of each Store with Pebble, beside Options.DirtyBytes. Like a
+// congestion window, it doubles while snapshots of about its size are stored quickly, and shrinks
+// after a slow one. The Stores of a process share one Pace, and any goroutine may use it.
 type Pace struct {
 	target time.Duration
 	bytes  atomic.Int64 // the current window of each store
@@ -44,7 +45,7 @@ func (p *Pace) window() int64 {
 //
 // After a snapshot that exceeded the target, the window shrinks in proportion. After one that took
 // less than half of it, the window may double, but grows to at most four times the stored bytes,
-// because a small snapshot says little about the speed of the store.
+// because a small snapshot says little about the speed of the checkpoint store.
 func (p *Pace) observe(window, size int64, took time.Duration) {
 	if p == nil {
 		return

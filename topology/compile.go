@@ -18,9 +18,9 @@ func (r *Registry) Compile(spec Spec) (*Graph, []Fault) {
 	return graphOf(g), faults
 }
 
-// WrongTimeComparisons returns a message for each comparison of a timestamp with one in another form
-// that compiling could not refuse, because the schema came inside the records. Any goroutine may
-// call it.
+// WrongTimeComparisons returns a message for each comparison between two timestamps in different
+// forms. Compile normally refuses those. It cannot if the records of a source carry their own
+// schema, because the types are then known only while the job runs. Any goroutine may call it.
 func (g *Graph) WrongTimeComparisons() (messages []string) {
 	return check.WrongTimeComparisons(g.inner())
 }

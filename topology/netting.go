@@ -23,7 +23,7 @@ func NettedByDefault(g *Graph) []string {
 func NewMerger(s *Step, ctx OperatorContext) Operator { return physical.NewMerger(s, ctx) }
 
 // Merges reports whether step i puts its results off until the barrier, and passes on only the last
-// one of each key. aligned is OperatorContext.Aligned.
+// one of each key. aligned is true if the attempt takes only aligned checkpoints.
 func Merges(p *Plan, i int, aligned bool) bool { return physical.Merges(p.inner(), i, aligned) }
 
 // HandlesMerged reports whether step i may get or make a row that stands for several changes.
@@ -31,8 +31,9 @@ func HandlesMerged(p *Plan, i int, aligned bool) bool {
 	return physical.HandlesMerged(p.inner(), i, aligned)
 }
 
-// WithEveryUpdate returns a copy of g in which no result waits for a checkpoint, unless emit asks
-// for that. Apply it to the result of GraphFor.
+// WithEveryUpdate returns a copy of g in which no result waits for a checkpoint, unless the option
+// emit asks for that. GraphFor may choose another form of a graph to fit stored state, so call this
+// on its result.
 func WithEveryUpdate(g *Graph) *Graph {
 	with := *g
 	with.compiled = g.nodes()
@@ -40,8 +41,10 @@ func WithEveryUpdate(g *Graph) *Graph {
 	return &with
 }
 
-// WithNettedCopies returns g with net changes also downstream of a union or another key over the
-// tables of sources, as in plan version 2. Apply it to the result of GraphFor.
+// WithNettedCopies returns a copy of g that chooses net changes as plan version 2 did: also for
+// results that only copy the rows of source tables, through a union or a change of the key. It
+// serves to compute the revision that a release of that version gave the pipeline. Like
+// WithEveryUpdate, it must be called on the result of GraphFor.
 func WithNettedCopies(g *Graph) *Graph {
 	with := *g
 	with.compiled = g.nodes()
@@ -83,6 +86,8 @@ var obstacleTexts = map[netting.Obstacle]string{
 func TransientRows(g *Graph) []Exception {
 	var list exceptions
 	obstacles := netting.Decide(g.inner()).Obstacles
+	// Some streams avoid transient rows only by sorting the two halves of an update together. That
+	// fails for a record that comes after a quiet period has moved the watermark past its time.
 	merged := netting.MergedByTime(g.inner())
 	isMerged := func(stream string) bool { return merged[stream] }
 	for i := range g.Sinks {

@@ -33,8 +33,9 @@ type StepDescription = physical.StepDescription
 type OutputDescription = physical.OutputDescription
 
 // Destination is a step or an output that receives in-flight records. Its name is the same in every
-// plan of a pipeline. Edges are not, because the parallelism determines which consumers of a stream
-// share one. A changed pipeline has the same name only if it can process those records.
+// plan of a pipeline. An edge could not serve as that name, because the parallelism determines
+// which consumers of a stream share an edge. In a changed pipeline, a destination keeps its name
+// only if it can process those records.
 type Destination = physical.Destination
 
 // Plan is the physical plan of a job: what each subtask runs, and how records move between subtasks. Every subtask runs
@@ -101,7 +102,8 @@ type Partitions = lower.Partitions
 
 // DestinationsOf returns the names of the steps and outputs to which the targets lead the given
 // records. The records may include partial aggregates, which were combined before an exchange. The
-// name then differs from that of Destinations, and matches only a step that can merge them.
+// name of a step then differs from the one that [Plan.Destinations] returns, so that a restore
+// gives such records only to a step that can merge them.
 func (p *Plan) DestinationsOf(targets []Target, records []record.Record) []string {
 	return p.inner().DestinationsOf(targets, records)
 }
@@ -170,7 +172,8 @@ func (p *Plan) heldSteps(source int) []int {
 	return slices.DeleteFunc(p.downstreamUntil(s.Out, entersLookup), p.isPassive)
 }
 
-// entersLookup reports whether st is the step through which a table enters a lookup.
+// entersLookup reports whether st is the step through which a table enters a lookup. Of all steps
+// that prepare one side of a join, only that one is given watermarks.
 func entersLookup(st *Step) bool { return st.Role == RoleSide && st.Timed }
 
 // Fronts returns, for each source, the indexes of the sources whose progress in Kafka counts
@@ -207,8 +210,9 @@ func (p *Plan) Fronts() [][]int {
 // isPassive reports whether neither the results nor the expiry in a step wait for the watermark.
 func (p *Plan) isPassive(step int) bool { return !physical.NeedsWatermark(&p.Steps[step]) }
 
-// TimedSteps returns the timed steps that the records of a source reach. With time.order: on_demand,
-// it leaves out the steps in which nothing waits for the watermark.
+// TimedSteps returns the steps that the records of a source reach, and that are given watermarks
+// (Step.Timed). With time.order: on_demand, it leaves out the steps in which nothing waits for the
+// watermark.
 func (p *Plan) TimedSteps(source int) []int {
 	return slices.DeleteFunc(p.Downstream(p.Sources[source].Out...), p.isPassive)
 }
@@ -262,15 +266,17 @@ func NewPlanWithWidths(graph *Graph, partitions, widths Partitions, subtasks, gr
 }
 
 // NewBasicPlan lays a graph out without the steps and edges that exist only to check records. It is
-// the plan of release 3763dbf, and no job runs it. Its expressions follow the legacy rules, so its
-// keys, rows and state are those of that release, unless Plan.CanonicalKeys names an operator.
+// the plan of release 3763dbf, and no job runs it. Its expressions give the results of that release
+// (see expression.Program.Legacy), so its keys, rows and state are those of that release too,
+// unless Plan.CanonicalKeys names an operator.
 func NewBasicPlan(graph *Graph, partitions Partitions, subtasks, groups int) (*Plan, error) {
 	p, err := lower.NewPlan(graph.inner(), partitions, nil, subtasks, groups, false)
 	return (*Plan)(p), err
 }
 
-// CanonicalKeys names the operators that have key form 1, among those where the form matters. A
-// binary without key forms cannot run the plan unless the result is empty.
+// CanonicalKeys names the operators that have key form 1, the newer rules for turning a key into
+// bytes. It leaves out operators whose keys are the same in either form. An old binary that knows
+// only form 0 can run the plan only if the result is empty.
 func (p *Plan) CanonicalKeys() []string { return slices.Clone(p.inner().KeyRules().Canonical) }
 
 // SetCanonicalKeys makes p compute keys like the plan whose CanonicalKeys are given. It must be

@@ -21,8 +21,8 @@ const FormerPrefix = inflight.FormerPrefix
 type Rereading = inflight.Rereading
 
 // Rereading returns the rules for reading input again after an edit. before is the plan stored in
-// the checkpoint. The result is nil if that pipeline called no service, or if an earlier plan version
-// has stored it.
+// the checkpoint. The result is nil if that plan lists no source that can be read again. That is so
+// if its pipeline called no service, or if the plan has an earlier version of the format.
 func (p *Plan) Rereading(before *Blueprint, transitions []Transition) *Rereading {
 	if !blueprint.AllowsRereads(before) {
 		return nil
@@ -30,8 +30,9 @@ func (p *Plan) Rereading(before *Blueprint, transitions []Transition) *Rereading
 	return inflight.NewRereading(p.inner(), before, migrate.Decisions(transitions))
 }
 
-// IsReread reports whether some stored in-flight records are input records that are to be read
-// again. Their destinations are then addresses, which name the readers that must get them.
+// IsReread reports whether destinations belong to input records that a restore has read from Kafka
+// again, to replace in-flight records. Such records have addresses in place of destination names.
+// An address names a reader that must get them; see Rereading.Addresses.
 func IsReread(destinations []string) bool { return physical.IsReread(destinations) }
 
 // RereadSkips returns the steps to bypass when a record of the source is read again, so that it

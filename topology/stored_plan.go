@@ -17,13 +17,15 @@ type PlanTexts struct {
 	Seeks string
 
 	mu sync.Mutex
-	// settled is the cached text, or empty. It serves only checkpoints without a backfill, because
-	// the blueprint changes when a backfill ends.
+	// settled is the cached text, or empty. It serves only checkpoints without a backfill (a
+	// recomputation from stored tables), because the blueprint changes when a backfill ends.
 	settled string
 }
 
-// Next returns the text of the blueprint for the next checkpoint, and the reported states as its
-// manifest stores them. p and cutoffs must be the same in all calls.
+// Next returns the text of the blueprint for the next checkpoint, and the state handles for its
+// manifest. reported has the handles as the subtasks sent them. Their flag Backfilling is cleared
+// in the result, because the blueprint records the backfill instead. cutoffs tells which windows
+// lack input, and goes into the blueprint. p and cutoffs must be the same in all calls.
 func (t *PlanTexts) Next(
 	p *Plan, cutoffs cutoff.ByOperator, reported []record.StateHandle,
 ) (string, []record.StateHandle) {

@@ -14,8 +14,13 @@ var errUnverifiedWrite = errors.New(
 		"abort it with kafka-transactions.sh (find-hanging, then abort), " +
 		"and use Kafka 3.6 or newer with " + brokercheck.VerificationSetting + "=true")
 
-// acceptsLateWrites reports whether a broker is known not to verify transactional writes. A hanging
-// witness may then have arrived after the end of its transaction, and even after newer witnesses.
+// acceptsLateWrites reports whether any broker is known not to verify that a transactional write
+// belongs to an open transaction (KIP-890). A broker that cannot be asked does not count.
+//
+// Without that verification, a witness that hangs in the ledger need not have lost its marker. It
+// may have arrived after the end of its transaction, and even after newer witnesses. Committing it
+// could make an old checkpoint look like the latest, so repairLedger fails with errUnverifiedWrite
+// instead of writing a marker.
 func (t *Transactions) acceptsLateWrites(ctx context.Context) bool {
 	for _, id := range t.cluster.BrokerIDs() {
 		release, err := t.cluster.Fingerprint(ctx, id)

@@ -18,8 +18,8 @@ type Lane struct {
 	// those that have received records since they were last flushed.
 	gather [][]gathering
 	filled []*gathering
-	// since is when the open batches began to linger, or zero if they are not lingering. overdue
-	// wakes the subtask at the end of the linger time.
+	// since is when the open batches began to linger (to wait for more records, as with Kafka's
+	// linger.ms), or zero if they are not lingering. overdue wakes the subtask when that wait ends.
 	since   time.Time
 	overdue *time.Timer
 	// now is the period to which new records belong.
@@ -52,7 +52,7 @@ type period struct {
 	// turn numbers the periods of a lane. Every barrier passes every lane, so periods with the same
 	// turn belong to the same transaction.
 	turn int
-	// checkpoint is set when the period is over.
+	// Barrier ends the period: it sets closed, and checkpoint to the ID of the barrier.
 	checkpoint record.CheckpointID
 	closed     bool
 	open       int // batches not acknowledged, guarded by the writer's lock
@@ -79,9 +79,10 @@ func (l *Lane) Full() bool { return l.held.Load() >= l.writer.opts.Buffer }
 // Bytes returns the lane's unacknowledged bytes and their limit. Any goroutine may call it.
 func (l *Lane) Bytes() (held, limit int64) { return l.held.Load(), l.writer.opts.Buffer }
 
-// Write takes results for an output. Each record's group must be set; its partition is the group mod the output's
-// partition count, and belongs to this lane. The records are copied. Write stops with a
-// *record.RefusedError at the first record that WriterOptions.Limits does not allow.
+// Write copies results into the batches of an output. The caller must set each record's Group. The
+// record goes to the partition Group modulo the output's partition count, which must belong to this
+// lane. Write stops with a *record.RefusedError at the first record that WriterOptions.Limits does
+// not allow.
 func (l *Lane) Write(output int, records []record.Record) error {
 	held, err := l.gatherAll(output, records)
 	l.held.Add(int64(held))
@@ -99,8 +100,8 @@ func (l *Lane) gatherAll(output int, records []record.Record) (held int, err err
 		// most is an upper bound for the encoded bytes of r. alone is true if r needs its own
 		// batch.
 		g, most, alone := &parts[r.Group%n], wire.Bound(r), false
-		// Most records need no check. One is needed if the topic has rules for single records, or
-		// if r alone may exceed the topic's size limit.
+		// l.screen checks r against the topic's limits. That is needed only if the topic has rules
+		// for single records (screens), such as a required key, or if r may exceed its size limit.
 		if screens || most+wire.BatchOverhead > topicBytes {
 			if alone, err = l.screen(limits, r, i); err != nil {
 				return held, err
@@ -144,7 +145,8 @@ func (l *Lane) begin(g *gathering) {
 
 // Flush sends the open batches once the linger time has passed. The subtask calls it when idle. A
 // partition with unacknowledged batches keeps accumulating, so that a slow leader gets a few large
-// batches instead of many small ones. The subtask is woken when such a partition catches up.
+// batches instead of many small ones. The subtask is woken when all batches of such a partition
+// are acknowledged.
 func (l *Lane) Flush() {
 	if !l.lingers() {
 		l.flush((*Writer).keepsUp)
@@ -171,8 +173,8 @@ func (l *Lane) lingers() bool {
 	return true
 }
 
-// flush seals the open batch of each partition that the function in the parameter now accepts. The
-// other batches stay open and listed in l.filled.
+// flush seals the open batch of each partition p for which now(l.writer, p) returns true. The other
+// batches stay open and listed in l.filled.
 func (l *Lane) flush(now func(*Writer, *partition) bool) {
 	l.since = time.Time{}
 	late := l.filled[:0]
@@ -205,8 +207,9 @@ func (l *Lane) Barrier(n record.CheckpointID, next record.Identity) {
 }
 
 // seal turns the records in g into a batch and queues it. Within a transaction, the batch has the
-// identity of the current period, and sequence numbers start at 0 for each identity. Otherwise it
-// has the writer's idempotent producer ID, or none if Writer.Identify has not obtained one.
+// identity of the current period, and sequence numbers start at 0 for each identity. Without
+// transactions, the period's identity is zero. The batch then has the writer's idempotent producer
+// ID, or none if Writer.Identify has not obtained one.
 func (l *Lane) seal(g *gathering) error {
 	id := l.now.identity
 	if g.identity != id {

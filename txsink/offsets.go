@@ -14,11 +14,13 @@ import (
 )
 
 // This file publishes the job's input offsets in its consumer group, so that ordinary tools can
-// show the lag. group_ownership.go decides whether the job may write to that group.
+// show the lag. group_ownership.go decides whether the job may write to that group. Weir never joins
+// the group, so any member of it is another application, whose offsets Weir must not overwrite.
+// Weir recognizes its own offsets by a mark in their metadata; see offsetMark.
 
 // sentinelMember is the member ID of transactional offset commits. A broker refuses it with
-// UNKNOWN_MEMBER_ID if the group has members, which covers a member that joins after checkGroup.
-// A commit with an empty member ID would be accepted.
+// UNKNOWN_MEMBER_ID if the group has members. That protects the offsets of an application that joins
+// between checkGroup and the commit. A commit with an empty member ID would overwrite them.
 const sentinelMember = "weir"
 
 // offsetsPatience limits how long a commit waits for the group's offsets, which matter less than
@@ -59,8 +61,10 @@ func (t *Transactions) CommitOffsets(ctx context.Context, id record.Identity, po
 	defer t.took(StepOffsets, time.Now())
 	within, cancel := context.WithTimeout(ctx, offsetsPatience)
 	defer cancel()
-	// The check also proves that the group's partition has a leader. Once the partition is in the
-	// transaction, the commit needs a marker there.
+	// The check also proves that the group's partition of __consumer_offsets has a leader. After
+	// addOffsets, the transaction cannot end without a marker in that partition, so a missing leader
+	// would hold it up. adopted are the job's offsets that an earlier version of Weir wrote without
+	// the mark. They are committed again, so that they get it.
 	adopted, err := t.checkGroup(within)
 	if err != nil {
 		return t.notShown(ctx, kafka.FindCoordinator, err)
@@ -93,8 +97,10 @@ func withMissing(positions, more []record.Position) []record.Position {
 	return all
 }
 
-// notShown handles the error of a request about the group's offsets. The transaction is unharmed,
-// so the error is only logged, unless it means that the producer is fenced.
+// notShown handles the outcome of a request about the group's offsets; err may be nil. After a
+// failure, the group does not show the new offsets, but the transaction can still commit. So the
+// error is only logged, unless it means that the producer is fenced. If it reveals another
+// application in the group, the job stops publishing its offsets there.
 func (t *Transactions) notShown(ctx context.Context, r kafka.Request, err error) error {
 	if err == nil || ctx.Err() != nil {
 		return ctx.Err()
@@ -111,8 +117,10 @@ func (t *Transactions) notShown(ctx context.Context, r kafka.Request, err error)
 	return nil
 }
 
-// commitAsSentinel commits as the sentinel member. Some brokers, kfake among them, refuse it even
-// if the group has no members. From then on, the commits carry an empty member ID.
+// commitAsSentinel commits the positions with sentinelMember as the member ID. Some brokers, such as
+// franz-go's fake broker kfake, refuse that ID even if the group has no members. After a refusal,
+// checkGroup therefore looks for members again. If it finds none, the broker is of that kind, and
+// this commit and all later ones use an empty member ID.
 func (t *Transactions) commitAsSentinel(ctx context.Context, s *slot, positions []record.Position) error {
 	if t.asNobody.Load() {
 		return t.txnOffsetCommit(ctx, s, positions, "")

@@ -8,10 +8,11 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
-// slab is a record batch under construction, in pooled memory.
+// slab is a record batch under construction, in pooled memory. Builder.Room returns that memory.
 type slab struct {
 	wire.Builder
-	// source is the input record that the first result came from, for messages.
+	// source identifies the input record that the batch's first result came from. The error names
+	// that record if a broker rejects the batch.
 	source record.Record
 }
 
@@ -27,9 +28,11 @@ func (s *slab) add(r *record.Record) {
 // partition does not hold the large slab of a busy one.
 type slabs [maxSlab + 1]sync.Pool
 
+// The smallest and the largest size class. A slab of class c has a capacity of at least 1<<c bytes.
+// A slab that has grown beyond the largest class is not pooled.
 const (
-	minSlab = 10 // as a power of two
-	maxSlab = 24 // what is larger is left to the garbage collector
+	minSlab = 10
+	maxSlab = 24
 )
 
 // take returns an empty slab with a capacity of at least min(size, 1<<maxSlab) bytes.

@@ -2,15 +2,18 @@
 //
 // This package is part of Weir's implementation. Programs that embed Weir use package weir.
 //
-// A subtask owns source partitions, key groups and output partitions as the plan says, whoever runs
-// it, so each of those has one owner in every assignment. The assignment is balanced: no instance
-// has two subtasks more than another. It is sticky: a subtask stays where it was, with its state,
-// unless balance moves it. A subtask that moves goes to an instance that holds its files, if
-// possible.
+// The plan fixes which source partitions, key groups and output partitions a subtask owns,
+// whichever instance runs it. So each of those has one owner in every assignment. The assignment is
+// balanced: the instances' numbers of subtasks differ by at most one. It is sticky: a subtask stays
+// where it was, with its state, unless balance moves it. A subtask that moves goes to an instance
+// that holds its files, if possible.
 //
 // Among the assignments that meet those goals, Assign looks for one in which few instances write to
-// the same broker. A broker verifies the first writes of a transaction one at a time, so each
-// further writer waits. The result depends on nothing but the input.
+// the same broker. Before a broker accepts a transaction's first write to a partition, it checks
+// with the transaction coordinator that the partition belongs to the transaction. It makes those
+// checks one at a time, so each further instance that writes to it has to wait.
+//
+// The result depends on nothing but the input.
 package assign
 
 import (
@@ -123,7 +126,7 @@ func (a *assignment) keep() {
 	}
 }
 
-// give hands the subtasks that nobody has to the members with the fewest.
+// give hands each subtask that is still unassigned to the member with the fewest subtasks.
 func (a *assignment) give() {
 	for subtask, m := range a.of {
 		if m == nobody {

@@ -11,8 +11,9 @@ type Holding struct {
 }
 
 // restoreCosts returns the cost of restoring each subtask at each member, which is 0 where the
-// subtask ran before. The weights make one download cost more than all moves to current copies
-// together, and two partial downloads more than a whole one.
+// subtask ran before. A member with a current copy downloads nothing, one with a partial copy some
+// files, and any other all of them. The weights make a single download cost more than moving every
+// subtask to a current copy, and two partial downloads more than a whole one.
 func (a *assignment) restoreCosts(holdings map[string]Holding) [][]int {
 	const current = 1
 	partial, whole := 3*len(a.of), 4*len(a.of)
@@ -44,8 +45,9 @@ type transfer struct{ from, to, subtask, cost int }
 // with a negative cost keeps the balance and is an improvement, so it applies such cycles until
 // none is left.
 //
-// Exchanges of two subtasks are not enough: a new coordinator must find an assignment without
-// downloads whenever its predecessor has prepared one.
+// Swaps of two subtasks could miss the optimum, and that is not good enough. A coordinator may have
+// made the members load the files for a planned assignment. Its successor sees only who holds which
+// files, and must still find an assignment without downloads.
 func (a *assignment) preferHolders() {
 	for {
 		cycle := negativeCycle(len(a.members)+1, a.transfers())
@@ -61,8 +63,10 @@ func (a *assignment) preferHolders() {
 	}
 }
 
-// transfers returns all edges. An extra node leads from the members with the smaller share to those
-// with the larger one, so every cycle keeps the balance.
+// transfers returns all edges. If the subtasks do not divide evenly, a chain of moves also keeps
+// the balance if it begins at a member with the larger share and ends at one with the smaller
+// share. An extra node turns such a chain into a cycle: it has an edge from each member with the
+// smaller share, and one to each member with the larger share.
 func (a *assignment) transfers() (edges []transfer) {
 	for subtask, from := range a.of {
 		for to, cost := range a.costs[subtask] {
@@ -98,7 +102,8 @@ func negativeCycle(nodes int, edges []transfer) []transfer {
 		}
 	}
 
-	for range nodes { // last may be behind the cycle
+	// last may only be reachable from the cycle. Going back this many edges surely ends on it.
+	for range nodes {
 		last = via[last].from
 	}
 

@@ -14,7 +14,8 @@ type writers struct {
 	// pairs counts the non-zero entries of subtasks. together is the sum of the squares of all
 	// entries.
 	pairs, together int
-	// most exceeds any possible value of together.
+	// most exceeds any possible value of together. cost weights pairs by it, so that together only
+	// breaks ties.
 	most int
 }
 
@@ -54,6 +55,7 @@ func (w *writers) count(subtask, member, change int) {
 	}
 }
 
-// cost ranks assignments by their number of member-broker pairs. Ties favor the one that
-// concentrates a broker's subtasks on fewer members, which leads toward fewer pairs.
+// cost ranks assignments by their number of member-broker pairs, and lower is better. Ties favor
+// the one that concentrates a broker's subtasks on fewer members. Removing a pair may take several
+// swaps, and without this the search would reject the first of them as no improvement.
 func (w *writers) cost() int { return w.pairs*w.most - w.together }

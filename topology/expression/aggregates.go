@@ -88,14 +88,16 @@ func SameTokens(a, b string) bool {
 	return a == b || errA == nil && errB == nil && slices.EqualFunc(x, y, same)
 }
 
-// MaxAggregateCalls limits the calls of CompileOverAggregates. The name that replaces a call then has
-// at most three characters, as the shortest aggregate function has.
+// MaxAggregateCalls limits the calls of CompileOverAggregates. The name that replaces a call must
+// fit into the text of that call, so that positions do not shift. The longest name, _99, is as long
+// as that of the shortest aggregate function.
 const MaxAggregateCalls = 100
 
 // AggregateCall is a call whose result is computed outside the expression.
 type AggregateCall struct {
 	CallSite
-	// Type and Static are the types of the result.
+	// Type is the type of the column that holds the result. Static is its type for the type
+	// checker.
 	Type   row.Type
 	Static *scalar.Type
 	// Reads lists the names in the arguments.
@@ -116,8 +118,8 @@ func NewAggregateScope(columns row.Schema) *Scope {
 	s := NewScope(format.Shape{Format: format.Row, Fields: columns})
 	s.shape.Types.Value = scalar.OfColumns(columns.Columns, nil)
 	s.SkipSecrets()
-	// The release that compares times as text had no formulas, so all times can be compared as
-	// times; see time_types.go.
+	// Release 0.2.0 compared times as text, and an expression that it could run must keep doing so
+	// (time_types.go). It had no formulas, so here all times can be compared as times.
 	s.CompareAsTimes(func(Comparison) bool { return true })
 	return s
 }
@@ -162,10 +164,10 @@ func blank(text string) string {
 	}, text)
 }
 
-// outsideAggregates returns a function that tells what is wrong with a node around the calls.
-// replaced has the positions of the names that stand for the calls. Any other name is an error,
+// outsideAggregates returns a function that checks one node of a formula whose aggregate calls have
+// been replaced by names. replaced has the positions of those names. Any other name is an error,
 // unless it is a function, a variable of let, or one of the further columns of the scope. The
-// function returns "" for a valid node.
+// function returns the error message, or "" for a valid node.
 func (s *Scope) outsideAggregates(root ast.Node, calls []AggregateCall, replaced map[int]bool) func(ast.Node) string {
 	callees, known := map[ast.Node]bool{}, map[string]bool{}
 	for _, c := range s.shape.Fields.Columns[len(calls):] {

@@ -17,8 +17,9 @@ import (
 // These are the names under which the machine calls operate, among and within.
 const operateName, amongName, withinName = "$operate", "$among", "$within"
 
-// compareAll rewrites comparisons for expr's VM. It calls operate where a value may differ from its
-// inferred type, among for list literals, and within for ranges.
+// compareAll rewrites comparisons for expr's VM. Every == and != becomes a call of operate, because
+// a value may differ from its inferred type. The operator in becomes a call of among for a list
+// literal, and of within for a range.
 type compareAll struct{}
 
 // Visit implements ast.Visitor.
@@ -55,7 +56,7 @@ func within(params ...any) (any, error) {
 }
 
 // isWithin reports whether v is one of the ints from least to most, both included. A float or a
-// decimal without a fraction counts as an int. Any other bound is an error.
+// decimal without a fraction counts as an int. It is an error if least or most is not such an int.
 func isWithin(v, least, most row.Value) (row.Value, error) {
 	whole := func(v row.Value) bool {
 		if v.Kind() == row.IsDecimal {
@@ -116,12 +117,13 @@ var plainly = map[string]func(l, r any) any{
 // applies (operators.go). Otherwise expr's does.
 func operate(params ...any) (any, error) {
 	operator, l, r := params[0].(string), params[1], params[2]
-	if l == nil || r == nil { // there is no need to search the other operand
+	if l == nil || r == nil { // the result is the same even if the other operand contains decimals
 		return plainly[operator](l, r), nil
 	}
 	if isExact(l) || isExact(r) || contains(l, isDecimal) || contains(r, isDecimal) {
 		return operateOnValues(operator, l, r)
 	}
+	// expr does not know the type row.Literal, so floats converts such values to float64.
 	return plainly[operator](floats(l), floats(r)), nil
 }
 

@@ -18,7 +18,7 @@ import (
 type NameSite struct {
 	Name string
 	// Start is where the name begins. Member is where b begins in a.b, and 0 without a member.
-	// PathEnd follows the last member that is not called, or else the name.
+	// PathEnd is where the name and its members end, without a method: in a.b.c(), it follows b.
 	Start, Member, PathEnd int
 }
 
@@ -85,13 +85,14 @@ func SQLNames(source string) (names []string, isSQL bool) {
 	return slices.Compact(names), true
 }
 
-// CompileRewritten compiles a text that was derived from written, which record errors then quote.
-// It refuses now() and secrets.
+// CompileRewritten compiles text, which was derived from written, the expression as the user wrote
+// it. An error at run time quotes written. now() and secrets are refused.
 func (s *Scope) CompileRewritten(text, written string) (*Program, error) {
 	if calls := FindCalls(text, func(c CallSite) bool { return c.Name == "now" || isSecret(c.Name) }); calls != nil {
 		return nil, &CompileError{Line: 1, Column: 1, Message: calls[0].Name + "() cannot be used here; use it in a map"}
 	}
 	s.SkipSecrets()
+	// No release has compared the times of these expressions as text; see time_types.go.
 	s.CompareAsTimes(func(Comparison) bool { return true })
 	p, err := s.Compile(text)
 	if err == nil {

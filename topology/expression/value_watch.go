@@ -35,8 +35,9 @@ type valueWatch struct {
 	siblings atomic.Pointer[[]string]
 }
 
-// searchEvery is the sampling interval for lists and objects. A reader searches all of its first
-// countEvery ones, and then one in searchEvery.
+// searchEvery is the sampling interval for lists and objects. Each frame, and each instruction of a
+// fast path, counts those that it reads. It searches all of the first countEvery (1,024), and after
+// that one in searchEvery.
 const searchEvery = 251
 
 // watchValues adds the fields and the parts of fields that e reads.
@@ -86,7 +87,8 @@ func (s *Scope) isJSONField(name string) bool {
 	return s.shape.Format == format.JSON
 }
 
-// valueWatchOf returns the watch of an input, or nil.
+// valueWatchOf returns the watch of the field that e reads. It returns nil if e is no field, or if
+// the field has no watch.
 func (s *Scope) valueWatchOf(e *expr.Expr) *valueWatch {
 	for _, w := range s.watched.values {
 		if e.Op == expr.Field && w.name == e.Name && w.typ == e.Type {
@@ -122,7 +124,8 @@ func (w *valueWatch) addAllParts() {
 	}
 }
 
-// around returns read with the watch. w may be nil.
+// around returns an evaluator that calls read and shows the result to the watch. If w is nil, it
+// returns read itself.
 func (w *valueWatch) around(read evaluator) evaluator {
 	if w == nil {
 		return read
@@ -197,6 +200,7 @@ func (w *valueWatch) search(text []byte) {
 // searchIn looks for the member w in a JSON object. It searches the value of the member, or counts
 // the object as one that lacks it.
 func (w *valueWatch) searchIn(object []byte) {
+	// The member is known to exist, and its value can have neither mistake.
 	if w.seen.Load() && !needsWatch(w.typ) {
 		return
 	}
@@ -218,6 +222,7 @@ func withParts(watches []*valueWatch) (all []*valueWatch) {
 	return all
 }
 
+// unseenMembers returns the watched members that some examined object has lacked, and none has had.
 func (s *Scope) unseenMembers() (unseen []UnseenField) {
 	all := withParts(s.watched.values)
 	for _, w := range all {

@@ -16,8 +16,8 @@ import (
 var ErrRetry = errors.New("retry later")
 
 // ErrRetryKey makes Weir discard the effects of a Func and repeat the event later, on the schedule
-// of the operator's option retry. Only the key of the event waits. It wraps ErrRetry, which it
-// means in an operator without that option.
+// of the operator's option retry. Only the events with the same key wait meanwhile. ErrRetryKey
+// wraps ErrRetry, and an operator without that option treats it as ErrRetry.
 var ErrRetryKey = fmt.Errorf("%w with this key", ErrRetry)
 
 // The limits. An invocation that exceeds one fails.
@@ -41,12 +41,13 @@ type Function struct {
 	New func() Func
 }
 
-// StandIn returns the name under which a test registers its replacement for a function of the verb
-// apply.
+// StandIn returns the name under which a test registers its replacement for a function. An operator
+// with the verb apply calls that replacement instead of the function that the pipeline names.
 func StandIn(function string) string { return "weir-test-" + function }
 
-// Func handles one event. Weir applies the effects, which arrive empty, only if it returns nil. The
-// event is valid during the call, and the bytes of the effects must stay valid until the next call.
+// Func handles one event, and fills in effects, which is empty at the start of each call. Weir
+// applies the effects only if the function returns nil. The event is valid during the call, and the
+// bytes of the effects must stay valid until the next call.
 type Func func(e *Event, effects *Effects) error
 
 // Event is a record or a timer, with the state of its key. Times are epoch milliseconds.
@@ -58,7 +59,8 @@ type Event struct {
 	Headers []record.Header
 	// Timer is the name of the timer, and empty for a record.
 	Timer string
-	// Time is the time of the record or of the timer. Now is the clock on which timers run.
+	// Time is the time of the record or of the timer. Now is the current time on the clock that fires
+	// timers: the event's due time if the input has event time, and the wall clock otherwise.
 	Time, Now int64
 	// Topic, Partition and Offset together are the ID of the event. Topic is empty if the event has
 	// no such ID.
@@ -89,7 +91,7 @@ type Result struct {
 	Key, Value []byte
 	// Headers are added to those of the event, and replace those with the same name.
 	Headers []record.Header
-	// To is a branch, or empty for the operator's main output.
+	// To names a branch, which is a further output of the operator. It is empty for the main output.
 	To string
 }
 

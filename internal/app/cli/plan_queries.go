@@ -14,15 +14,17 @@ import (
 
 // This file is the part of weir plan that summarizes the queries of a SQL job.
 
-// The default summaries of a view or a table in which no clause, such as GROUP BY, has a summary of
-// its own. currentRows applies if one of its steps is keyed, and withoutState otherwise.
+// A summary says what a query stores, for how long, and when it writes. A clause with state, such as
+// GROUP BY, comes with its own summary. A view or a table without such a clause gets one of these
+// defaults: currentRows if one of its steps has keyed state, and withoutState otherwise.
 var (
 	withoutState = scriptnames.Summary{Stores: "nothing", Writes: "as rows arrive"}
 	currentRows  = scriptnames.Summary{Stores: "the current row of each key", Lifetime: "until the row is deleted"}
 )
 
-// queriesText tells what each query of a script stores, for how long, and when it writes. It is empty
-// for a job without a script.
+// queriesText tells what each query of a script stores, for how long, and when it writes. It
+// is empty for a job without a script. The closing sentence about commits is left out with
+// at_least_once, where results are visible without waiting for a checkpoint.
 func queriesText(d topology.Description, c *config.Config) string {
 	var b strings.Builder
 	for _, item := range summarizedItems(d, c.Spec) {
@@ -45,8 +47,8 @@ func queriesText(d topology.Description, c *config.Config) string {
 	return b.String()
 }
 
-// summarizedItems returns the clauses with state, the tables whose rows the plan stores, and one item
-// for each query that has neither. They are in the order of the script.
+// summarizedItems returns the items to print, in the order of the script: one for each clause with
+// state, and one with a default summary for each view or table that has no such clause.
 func summarizedItems(d topology.Description, spec topology.Spec) (items []scriptnames.Item) {
 	for _, o := range spec.Operators {
 		if item := spec.Names.Of(o.Name); item.Summary.Stores != "" {

@@ -19,7 +19,8 @@ import (
 
 // This file builds and prints the reports of weir savepoint. A savepoint is manual if a user has
 // made it, scheduled if the job makes it periodically (savepoints.every), and automatic if the job
-// has kept it before an edit or a rebuild.
+// has made it by itself before an edit or a rebuild. An automatic savepoint only refers to a
+// checkpoint at first, and gets files of its own when it is first used; see checkpoint.Automatic.
 
 // savepointLine is one savepoint in a list. Taken is the time of its checkpoint, and Created is
 // when the savepoint was made. Weir is the version that made it. Entries counts the key-value pairs
@@ -51,7 +52,8 @@ func (l savepointLine) kind() string {
 	return "manual"
 }
 
-// entries is "-" for an automatic savepoint whose files are not written yet.
+// entries formats l.Entries. It returns "-" for an automatic savepoint that has no files yet,
+// because its number of entries is unknown.
 func (l savepointLine) entries() string {
 	if l.Folder == "" {
 		return "-"
@@ -63,7 +65,9 @@ func lineOf(s *checkpoint.Saved) savepointLine {
 	l := savepointLine{
 		Job: s.Job, Checkpoint: s.Checkpoint, Taken: s.Taken, Created: s.Created, Weir: s.Weir, Folder: s.Folder,
 	}
-	l.Name = path.Base(s.Folder) // the name that finds it, also after its directory was renamed
+	// Commands find a savepoint by the name of its directory. That differs from s.Name if somebody
+	// has renamed the directory.
+	l.Name = path.Base(s.Folder)
 	l.Scheduled = checkpoint.IsScheduled(l.Name)
 	for _, st := range s.States {
 		l.Entries += st.Entries
@@ -72,7 +76,8 @@ func lineOf(s *checkpoint.Saved) savepointLine {
 	return l
 }
 
-// writeCreated tells of a new savepoint. job is the pipeline file, with the flags of settings that go with it.
+// writeCreated prints the size of a new savepoint, and the command that resumes from it. job has
+// the arguments that identify the job in that command: the pipeline file and the setting flags.
 func writeCreated(w io.Writer, job []string, s *checkpoint.Saved) error {
 	l := lineOf(s)
 	_, err := fmt.Fprintf(w, "savepoint %s of checkpoint %d: %s entries, %s in %s\n\nTo resume from it: %s\n",
@@ -115,7 +120,7 @@ type savepointInspection struct {
 	Savepoint *checkpoint.Savepoint `json:"savepoint"`
 	Digest    string                `json:"blake3"`
 	Folder    string                `json:"folder"`
-	// Faults are what is missing or damaged; with none, the savepoint is whole.
+	// Faults has a message for each missing or damaged file. It is empty if the savepoint is intact.
 	Faults []string `json:"faults"`
 }
 

@@ -9,10 +9,11 @@ import (
 
 // This file marks the flags that many commands share, so that the help describes them only once.
 
-// sharedMark is the annotation of a flag that weir help flags describes. A command's help only names it.
+// sharedMark is the annotation of a shared flag. The page "weir help flags" describes such a flag,
+// and the help of a command lists only its name.
 const sharedMark = "shared"
 
-// addShared marks each flag of shared with sharedMark, and adds it to the set to.
+// addShared adds all flags in shared to a command's flag set, and annotates them with sharedMark.
 func addShared(to, shared *pflag.FlagSet) {
 	shared.VisitAll(func(f *pflag.Flag) {
 		f.Annotations = map[string][]string{sharedMark: nil}
@@ -27,7 +28,8 @@ func settingFlags(to *pflag.FlagSet) {
 	addShared(to, settings)
 }
 
-// splitFlags returns a command's own flags, and the names of its shared ones.
+// splitFlags returns a command's own flags, and the names of its shared ones. A hidden shared flag
+// must not appear in the help, so it goes into own, whose FlagUsages method omits hidden flags.
 func splitFlags(cmd *cobra.Command) (own *pflag.FlagSet, shared []string) {
 	own = pflag.NewFlagSet("", pflag.ContinueOnError)
 	cmd.Flags().VisitAll(func(f *pflag.Flag) {

@@ -27,7 +27,7 @@ type columns struct {
 	rawKey, unique bool
 	// csvKey has the members of a CSV key in order, and is otherwise nil.
 	csvKey []types.Member
-	// prefix turns the name of a member of the key into that of its column.
+	// prefix is put before the name of a member of the key to get the name of its column.
 	prefix string
 	// rawValue is the format of package fixedwidth that the table's values have, or "".
 	rawValue string
@@ -80,10 +80,12 @@ func (c columns) refine(record *schema.Type) {
 	}
 }
 
-// keyOf returns the key for a row, which may be nil. A key column that the row lacks gets its value
-// from values.keyPart. In a table, so does every key column of a known type, and that value
-// replaces the one in the row. The keys of a table thus cycle through the values that the fields of
-// other sources have, so that joins match.
+// keyOf returns the key for a row, which may be nil. A key column normally takes its value from the
+// row, and values.keyPart makes one up if the row lacks it.
+//
+// If the source is a table, values.keyPart provides every key column of a known type, and keyOf
+// writes that value into the row too. The keys of a table thus cycle through the values that the
+// fields of other sources have, so that joins match.
 func (c columns) keyOf(row map[string]any, v *values) ([]byte, error) {
 	key := map[string]any{}
 	for i, name := range slices.Sorted(maps.Keys(c.key)) {

@@ -15,8 +15,9 @@ import (
 type constants struct {
 	texts   map[string][]string
 	numbers map[string][]float64
-	// parsedAs has the type to which SQL converts a string, and epochUnits the unit of a number that it
-	// converts to a time.
+	// parsedAs has, for a string field that SQL converts, the type to which it does. epochUnits
+	// has, for a number field that SQL converts to a time, its unit. Generated values must survive
+	// those conversions.
 	parsedAs   map[string]*schema.Type
 	epochUnits map[string]string
 	// origins maps the new name of a field that SQL has renamed to its name in the source.
@@ -31,7 +32,8 @@ var (
 		`(\[[^\]]*\]|` + literal.String() + `)`)
 )
 
-// constantsOf searches the event times of all sources and the expressions of all operators.
+// constantsOf collects the constants from the expressions of all operators, and from those that
+// give the sources their event times.
 func constantsOf(spec *topology.Spec) constants {
 	c := constants{
 		texts: map[string][]string{}, numbers: map[string][]float64{}, parsedAs: map[string]*schema.Type{},

@@ -8,8 +8,8 @@ import (
 )
 
 // marshal returns a value in the format of the source, before any schema is applied. If the source
-// expects the envelope of Debezium or Kafka Connect, marshal wraps the value in it. For Debezium,
-// the op r marks a row of a snapshot.
+// expects the envelope of Debezium or Kafka Connect, marshal wraps the value in it. A Debezium
+// event gets "op": "r", which marks a row of a snapshot.
 func (s *Source) marshal(value any) ([]byte, error) {
 	if row, isRow := value.(map[string]any); isRow && s.format == "csv" {
 		return s.csvRow(row), nil
@@ -30,7 +30,7 @@ func (s *Source) marshal(value any) ([]byte, error) {
 func (s *Source) csvRow(row map[string]any) []byte {
 	dialect := s.options.Get("csv")
 	separator := cmp.Or(dialect.Get("separator").Text, ",")
-	if len(separator) > 1 { // only the tab has a name
+	if len(separator) > 1 { // the only separator that is not written as one character is "tab"
 		separator = "\t"
 	}
 

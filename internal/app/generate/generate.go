@@ -124,15 +124,19 @@ func (s *Source) fill(r *embedded.Record) (err error) {
 	default:
 		r.Value = []byte(s.values.text("value"))
 	}
+	// fillKey has encoded the key already, so only the value is left.
 	return dev.Encode(s.encoder, r, trialschema.Raw{Key: true})
 }
 
-// fillKey sets the encoded key. Keys take turns, so that a table soon has a row for each word. The
-// words are those of values.go. If the source has key columns, the key is built from them.
+// fillKey sets the encoded key. Successive records cycle through the words of values.go as their
+// keys, so that a table soon has a row for each word. If the source has key columns, the key is
+// built from them instead.
 func (s *Source) fillKey(r *embedded.Record, value any) (err error) {
 	if len(s.columns.key) > 0 {
 		row, _ := value.(map[string]any)
 		r.Key, err = s.columns.keyOf(row, &s.values)
+		// A source with an envelope has the format json (see New), and gets the key as keyOf has
+		// built it.
 		if err != nil || s.options.Get("envelope").Given() {
 			return err
 		}

@@ -15,7 +15,8 @@ import (
 // decoder decodes keys or values.
 type decoder struct {
 	key bool
-	// format is jsonFormat or one of package fixedwidth if schemas is nil.
+	// schemas is nil for a format without schemas. format is then jsonFormat, or a format of
+	// package fixedwidth.
 	format  string
 	schemas *serde.Decoder
 	// woken gets a value when the lookup of a schema has ended.
@@ -55,7 +56,8 @@ func (s *Schemas) addSink(sink *topology.SinkNode) {
 	if keys != nil {
 		return
 	}
-	// A key without a schema is encoded by an earlier step.
+	// A key without a schema is encoded before the record reaches the sink's encoding step. So a
+	// dead letter from that step has an encoded key, and needs a decoder for it.
 	s.steps[sink.Name+stepname.Encode] = decoders(key.Format, nil, nil)
 	for _, from := range sink.From {
 		s.steps[sink.Name+"."+from+stepname.Encode] = decoders(key.Format, nil, nil)
@@ -72,6 +74,8 @@ func readerOf(w *serde.Writer) *serde.Reader {
 // Decode returns a result or a dead letter as a plain record, without the headers that hold its
 // schema IDs. A key or a value that cannot be decoded stays as it is. Decode does not change r.
 func (s *Schemas) Decode(ctx context.Context, topic string, r record.Record) record.Record {
+	// A sink that chooses a topic for each record has its decoders under a label, not under a
+	// topic.
 	if sink := s.local.Config.Graph.SinkOf(topic); sink != nil && s.topics[topic] == nil {
 		topic = sink.TopicLabel()
 	}

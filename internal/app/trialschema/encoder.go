@@ -30,7 +30,8 @@ type Encoder struct {
 	keys, values *producer
 }
 
-// Raw marks the parts of a record that are bytes of the topic already.
+// Raw tells whether the key and the value of a record are encoded already. Encode leaves those
+// unchanged.
 type Raw struct{ Key, Value bool }
 
 // Encoder returns the encoder of the source called name.
@@ -39,7 +40,8 @@ func (s *Schemas) Encoder(name string) *Encoder { return s.encoders[name] }
 // TakesJSON reports whether Encode expects the values as JSON.
 func (e *Encoder) TakesJSON() bool { return e.values != nil || e.valueFormat == jsonFormat }
 
-// ValueType returns the type of the first event type, or nil if the values have no schema.
+// ValueType returns the fields and their types of the source's first event type, or nil if the
+// values have no schema.
 func (e *Encoder) ValueType() *schema.Type {
 	if e.values == nil {
 		return nil

@@ -12,7 +12,8 @@ import (
 // part is the keys or the values of a source or a sink, in a format with schemas.
 type part struct {
 	serde.Options
-	// name is the key in Options.Files, and path is the section in the pipeline file.
+	// name is the name of the source or sink, with the suffix ".key" for its keys. Schema files are
+	// given under that name. path is the part's section in the pipeline file.
 	name, path string
 	sink       bool
 	// writer is set for a sink whose schemas are loaded.
@@ -55,8 +56,9 @@ func (p *part) derives() bool { return p.sink && !p.IsLocal() && p.Version == ""
 // registered reports whether p expects its schema in a registry.
 func (p *part) registered() bool { return !p.IsLocal() && !p.derives() }
 
-// subjects returns a map whose keys are the subjects of p. If each record has a subject of its own,
-// the value is the name of that record, and otherwise it is empty. The map is empty for invalid
+// subjects returns a map whose keys are the registry subjects of p. Usually there is one, with an
+// empty value. With a record name strategy, SubjectOf fails without a name, and each event type has
+// a subject of its own. The value is then the name of that type. The map is empty for invalid
 // options, which the compiler reports.
 func (p *part) subjects() map[string]string {
 	if subject, err := p.SubjectOf(""); err == nil {

@@ -17,7 +17,8 @@ import (
 type producer struct {
 	types     []*eventType
 	typeField string
-	// selected holds the event type of each name that the type field has had.
+	// selected caches the event types that a type field has named, and that are not in types under
+	// that name.
 	selected map[string]*eventType
 }
 
@@ -108,6 +109,7 @@ func (p *producer) named(name string) (t *eventType, err error) {
 		}
 		names = append(names, known.name)
 	}
+	// With a single event type, its own error is the most precise one.
 	if len(names) == 1 {
 		return nil, err
 	}
@@ -131,7 +133,9 @@ func without(object []byte, name string) (rest, member []byte) {
 	return append(rest, '}'), member
 }
 
-// firstFit encodes the JSON that form returns with the first of types that accepts it.
+// firstFit tries the event types in order, and returns the encoding by the first one that accepts
+// the input. form(t) must return the input as JSON for the type t. If no type accepts it, the error
+// has the reason of each.
 func firstFit(types []*eventType, form func(*schema.Type) ([]byte, error)) ([]byte, *eventType, error) {
 	var reasons []string
 	for _, t := range types {

@@ -1,6 +1,7 @@
 // Package sight measures for how long a reader could see a partition, that is, would have noticed
-// new records in it. Only that time counts towards idleness: an outage that hides a partition from
-// its reader usually holds up its producer too.
+// new records in it. Only that time counts towards the period after which a partition without new
+// records is idle. An outage that hides a partition from its reader usually holds up its producer
+// too, so the silence does not show that the producer has nothing to write.
 package sight
 
 import "time"
@@ -8,14 +9,16 @@ import "time"
 // Jitter is how much longer than usual a fetch may take before the delay counts as an outage.
 const Jitter = 500 * time.Millisecond
 
-// Meter adds up the intervals between consecutive fetches that had a clear view of a partition.
+// Meter adds up the intervals between consecutive clear fetches of a partition, which are those
+// passed to See.
 //
 // A broker that hangs for a while fails no fetch, and neither does a suspended reader. Both differ
-// from a slow link in that the delay is sudden. An interval therefore counts only as far as the two
-// intervals before it were as long, give or take Wait and Jitter.
+// from a slow link in that the delay is sudden. An interval therefore counts for at most the
+// shorter of the two intervals before it, plus Wait and Jitter.
 //
 // Likewise, a producer that commits at a steady pace differs from one that hangs in a transaction.
-// An interval with a transaction is compared with the last two such intervals.
+// An interval in which a fetch found an open transaction is limited by the last two such intervals
+// instead.
 type Meter struct {
 	// Wait is how long the reader and the broker may delay a fetch on purpose.
 	Wait time.Duration
@@ -31,8 +34,9 @@ type Meter struct {
 	transactions, fetches [2]time.Duration
 }
 
-// See notes a successful fetch, by the time at which it was sent. Each transaction that it found
-// open must have been committed since.
+// See notes a successful fetch, by the time at which it was sent. If that fetch found open
+// transactions, which may hide records, the caller must wait with this call until they are
+// committed.
 func (m *Meter) See(sent time.Time) {
 	if !sent.After(m.last) {
 		return

@@ -4,8 +4,8 @@ import "slices"
 
 // Columns is a set of columns or top-level JSON members. The zero value is empty.
 type Columns struct {
-	// If all is false, the set consists of names. If it is true, the set has every column except
-	// names.
+	// If c.all is false, c.names lists the columns in the set. If c.all is true, the set has every
+	// column except those in c.names.
 	all   bool
 	names []string
 }

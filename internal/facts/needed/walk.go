@@ -1,6 +1,6 @@
 // Package needed finds the columns that the readers of each stream need. It walks a graph from the
 // sinks to the sources. The translation of SQL into operators and all phases of the compiler share
-// this walk, and each states only what a single step reads.
+// this walk. Each of those callers only supplies a function that tells what a single step reads.
 package needed
 
 import "slices"
@@ -12,9 +12,11 @@ type Need struct {
 	Inputs  []Columns
 }
 
-// Walk returns the Need of the given nodes and of all nodes upstream. The callback reads returns
-// the columns that n needs of the input with the given index, provided that the readers of n need
-// the columns in results. Walk calls it once for each edge, after all readers of n.
+// Walk returns the Need of the given nodes and of all nodes upstream.
+//
+// reads(n, input, results) must return the columns that n needs of the input with that index, if
+// the readers of n need the given results. Walk calls it once for each edge, after it has handled
+// all readers of n.
 func Walk[N comparable](nodes []N, inputs func(N) []N, reads func(n N, input int, results Columns) Columns) map[N]Need {
 	needs := map[N]Need{}
 	for _, n := range slices.Backward(inputsFirst(nodes, inputs)) {

@@ -19,7 +19,7 @@ const (
 	PartlyLate Reason = "partly_late"
 )
 
-// LateError marks the cause of a rejection to which on_late applies.
+// LateError wraps the error for a record that a step has rejected as late, so that on_late applies.
 type LateError struct{ Cause error }
 
 // Error returns the text of the cause.
@@ -28,7 +28,8 @@ func (e LateError) Error() string { return e.Cause.Error() }
 // Unwrap returns the cause.
 func (e LateError) Unwrap() error { return e.Cause }
 
-// FunctionError marks the cause of a rejection for which the function of the verb apply is responsible.
+// FunctionError wraps the error for a record that was rejected by the user's function in the verb
+// apply.
 type FunctionError struct {
 	Function string
 	Cause    error
@@ -40,9 +41,11 @@ func (e FunctionError) Error() string { return "function " + e.Function + ": " +
 // Unwrap returns the cause.
 func (e FunctionError) Unwrap() error { return e.Cause }
 
-// ReasonOf returns the reason for the cause of a rejection.
+// ReasonOf returns the reason for cause, the error with which a step has rejected a record. A late
+// record is PartlyLate, unless the operator promises that it has not used the record: the cause
+// then has a method Unused that returns true (see verb.Context.Late).
 func ReasonOf(cause error) Reason {
-	var late interface{ Unused() bool } // see verb.Context.Late
+	var late interface{ Unused() bool }
 	switch {
 	case !errors.As(cause, new(LateError)):
 		return Failed

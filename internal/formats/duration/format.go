@@ -36,8 +36,9 @@ func Format(d time.Duration) string {
 // quotedOrLong matches a quoted text, or what time.Duration.String makes of a minute or more.
 var quotedOrLong = regexp.MustCompile(`"(?:[^"\\]|\\.)*"|\B'[^']*'|\b(\d+h)?\d+m[\d.]+s\b`)
 
-// Shorten returns a text of a stored plan for display. Its durations have Go's form, which must stay
-// because checkpoints and revisions compare it. Shorten formats those that are not in quotes.
+// Shorten prepares a text from a stored plan for display. Such a text has durations as Go prints
+// them, such as 24h0m0s, and must be stored like that because checkpoints and revisions compare it.
+// Shorten rewrites each duration outside quotes with Format, here to 1d.
 func Shorten(stored string) string {
 	return quotedOrLong.ReplaceAllStringFunc(stored, func(part string) string {
 		d, err := time.ParseDuration(part)

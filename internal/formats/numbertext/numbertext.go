@@ -2,8 +2,9 @@
 // schemas both use it, so they accept the same spellings.
 package numbertext
 
-// MaxExponent caps the magnitude of an exponent. It is far beyond the length of any value, so a capped
-// number is still too large or too precise.
+// MaxExponent caps the magnitude of an exponent, so that parsing it cannot overflow. No text has
+// nearly that many digits to make up for such an exponent. So a caller still finds the capped
+// number too large or too precise, as it would the real one.
 const MaxExponent = 1 << 40
 
 // Number is a number as it was written. Whole and Fraction are views into its text.

@@ -13,7 +13,8 @@ import (
 	"github.com/weirstream/weir/internal/formats/lazyjson"
 )
 
-// separators are those that a header may have. The first wins a tie.
+// separators are the characters that may separate the cells of a header. If several are equally
+// frequent, separatorOf picks the one that comes first here.
 const separators = "\t;,|"
 
 var errQuote = errors.New(`a quote is misplaced or not closed; put the value in quotes, ` +
@@ -50,8 +51,9 @@ func (b *budget) Read(p []byte) (int, error) {
 }
 
 // newCSVRows finds and reads the header, which may be below a title. skipped is the number of lines
-// that the caller has consumed, and columns are the declared columns, if any. live is Reader.Live:
-// it forbids waiting for a line below the header.
+// that the caller has consumed, and columns are the declared columns, if any. live is true for
+// input that may pause, such as a pipe. Without declared columns, a title can only be recognized by
+// reading ahead, which could block on such input. So the first line is the header then.
 func newCSVRows(in *bufio.Reader, skipped int, columns []string, live bool) (_ format, err error) {
 	h := &head{in: in}
 	if !h.has(0) {
@@ -154,7 +156,9 @@ func (c *csvRows) cells() (cells []string, err error) {
 // more cells than the header only if the surplus ones are empty.
 func (c *csvRows) next() (Row, error) {
 	cells, err := c.cells()
-	for len(cells) > 1 && slices.Equal(cells, c.header) { // concatenated files repeat the header
+	// Concatenated files repeat the header, so skip a row that equals it. With a single column, such
+	// a row may be a real value that happens to equal the column's name.
+	for len(cells) > 1 && slices.Equal(cells, c.header) {
 		cells, err = c.cells()
 	}
 	r := Row{Line: c.line, Untyped: true}

@@ -13,7 +13,8 @@ import (
 
 // Layout describes a file whose format is declared.
 type Layout struct {
-	// Columns is nil for JSON. Otherwise the file is CSV without a header.
+	// Columns is nil for JSON. Otherwise the file is CSV, and its cells belong to these columns by
+	// position, not by the names in a header.
 	Columns   []Column
 	Separator rune
 	// Null is the text of a null, or empty.
@@ -24,8 +25,9 @@ type Layout struct {
 	SkipsFirst bool
 	// Unquoted is true if a quote is an ordinary character.
 	Unquoted bool
-	// Lenient is true if a row may lack its last columns. A damaged row is then no error of the
-	// reader. It is returned with Row.Damage, so that the error policy of its table can decide.
+	// Lenient has two effects. A row may lack its last columns. And a damaged row, such as one with
+	// too many columns, does not make the reader fail: it is returned with Row.Damage, so that the
+	// error policy of its table can decide whether to skip it.
 	Lenient bool
 }
 
@@ -106,7 +108,8 @@ func (h *headerlessRows) next() (Row, error) {
 
 	if bad, ok := errors.AsType[*csv.ParseError](err); ok {
 		if bad.Line > bad.StartLine {
-			// The quote has taken in later lines, which may be good rows.
+			// The CSV reader took the following lines for a part of the quoted cell. Skipping this row
+			// would silently lose them, although they may be good rows.
 			return Row{Line: bad.StartLine}, errQuote
 		}
 		return h.damaged(bad.StartLine, errQuote)

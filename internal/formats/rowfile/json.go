@@ -13,7 +13,8 @@ type jsonRows struct {
 	in   *bufio.Reader
 	line int
 	// inArray is true between the brackets of an array of rows. loose is true after a row outside
-	// an array; a later array is then a damaged row.
+	// an array. A later [ then opens no array of rows: its line is returned as a damaged row, which
+	// is one whose text is not a JSON object.
 	inArray, loose bool
 	// text is the row that scan has read last.
 	text []byte
@@ -68,12 +69,13 @@ func (j *jsonRows) next() (Row, error) {
 	}
 }
 
-// signLength returns the length of the + or - that comes next, with its spaces, if an object follows.
-// Otherwise it returns 0. It waits for no byte beyond the line.
+// signLength returns the length of the + or - that comes next, with its spaces, if an object
+// follows. Otherwise it returns 0. It never looks past the end of the line, because on a pipe that
+// would block until the next line arrives.
 func (j *jsonRows) signLength() int {
 	for n := 0; ; n++ {
 		switch next, err := j.in.Peek(n + 1); {
-		case err != nil, !isOneOf(next[0], "+-"): // the next read meets an error again
+		case err != nil, !isOneOf(next[0], "+-"): // err is left for the next read to report
 			return 0
 		case next[n] == '{':
 			return n
@@ -121,7 +123,7 @@ func (j *jsonRows) scan(object bool) error {
 // line within a pretty-printed object, which also began with a lone brace: it opens a nested
 // object.
 func (j *jsonRows) startsRow() bool {
-	next, _ := j.in.Peek(2) // the next read meets an error again
+	next, _ := j.in.Peek(2) // an error is left for the next read to report
 	return !j.inArray && len(next) == 2 && next[0] == '{' && (next[1] != '\n' || !bytes.HasPrefix(j.text, []byte("{\n")))
 }
 

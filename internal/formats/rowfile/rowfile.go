@@ -28,13 +28,15 @@ type Row struct {
 	// Value is the row as a JSON object. For a damaged row of a JSON file it is the invalid text,
 	// so that the error policy of the table that reads the file can decide.
 	Value []byte
-	// Damage tells what is wrong with a row of a lenient Layout. Value then has that message.
+	// Damage tells what is wrong with a row of a lenient Layout. Value then has that message, with
+	// the file and the line, in place of JSON.
 	Damage error
 	// Key is set by a caller that knows the key of the table.
 	Key []byte
 	// Untyped is true for CSV, whose members are all strings or null.
 	Untyped bool
-	// Deletes is true for a JSON object after a minus sign.
+	// Deletes is true if the file writes a minus sign before the JSON object, as in -{"id":1}, which
+	// marks the deletion of that row.
 	Deletes bool
 }
 
@@ -111,7 +113,8 @@ func (r *Reader) detect() (format, error) {
 		return nil, err
 	}
 	extension := strings.ToLower(filepath.Ext(r.name))
-	// A backtick starts a Markdown code fence, and a sign may precede a JSON object.
+	// Besides a bracket, JSON may begin with the backtick of a Markdown code fence, with a tab as
+	// indentation, or with a + or - before an object (see Row.Deletes).
 	isJSON := strings.Contains(extension, "json") || isOneOf(first, "{[`\t") || j.signLength() > 0
 	// A layout that gets here has no columns, which declares JSON.
 	if r.layout != nil || extension != ".csv" && extension != ".tsv" && isJSON {
@@ -122,7 +125,8 @@ func (r *Reader) detect() (format, error) {
 
 func isOneOf(c byte, set string) bool { return strings.IndexByte(set, c) >= 0 }
 
-// WithMember returns an object with a further member, which is JSON text.
+// WithMember returns a copy of a JSON object with a further member at its end. member has both the
+// name and the value, as in "a":1. A text that does not end with } is returned unchanged.
 func WithMember(object []byte, member string) []byte {
 	open, ok := bytes.CutSuffix(object, []byte("}"))
 	if !ok {

@@ -25,7 +25,7 @@ type head struct {
 	// err is the error that ended the reading of lines: io.EOF, bufio.ErrBufferFull for a very long
 	// line, or a failure of the input.
 	err error
-	// separator is that of a first line such as sep=; or 0.
+	// separator is the character that a first line such as "sep=;" names. It is 0 without that line.
 	separator rune
 }
 
@@ -69,13 +69,16 @@ func (h *head) cells(i int, separator rune) []string {
 	return cells
 }
 
+// newCSVReader returns a reader that accepts rows of any length, and ignores white space before a
+// cell. With tabs as separators it keeps white space, because trimming would swallow empty cells.
 func newCSVReader(in io.Reader, separator rune) *csv.Reader {
 	r := csv.NewReader(in)
 	r.Comma, r.FieldsPerRecord, r.TrimLeadingSpace = separator, -1, separator != '\t'
 	return r
 }
 
-// headerWith returns the first line that names all columns. Without one, it returns the line that names most.
+// headerWith returns the index of the first line that names all columns. Without one, it returns the
+// line that names the most.
 func (h *head) headerWith(columns []string) (best int) {
 	most := 0
 	for i := 0; most < len(columns) && i <= maxTitleLines && h.has(i); i++ {
@@ -88,15 +91,18 @@ func (h *head) headerWith(columns []string) (best int) {
 		if named > most {
 			best, most = i, named
 		}
-		if i == 0 && strings.Count(h.lines[0], `"`)%2 == 1 { // a name in the header has a line break
+		// An open quote at the end of the first line is taken for a header with a line break in a
+		// name. The next line continues that header, and must not be chosen in its place.
+		if i == 0 && strings.Count(h.lines[0], `"`)%2 == 1 {
 			break
 		}
 	}
 	return best
 }
 
-// headerBelowTitle returns the header of a file whose columns are not known. That is line 0, unless the
-// file starts with a single cell, and a table follows that is wider than all lines above it.
+// headerBelowTitle returns the index of the header line in a file whose columns are not known. That
+// is 0, unless the file starts with a single cell, and a table follows that has more cells in a line
+// than all lines above it.
 func (h *head) headerBelowTitle() int {
 	widest := 0
 	for i := 0; i <= maxTitleLines && h.has(i+1); i++ {

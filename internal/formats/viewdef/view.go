@@ -28,7 +28,8 @@ type View struct {
 	Open    bool
 	// Indexes has the names of the columns of each index.
 	Indexes [][]string
-	// Declared is true if the pipeline asks for the view, so that it is loaded before the first read.
+	// Declared is true if the pipeline declares the view explicitly. The server then loads its rows
+	// without waiting for the first read.
 	Declared bool
 	// Inputs has the sources that feed the view.
 	Inputs []Input
@@ -51,10 +52,12 @@ type Retention struct {
 
 // Input is a source that feeds a view.
 type Input struct {
-	// Source is its name in the pipeline. Topic is empty if it reads a pattern.
+	// Source is its name in the pipeline. Topic is empty if the source reads all topics whose names
+	// match a pattern.
 	Source, Topic string
-	// Delay is empty if the effect of a record is always in the view's topic once a settled
-	// checkpoint has read the record. Otherwise it tells why the effect may come later.
+	// Normally, once a settled checkpoint (see the glossary) covers a record of this source, the view's
+	// topic has the effect of that record, and Delay is empty. If the effect may come later, for
+	// example because a step waits for the watermark, Delay gives the reason.
 	Delay string
 }
 
@@ -96,7 +99,8 @@ const (
 	Timestamp
 )
 
-// Change is the meaning of one record. It shares no memory with the record or the decoder.
+// Change is one decoded record of a view's topic: a new row for a key, or the deletion of that key.
+// It shares no memory with the record or the decoder.
 type Change struct {
 	// Key has the value of each column of View.Key.
 	Key []json.RawMessage

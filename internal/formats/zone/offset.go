@@ -9,7 +9,8 @@ import (
 // offsetName matches the fixed zones of Java, such as GMT+08:00, UTC-5 and +0530.
 var offsetName = regexp.MustCompile(`^(?:GMT|UTC|UT)?([+-])(\d\d?)(?::?([0-5]\d))?$`)
 
-// maxOffset is Java's limit, in minutes. It also bounds the names in the cache.
+// maxOffset is the largest offset from UTC that Java accepts, in minutes. Load caches every valid
+// name, so this limit also bounds the size of that cache.
 const maxOffset = 18 * 60
 
 // fixed returns the zone for a name that is an offset from UTC, or nil. A plus sign means east.

@@ -14,8 +14,9 @@ import (
 	"github.com/weirstream/weir/internal/report/nearest"
 )
 
-// zoneRules is the IANA Time Zone Database (public domain) as Go distributes it. time.LoadLocation
-// prefers the files of the host, with which two instances of a job could disagree about a result.
+// zoneRules is the IANA Time Zone Database (public domain) as Go distributes it. It is embedded
+// because time.LoadLocation prefers the files of the host. Those can differ between machines, so two
+// instances of a job could compute different results.
 //
 //go:generate cp $GOROOT/lib/time/zoneinfo.zip zoneinfo.zip
 //go:embed zoneinfo.zip
@@ -54,7 +55,8 @@ func read(name string) (*time.Location, error) {
 
 		var names []string
 		for _, f := range archive.File {
-			// A similar abbreviation or offset, such as EST for PST, is another zone.
+			// Suggest only place names, and names that differ only in case. An abbreviation or an
+			// offset with a similar spelling, such as EST for PST, would be the wrong zone.
 			isPlace := strings.Contains(f.Name, "/") && !strings.HasPrefix(f.Name, "Etc/")
 			if isPlace || strings.EqualFold(f.Name, name) {
 				names = append(names, f.Name)
@@ -71,9 +73,9 @@ func read(name string) (*time.Location, error) {
 // change, and a repeated one gives its first occurrence.
 func Instant(zone *time.Location, wall int64) int64 {
 	const day = 24 * 60 * 60 * 1000
-	// Each round looks at one period with a constant offset, beginning at from, until wall falls
-	// before the end of the period. No zone is a whole day ahead of UTC, so at the first from the
-	// clocks show less than wall.
+	// Go through the periods in which the zone has a constant offset, until the clocks reach wall
+	// within one. from is where the search enters the current period. The search starts a day early:
+	// no zone is a whole day ahead of UTC, so the clocks show less than wall at that time.
 	for from := wall - day; ; {
 		at := time.UnixMilli(from).In(zone)
 		_, seconds := at.Zone()
@@ -82,7 +84,8 @@ func Instant(zone *time.Location, wall int64) int64 {
 		if next.IsZero() || t < next.UnixMilli() {
 			return t
 		}
-		// On the last day of a leap year, ZoneBounds may return an end that has passed already.
+		// On the last day of a leap year, ZoneBounds may return an end that is not after from.
+		// Continuing with that end would repeat this period forever.
 		if next.UnixMilli() <= from {
 			return t
 		}

@@ -14,7 +14,8 @@ import (
 
 const (
 	null = "null"
-	// lastEvent is the Of of a result until the decoder knows how many events were handled.
+	// lastEvent is a placeholder in Result.Of, the index of the event that a result belongs to. If
+	// the reply states no index, Outcome.complete replaces it by that of the last handled event.
 	lastEvent = -1
 	// maxKeptItems is the length of the longest list that is kept for another call.
 	maxKeptItems = 1 << 15
@@ -31,7 +32,8 @@ var (
 // replyMemory holds what the outcomes of a Reply point to. Both decoders fill it. If a list grows,
 // the outcomes that are complete keep pointing to the former array.
 type replyMemory struct {
-	// body is the reply, and text has the strings that differ from their bytes in body.
+	// body is the reply as it was received. Most decoded strings point into it. text holds those
+	// that cannot, because decoding has changed their bytes.
 	body, text []byte
 	results    []Result
 	headers    []record.Header
@@ -40,7 +42,8 @@ type replyMemory struct {
 	// names caches the names of branches and timers, which repeat from reply to reply.
 	names map[string]string
 	// protobuf and partial are true if the reply has "accept":"protobuf" and "partial":true. They
-	// count only in the reply to a probe.
+	// say that the service takes calls in Protobuf, and that it may handle only the first events of
+	// an entry (Client.Partial). They count only in the reply to a probe.
 	protobuf, partial bool
 }
 
@@ -152,7 +155,8 @@ func (r *Reply) checkCount(call *Call) error {
 		len(r.Outcomes), len(call.Entries)))
 }
 
-// complete validates the outcome of an entry with a number of events, and fills in the defaults.
+// complete validates o, and fills in its defaults. events is the number of events in the entry that
+// o answers.
 func (o *Outcome) complete(events int) error {
 	if o.Handled > events {
 		return at("handled", fmt.Errorf("is %d, expected 1 to %d, the number of events in the entry", o.Handled, events))

@@ -73,8 +73,11 @@ func (r *request) release() {
 //
 // A reused connection that breaks before the first byte of a response has two possible causes: the
 // service closed it as idle, or the call crashed the handler. A second transmission on a new
-// connection tells them apart. If no new connection can be made, the call may have ended the whole
-// service, so the failure stays with the call. Otherwise such an event would never reach on_error.
+// connection tells them apart.
+//
+// If the first request was sent in full and no new connection can be made, the call may have
+// crashed the whole service. The error is then of the kind Failed, which blames the events. As
+// NotNow, an event that crashes the service would be retried forever, and never reach on_error.
 func (r *request) send(ctx context.Context) (*http.Response, *Error) {
 	resp, first, err := r.transmit(ctx)
 	if err == nil {
@@ -123,6 +126,7 @@ func (r *request) transmit(ctx context.Context) (*http.Response, *progress, erro
 func (r *request) classify(ctx context.Context, p *progress, err error) *Error {
 	var unusableFile *Error
 	switch {
+	// The dialer returns an *Error of its own if it cannot use a configured TLS file; see dial.go.
 	case errors.As(err, &unusableFile):
 		return unusableFile
 	case refusedTLS(err):
@@ -149,12 +153,15 @@ func (r *request) broken(ctx context.Context, err error) *Error {
 	return r.failure(Failed, "the connection broke during the call", err)
 }
 
-// failure does not wrap err, whose text may quote what the service has sent.
+// failure returns an Error with an excerpt of err from which the secrets are removed. It does not
+// wrap err, whose text may quote what the service has sent.
 func (r *request) failure(kind Kind, what string, err error) *Error {
 	return &Error{Kind: kind, Cause: fmt.Errorf("%s: %s", what, excerpt(err.Error(), r.secrets()))}
 }
 
-// secrets returns the texts of the request that no error may show.
+// secrets returns the texts of the request that no error may show: the credentials and the query of
+// the URL, and the values of the configured headers. Host only names the server, and so is no
+// secret.
 func (r *request) secrets() []string {
 	target := r.client.target
 	password, _ := target.User.Password()

@@ -28,8 +28,9 @@ func (b *Backfill) plus(other *Backfill) *Backfill {
 	return &Backfill{KeysLeft: b.KeysLeft + other.KeysLeft}
 }
 
-// backfillWait returns nil unless a table with a source of o is being scanned. It names the first
-// such table, because the later ones may be waiting for it.
+// backfillWait returns nil unless a backfill is scanning o itself, or an earlier table that is fed
+// by one of the sources of o. It names the first such table, because the later ones may be waiting
+// for it.
 func (s *Status) backfillWait(o *Operator) *Wait {
 	for _, table := range s.Operators {
 		shared := slices.IndexFunc(table.Sources, func(name string) bool { return slices.Contains(o.Sources, name) })

@@ -12,10 +12,11 @@ import (
 // and from its lags. diagnose gives their order.
 
 const (
-	// waitShare is the share of time from which a wait is a bottleneck, and busyShare the same for
-	// the work of a subtask.
+	// A wait is a bottleneck if it takes at least waitShare of the time. A subtask is one if it
+	// computes for at least busyShare of the time.
 	waitShare, busyShare = 0.5, 0.9
-	// A lag is large if it has at least largeLag offsets, and takes largeLagSeconds at the present rate.
+	// A lag is large if it has at least largeLag offsets, and working it off would take more than
+	// largeLagSeconds at the present rate.
 	largeLag, largeLagSeconds = 1000, 10
 )
 
@@ -74,8 +75,9 @@ func bottleneck(s *Status, id, advice, format string, args ...any) *Diagnosis {
 	}
 }
 
-// longestWait finds a node that waits for something outside the job. A node that is backpressured
-// has no such wait at that time, so the finding is the cause and not one of its victims.
+// longestWait finds the node that waits longest for something outside the job: Kafka, a service, or
+// the storing of its state. Time in which a node is backpressured by a later one does not count as
+// such a wait. So the finding blames the slow node, and not the nodes that it holds up.
 func longestWait(s *Status) *Diagnosis {
 	switch l := greatest(s, Load.wait); {
 	case l.wait() < waitShare:
@@ -100,7 +102,7 @@ func longestWait(s *Status) *Diagnosis {
 func slowWrites(s *Status, share float64) *Diagnosis {
 	l := greatest(s, func(l Load) float64 {
 		if l.KafkaWait == 0 {
-			return -1
+			return -1 // a node that does not wait for Kafka ranks below all that do
 		}
 		return float64(max(0, recordsSentTo(s, l.Node)-l.RecordsOut))
 	})

@@ -38,7 +38,8 @@ const (
 // maxCauseBytes bounds an error that a diagnosis quotes.
 const maxCauseBytes = 300
 
-// maxRefusalBytes is that bound for a sink. Its error has a key, a constraint and the ways to go on.
+// maxRefusalBytes bounds the error of a sink's destination. It is larger, because such an error may
+// name the key of the refused row, the violated constraint, and what the user can do about it.
 const maxRefusalBytes = 1000
 
 // diagnose returns the first finding. Causes come before their symptoms: a service that is down
@@ -66,7 +67,7 @@ func diagnose(s *Status) *Diagnosis {
 }
 
 // measuredSubtasks returns the number of subtasks that report their load. The subtasks on an
-// instance of an earlier release report none.
+// instance of an earlier release report none. The load of every node has the same number.
 func measuredSubtasks(s *Status) int {
 	if len(s.Loads) == 0 {
 		return 0
@@ -141,7 +142,8 @@ func describeOutages(s *Status, service Service) string {
 		StepName(s, service.Operator), affected(s, service.Outages), rounded(o.Seconds), quoted(o.Error))
 }
 
-// affected names the instances with an outage, and leads up to the duration of the longest one.
+// affected returns the words for the instances with an outage, such as "3 instances for up to". The
+// caller appends the duration of the longest outage.
 func affected(s *Status, outages []Outage) string {
 	switch n := len(outages); {
 	case n == 1:

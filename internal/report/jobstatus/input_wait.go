@@ -9,17 +9,19 @@ import (
 	"github.com/weirstream/weir/internal/broker/subscription"
 )
 
-// inputWaitSeconds is how long input may wait before that is a finding. It leaves room for the
-// samples of a ProgressDetector, so that the verdict changes within a minute.
+// inputWaitSeconds is how long input may wait before that is a finding. The verdict should
+// change within a minute. This is less, because a ProgressDetector sees a status only every few
+// seconds, and so notices the start and the end of that time late.
 const inputWaitSeconds = 45
 
-// ProgressDetector finds a job that has input and does not process it. It judges by the effect, so
-// it needs no list of the causes.
+// ProgressDetector finds a job that has input and does not process it. It only checks whether
+// the job's counters move, so it detects a stall whatever the cause is.
 //
 // The zero value is ready for one attempt. It is not safe for concurrent use.
 type ProgressDetector struct {
 	last progress
-	// since is when the job was first seen with input and with that progress. It is zero without input.
+	// since is when the job was first seen to have input while its counters had the values in last.
+	// It is zero while the job has no input.
 	since time.Time
 }
 
@@ -40,8 +42,9 @@ func progressOf(s *Status) (p progress) {
 	return p
 }
 
-// Observe takes a completed status of the whole job, and returns Recent.NoProgressSeconds. A lag
-// behind an open transaction does not count as input, because the job cannot read it.
+// Observe takes a completed status of the whole job, and returns for how many seconds the job has
+// had input without processing any. That is the value for Recent.NoProgressSeconds. A lag behind an
+// open transaction does not count as input, because the job cannot read it.
 func (d *ProgressDetector) Observe(s *Status) float64 {
 	isReadable := func(p SourcePartition) bool { return p.Lag > 0 && p.TransactionWaitSeconds == 0 }
 	if s.Waiting() == 0 && !slices.ContainsFunc(s.Sources, isReadable) {

@@ -18,13 +18,14 @@ import (
 // no longer use it, as when its window has closed. The disorder of a source is the setting that
 // tells how far its watermark stays behind the greatest event time.
 
-// A suggested disorder covers all but one in lateShare of the records. An earlier release does not
-// report the causes of delays. The advice then blames idleness once that has delayed minLate
-// records.
+// A suggested disorder covers all but one in lateShare of the records. minLate applies to the
+// status of an earlier release, which does not count delays by cause. The advice names idleness as
+// a cause only if SourceClock.DelayedByIdleness has reached minLate.
 const minLate, lateShare = 10, 1000
 
-// received returns the number of records that were sent to an operator. Its own RecordsIn counts a
-// pre-aggregated result as one record.
+// received returns the number of records that were sent to an operator. If a combiner
+// pre-aggregates them, o.RecordsIn counts each partial result as one record, so the combiner's
+// count is used.
 func (s *Status) received(o Operator) int64 {
 	return max(o.RecordsIn, s.operator(o.Operator+stepname.Combine).RecordsIn)
 }
@@ -59,8 +60,9 @@ func (s *Status) lateDroppedText(o Operator) string {
 // done no harm, as when the records arrived while their window was still open.
 func (s *Status) explainDelay(n Notice, cause notice.Cause) string {
 	c := s.clock(n.Node)
-	// A delayed change of a table that is read by event time always gets a text. It is never
-	// counted as late, but the records in between may have joined the old row.
+	// A delayed change of a table that is read by event time (ReadAsOf) always gets a text. It is
+	// never counted as late, but stream records that should have joined the new row may already
+	// have joined the old one.
 	if c == nil || c.Time == nil || !c.ReadAsOf && s.LateBehind(c.Source) == 0 {
 		return ""
 	}
@@ -82,7 +84,7 @@ func (s *Status) LateBehind(source string) (late int64) {
 	return late
 }
 
-// timeKey returns the path of the key time of the source in the pipeline file.
+// timeKey returns the path of the source's section "time" in the pipeline file.
 func (c *SourceClock) timeKey() string { return "sources." + subscription.SourceOf(c.Source) + ".time" }
 
 // delayText tells why records of a source were behind the watermark, and what helps against that cause.
@@ -190,7 +192,9 @@ func (s *Status) delayTexts(c *SourceClock) (texts []string) {
 	return texts
 }
 
-// covering returns the least known bound that at most one in lateShare of the durations exceeds.
+// covering returns a duration, in seconds, that at most one in lateShare of the counted durations
+// exceeds. It is the lowest bucket bound for which that holds, or the greatest duration if that is
+// less.
 func (h Histogram) covering() float64 {
 	beyond := h.total()
 	allowed := beyond / lateShare

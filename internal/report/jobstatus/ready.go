@@ -16,8 +16,9 @@ func Alive(s *Status) error {
 }
 
 // Ready returns nil if the instance is ready, and otherwise the reason. The job must be running,
-// and the current attempt must have a commit that is no older than within. An instance of a cluster
-// must have fully joined before that commit.
+// and the current attempt must have committed a checkpoint. The parameter within is the greatest
+// allowed age of the last commit. An instance of a cluster must also have fully joined the job;
+// until then, Peers.Lacks tells what is missing.
 func (s *Status) Ready(within time.Duration) error {
 	switch {
 	case s.State != Running:
@@ -48,7 +49,8 @@ func Exclusion(s *Status) string {
 	return ""
 }
 
-// retriedSince names the error that was tried again last, if that was after t.
+// retriedSince returns a clause with the error that caused the last retry, or "" if there was no
+// retry since t.
 func (s *Status) retriedSince(t time.Time) string {
 	if s.LastRetry == nil || s.LastRetry.Time.Before(t) {
 		return ""

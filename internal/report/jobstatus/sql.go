@@ -12,8 +12,8 @@ import (
 	"github.com/weirstream/weir/internal/report/scriptnames"
 )
 
-// This file has the advice for a job from a SQL script, whose author knows no keys of sources and
-// operators.
+// This file words the advice for a job from a SQL script. The usual advice names YAML keys of a
+// pipeline file, which the author of a script has never seen.
 
 // isSQL reports whether a script defines the job.
 func (s *Status) isSQL() bool {
@@ -34,8 +34,9 @@ func LocationOf(s *Status, step string) scriptnames.Location {
 	return scriptnames.Location{}
 }
 
-// noticeSubject is StepName with the column of an error. The records of one notice may have failed in
-// different columns.
+// noticeSubject returns the name by which a notice's message refers to its step. That is StepName,
+// plus the column whose expression has failed, if one is known. Several records may have failed in
+// different columns, so the column is then given only as an example.
 func noticeSubject(s *Status, n Notice) string {
 	switch at := n.Location; {
 	case at.View == "":
@@ -54,10 +55,10 @@ func (s *Status) worded(file, script string) string {
 	return file
 }
 
-// timeSettings has the words for the settings of a source's event time, as a message to the author
-// of the job needs them. ahead, idle, follow, unit and disorder name settings. never is the value
-// of idle that turns idleness off, and followClock is follow with the value clock. seconds is the
-// advice for event times that are given in seconds.
+// timeSettings has the words that a message uses for the settings of a source's event time. The
+// fields ahead, idle, follow, unit and disorder are names of settings. The field never is the value
+// that turns the idle timeout off, and followClock is the setting that makes an idle partition
+// follow the wall clock. The field seconds is the advice for event times that are given in seconds.
 type timeSettings struct{ ahead, idle, never, follow, followClock, unit, seconds, disorder string }
 
 // timeSettings returns the words for the source c: keys of a pipeline file, or the options of a
@@ -79,7 +80,8 @@ func (s *Status) timeSettings(c *SourceClock) timeSettings {
 	}
 }
 
-// partialWindows names the setting that writes the windows which a start cuts.
+// partialWindows names the setting that makes a job write partial windows: those that were already
+// open at the point where a source started to read. They are skipped by default.
 func (s *Status) partialWindows() string {
 	return s.worded("time.partial_windows: write on the source", "'weir.time.partial_windows' = 'write' on the table")
 }

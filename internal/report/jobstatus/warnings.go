@@ -46,7 +46,7 @@ func (s *Status) addWarnings(of *Status) {
 	s.PastWarnings = slices.DeleteFunc(slices.Clone(s.Warnings), isPresent)
 }
 
-// throttleMemory is how long a quota is a finding after its last wait.
+// throttleMemory is how long the warning about a Kafka quota stays after the throttling has ended.
 const throttleMemory = time.Minute
 
 // operationWarnings returns the warnings about running the job, as opposed to its records: repeated
@@ -54,13 +54,17 @@ const throttleMemory = time.Minute
 // quotas.
 func operationWarnings(s *Status) (texts []string) {
 	failures := failuresWithin(s, failureWindow)
-	if len(failures) >= failureLoop && len(failuresWithin(s, Recently)) > 0 { // the job recovers from fewer by design
+	// A job is designed to recover from an occasional failure. So warn only of repeated failures, and
+	// only while the last of them is recent.
+	if len(failures) >= failureLoop && len(failuresWithin(s, Recently)) > 0 {
 		last := failures[len(failures)-1]
 		texts = append(texts, fmt.Sprintf("%d attempts have failed within %v, the last one %v ago: %s",
 			len(failures), rounded(failureWindow.Seconds()), rounded(s.Time.Sub(last.Time).Seconds()), last.Error))
 	}
 	for _, m := range s.Members {
-		if m.LeftOut != "" && !m.Unable { // impairedMembers has the others
+		// LeftOut is why the instance is excluded. If it is unable to run the job, that is no mere
+		// warning, and impairedMembers reports it.
+		if m.LeftOut != "" && !m.Unable {
 			texts = append(texts, exclusionText(m))
 		}
 		if m.Preload != nil && m.Preload.Error != "" {
@@ -68,6 +72,7 @@ func operationWarnings(s *Status) (texts []string) {
 		}
 	}
 	for _, r := range s.Inputs {
+		// Routine marks a savepoint that Weir took by itself, which is expected to outlive its input.
 		if r.Level != InputSafe && !r.Routine {
 			texts = append(texts, retentionText(r))
 		}
@@ -105,7 +110,9 @@ func noticeWarnings(s *Status) (texts []string) {
 		return texts
 	}
 
-	for _, c := range s.Clocks { // a release without notices has only this advice
+	// Without s.Recent, the status comes from an earlier release, which reports no notices. Use the
+	// advice in its clocks instead.
+	for _, c := range s.Clocks {
 		if c.Advice != "" {
 			texts = append(texts, c.Advice)
 		}
@@ -113,14 +120,18 @@ func noticeWarnings(s *Status) (texts []string) {
 	return texts
 }
 
-// stillApplies reports whether a notice describes the present.
+// stillApplies reports whether a notice (see package notice) is still worth a warning. A notice about
+// single records is so only if its counter has grown recently.
 func stillApplies(s *Status, n Notice) bool {
 	cause, known := notice.Parse(n.Cause)
 	if !known || cause.Effect() == notice.Mistake {
 		return true // the notice describes the pipeline, and not single records
 	}
+	// A delay means that records of a source were behind its watermark. If that makes them late for an
+	// operator, that operator has a notice of its own, so the source needs no warning. The exception
+	// is a table that is read as of the event times of a stream (ReadAsOf).
 	if c := s.clock(n.Node); cause.IsDelay() && c != nil && !c.ReadAsOf {
-		return false // a delay that does harm in a stream has a notice at the operator
+		return false
 	}
 	return slices.ContainsFunc(recentOf(s).Records, RecordCount{Node: n.Node, Cause: n.Cause}.sameCounter)
 }

@@ -27,8 +27,9 @@ type Drift struct {
 	Seconds     float64 `json:"seconds"`
 }
 
-// DriftDetector finds drifts in successive statuses of a whole job. Watermarks advance in steps, so
-// it compares the least distances of whole periods.
+// DriftDetector finds drifts in successive statuses of a whole job. A watermark advances in jumps,
+// so a single sample of how far it is behind says little. The detector therefore takes the smallest
+// such distance of each period, and compares those.
 //
 // The zero value is ready for one attempt. It is not safe for concurrent use.
 type DriftDetector struct {
@@ -42,8 +43,9 @@ func (d *DriftDetector) Observe(s *Status) (drifts []Drift) {
 
 	for _, o := range s.Operators {
 		in, waits := inputOf(s, o)
-		// A distance needs a partition that the operator waits for, its watermark as a time, and an
-		// event time that was read. Streams are not read while a table is loading.
+		// A distance can be measured only if the operator waits for a partition (in.holder), that
+		// partition has a watermark, and some event time was read. While a table is loading, the
+		// streams are not read, so falling behind is expected.
 		if !waits || in.holder.Loading || in.holder.Watermark.Time == nil || in.greatest.Time == nil {
 			continue
 		}
@@ -57,8 +59,8 @@ func (d *DriftDetector) Observe(s *Status) (drifts []Drift) {
 		d.trails[o.Operator] = t
 
 		lost := now.delay - t.first.delay
-		// A drift must have lasted for several periods, and have cost more than stallGrace in
-		// total.
+		// A drift must have lasted for several periods, and the watermark must have lost more than
+		// stallGrace (30 seconds) in total.
 		if t.losses >= driftPeriods && t.current.delay-t.first.delay > stallGrace {
 			within := now.at.Sub(t.first.at)
 			drifts = append(drifts, Drift{Operator: o.Operator, LostSeconds: lost.Seconds(), Seconds: within.Seconds()})
@@ -67,7 +69,8 @@ func (d *DriftDetector) Observe(s *Status) (drifts []Drift) {
 	return drifts
 }
 
-// distance tells how far a watermark is behind, at one moment or at least during a period.
+// distance tells how far a watermark is behind. It is either one sample, or has the smallest values
+// of the samples in the period that begins at the time in the field at.
 type distance struct {
 	at time.Time
 	// delay is the distance from the wall clock, and skew that from the greatest event time read.

@@ -16,9 +16,10 @@ type Stall struct {
 	Seconds  float64 `json:"seconds"`
 }
 
-// StallDetector finds stalls in successive statuses of a whole job. It judges by the effect, so it
-// needs no list of the reasons for which a partition can hold a watermark back. It looks at the
-// watermarks of the sources, because an operator such as a join delays its own on purpose.
+// StallDetector finds stalls in successive statuses of a whole job. It only checks whether a
+// watermark moves, so it needs no list of the reasons for which a partition can hold one back. It
+// looks at the watermarks of the sources, because an operator such as a join delays its own on
+// purpose.
 //
 // The zero value is ready for one attempt. It is not safe for concurrent use.
 type StallDetector struct {
@@ -93,19 +94,21 @@ func inputOf(s *Status, o Operator) (in timedInput, waits bool) {
 	return in, waits
 }
 
-// heldByBackpressure reports whether an operator that waits does so only for work in progress. Idle
-// and paused partitions wait for those that lag, and backpressure stops those.
+// heldByBackpressure reports whether the watermark of o stands still only because the job is busy.
+// Under backpressure, a partition that lags is not read, so its watermark cannot move. The same
+// goes for idle and paused partitions, because they wait for the partitions that lag.
 func heldByBackpressure(s *Status, o Operator) bool {
 	waitsForReads := slices.Contains([]WaitReason{WaitLag, WaitIdle, WaitPaused}, o.Wait.Reason)
 	return waitsForReads && sourceBackpressure(s) >= waitShare
 }
 
-// patience is how long a healthy watermark can stay unchanged. A quiet partition needs one idle
-// period to become idle, and follows the others after another.
+// patience returns how long a healthy watermark can stay unchanged. A quiet partition needs one
+// idle period to become idle, and a second one before its watermark follows the other partitions.
 func (in *timedInput) patience() time.Duration { return stallGrace + 2*in.idle }
 
-// add includes one source of the operator. The changes of a table that is read by event time do not
-// count for greatest.
+// add includes one source of the operator. A table that is read at the event times of a stream
+// (ReadAsOf) does not count for in.greatest. Only the stream's records have results that wait for
+// the watermark, so a recent change of the table is no sign of a stall.
 func (in *timedInput) add(c *SourceClock) {
 	if c.Time == nil {
 		return
@@ -120,8 +123,11 @@ func (in *timedInput) add(c *SourceClock) {
 	}
 }
 
-// isAhead reports whether the input leads the watermark by more than its disorder and margin. A
-// table that is loading counts as behind the input only if an open transaction blocks it.
+// isAhead reports whether the greatest event time of the input leads the watermark by more than the
+// disorder plus margin.
+//
+// If the operator waits for a table to load, there is no such time to compare. Loading is normal,
+// so the result is then true only if an open transaction blocks the table.
 func (in *timedInput) isAhead(margin time.Duration) bool {
 	switch watermark := in.holder.Watermark.Time; {
 	case in.holder.Loading: // streams are not read meanwhile, so their event times are unknown

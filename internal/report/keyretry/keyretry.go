@@ -12,7 +12,8 @@ import (
 // Monitor belongs to one operator in one subtask. The operator writes the atomic fields, and any
 // goroutine may read them.
 type Monitor struct {
-	// Clock is the wall clock. Unlike the clock of timers, it runs on after the end of a bounded input.
+	// Clock is the wall clock. The clock for an operator's own timers stops at the end of a bounded
+	// input. This one runs on, so that the remaining retries still become due.
 	Clock func() time.Time
 
 	// Enabled is true if the operator has a schedule.
@@ -34,6 +35,6 @@ type Monitor struct {
 // Now returns the clock of the schedule in epoch milliseconds.
 func (m *Monitor) Now() int64 { return m.Clock().Add(m.skipped).UnixMilli() }
 
-// Skip moves the clock of the schedule, for a run without Kafka. Only the subtask's goroutine may
-// call it.
+// Skip moves the clock of the schedule forward by d, so that a run without Kafka can reach the next
+// try without sleeping. Only the subtask's goroutine may call it.
 func (m *Monitor) Skip(d time.Duration) { m.skipped += d }

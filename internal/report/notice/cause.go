@@ -33,8 +33,8 @@ const (
 	Idleness
 	// Added is for a record that is behind the starting watermark of an added partition or source.
 	Added
-	// Restored is for a record that is behind a watermark from a checkpoint, which no longer tells
-	// what had raised it.
+	// Restored is for a record that is behind a watermark restored from a checkpoint. It is then
+	// unknown which of the causes above had raised that watermark.
 	Restored
 
 	// Dropped and DeadLetter count the records that went to on_error.
@@ -71,9 +71,11 @@ const (
 	// Epoch counts the event times in 1970 that would be recent times in a larger unit, as when
 	// seconds are read as milliseconds.
 	Epoch
-	// EncodingInDoubt counts the change events with a time or a decimal that may mean something else.
+	// EncodingInDoubt counts the change events in which Weir had to guess the unit of a time or the
+	// encoding of a decimal, as for "1000", which is also valid base64.
 	EncodingInDoubt
-	// TimeReplaced counts the records without a valid event time that took the time of their partition.
+	// TimeReplaced counts the records without a valid event time that got the greatest event time
+	// of their partition so far (time.invalid: keep).
 	TimeReplaced
 	// FutureTime counts the records from a fast clock that have raised no watermark.
 	FutureTime
@@ -89,26 +91,28 @@ const (
 	// KeyMoved counts the changes of a table without event time whose key has a stored row or
 	// tombstone from another partition. That happens after partitions are added to the topic.
 	KeyMoved
-	// DeleteDropped counts the tombstones for which the key of an upserting sink has no result.
+	// DeleteDropped counts the tombstones that an upserting sink has dropped, because they lack the
+	// fields from which its key is computed.
 	DeleteDropped
 	// FieldNulled counts the records in which a source replaced a field by null.
 	FieldNulled
-	// KafkaKeyKept counts the batches whose first row is stored under a Kafka key that is not its
-	// primary key.
+	// KafkaKeyKept is for a table that stores its rows under their Kafka keys, although it declares
+	// a different primary key. Only one row of each batch is checked, so it counts batches.
 	KafkaKeyKept
-	// KeyShared counts the changed keys for which a sink gets only the latest of several rows.
+	// KeyShared counts the changed keys of a sink that several rows share. The sink gets only the
+	// latest of those rows.
 	KeyShared
-	// DelayedJoined counts the records that an interval join took behind the watermark. Some of their
-	// matches may have left.
+	// DelayedJoined counts the records that an interval join took behind the watermark. The join
+	// may already have removed some of the records that they should match.
 	DelayedJoined
 	// TableBehind counts the records that a source has read after its wait for the tables of lookups timed out.
 	TableBehind
 	// DeletionForgotten counts the deleted rows that a lookup has forgotten early, at one of its limits.
 	DeletionForgotten
 	// A sink with net changes holds its rows until a settled checkpoint. One unsettled checkpoint
-	// is normal. UnsettledHeld counts the held rows if the previous checkpoint has left rows there
-	// too, or if the coordinator had asked for a settled one. UnsettledWritten counts the rows that
-	// could not be held, and may be intermediate results.
+	// is normal. UnsettledHeld counts the held rows if the sink also had to hold rows at the
+	// previous checkpoint, or if the coordinator had asked for a settled one. UnsettledWritten
+	// counts the rows that could not be held, and may be intermediate results.
 	UnsettledHeld
 	UnsettledWritten
 	// DeletedEarly counts the tombstones that could not wait for a settled checkpoint.

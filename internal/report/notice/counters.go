@@ -66,8 +66,9 @@ func (c *Counters) Add(cause Cause, n int64) {
 	}
 }
 
-// Count counts one occurrence, and reports whether the caller should pass an example to Keep. It
-// asks for one example per line in the log, so making an example may be slow.
+// Count counts one occurrence, and reports whether the caller should pass an example to Keep. After
+// Keep, it reports false until the log has taken that example (Registry.TakeExample). Examples are
+// thus rare, and the caller can afford to make them slowly.
 func (c *Counters) Count(cause Cause) (wantsExample bool) {
 	c.Add(cause, 1)
 	return c != nil && !c.of[cause].fresh.Load()

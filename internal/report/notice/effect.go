@@ -1,9 +1,10 @@
 package notice
 
-// Effect tells what a Cause means for the results. The verdict of a job depends on it.
+// Effect tells what a Cause means for the results. weir status uses it for its verdict, which says
+// whether the job is healthy.
 type Effect uint8
 
-// The effects. Zero is no effect, so that a test finds a Cause that was left out.
+// The effects. They start at 1, so that a test can find a Cause that the table effects lacks.
 const (
 	// Intended is for what a correct pipeline also does.
 	Intended Effect = iota + 1
@@ -11,7 +12,8 @@ const (
 	Passing
 	// Suspect is for records whose results may not be what the user expects.
 	Suspect
-	// Mistake is for a likely mistake in the pipeline, which lasts although its count stops growing.
+	// Mistake is for a likely mistake in the pipeline. Such a notice describes the pipeline and not
+	// single records, so it still applies after its count has stopped growing.
 	Mistake
 	// Loss is for records that are missing from the results, although the pipeline asks for them.
 	Loss

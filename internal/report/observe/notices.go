@@ -29,10 +29,13 @@ func fillNotices(s *jobstatus.Status, subtasks []*task.Stats) {
 // the level Info.
 const warningInterval, noteInterval = time.Minute, 15 * time.Minute
 
-// A notice is due if its count has grown and its last line is not recent. The status of the whole
-// job may then show that it needs no line, as for delays that made no record late. Such a notice
-// stays due. examineInterval is the least time between two requests for that status while the due
-// counts are unchanged.
+// examineInterval is the least time between two requests for the status of the whole job, while the
+// counts of the due notices are unchanged.
+//
+// A notice is due if its count has grown and its last line is not recent. The job's status may then
+// show that it needs no line. An example is a delay: a notice that records of a source were behind
+// its watermark, which is harmless unless an operator found them late. Such a notice stays due, and
+// would otherwise cause a request at every call of Observe.
 const examineInterval = 5 * time.Second
 
 // NoticeLog logs the notices of the subtasks of this instance, with examples. One goroutine uses
@@ -51,7 +54,8 @@ type noticeKey struct{ node, cause string }
 
 // loggedNotice describes the last line about a notice.
 type loggedNotice struct {
-	// count is the count in this instance. late is jobstatus.Status.LateBehind, for the delay of a source.
+	// count is the notice's count in this instance at that time. late is set only for a delay, and
+	// is the number of late records downstream of the source (jobstatus.Status.LateBehind).
 	count, late int64
 	// next is the earliest time of the next line.
 	next time.Time
@@ -94,6 +98,8 @@ func (l *NoticeLog) Observe(now time.Time, job func() jobstatus.Status) {
 		if n.Warning {
 			level, interval = slog.LevelWarn, warningInterval
 		}
+		// The job's status may be older than this instance's count. The line then reports fewer
+		// records, and min keeps the notice due for the rest.
 		l.logged[key] = loggedNotice{count: min(due[key], n.Count), late: late, next: now.Add(interval)}
 		line := l.line(n)
 		l.logger.Log(context.Background(), level, line.Text, append([]any{"cause", n.Cause}, line.Attributes()...)...)
@@ -137,7 +143,8 @@ func (l *NoticeLog) line(n jobstatus.Notice) notice.Line {
 	return line
 }
 
-// example returns the example of the first subtask that has a new one, or else any earlier one.
+// example returns an example record for a cause in a node. It prefers the first subtask whose
+// example has not been taken before, and otherwise repeats an earlier example.
 func (l *NoticeLog) example(node string, cause notice.Cause) notice.Example {
 	var chosen *notice.Example
 	for _, stats := range slices.Backward(l.subtasks) {

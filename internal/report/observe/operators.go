@@ -57,7 +57,8 @@ func keyRetries(m *keyretry.Monitor) *jobstatus.KeyRetries {
 	}
 }
 
-// feedingSources returns for each step the sources with event time and the tables upstream of it.
+// feedingSources returns, for each step, the names of the upstream sources that can hold its
+// watermark back: those that have event time, and those that are tables.
 func feedingSources(plan *topology.Plan) [][]string {
 	feeding := make([][]string, len(plan.Steps))
 	for i := range plan.Sources {
@@ -70,8 +71,8 @@ func feedingSources(plan *topology.Plan) [][]string {
 	return feeding
 }
 
-// clockOf describes the event time of the partitions of a source that one subtask reads. from is
-// that subtask's status of the source, whose durations are in milliseconds.
+// clockOf describes the event time of the partitions of a source that one subtask reads. The
+// parameter from has that subtask's status of the source, with durations in milliseconds.
 func clockOf(
 	source *topology.Source, from *task.SourceStatus, backlog func(string, int32) Backlog,
 ) jobstatus.SourceClock {

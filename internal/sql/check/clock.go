@@ -5,10 +5,13 @@ import (
 	"github.com/weirstream/weir/internal/sql/relation"
 )
 
-// warnOfAgingRows warns about each comparison with the wall clock, such as ts > NOW() - INTERVAL
-// '1' HOUR, that feeds lasting rows. Rows last if the step itself or a later one is a table or an
-// OVER, or if they are written to an upsert table. The comparison is made once, when a row arrives,
-// so a count of the "recent" rows never falls.
+// warnOfAgingRows warns about comparisons with the wall clock, such as ts > NOW() - INTERVAL '1'
+// HOUR. Such a comparison is made once, when a row arrives, so a count of the "recent" rows never
+// falls.
+//
+// That matters only if the row goes on affecting the results, which the variable lasts tells. It
+// does if the step with the comparison or a later one is a table or an OVER, or if the results are
+// written to an upsert table.
 func (c *checker) warnOfAgingRows(outputs []*relation.Output) {
 	type visit struct {
 		relation *relation.Relation

@@ -15,7 +15,9 @@ type DescribedColumn struct {
 	Key, Time bool
 }
 
-// Describe returns the columns of each table and view of the script.
+// Describe returns the columns of each table and view of the script, by its name. A column has the
+// type of the expression that reads it from a record (Read), or else of the one that computes it
+// (Value). With neither, it has the type of an invalid expression.
 func (s *Script) Describe() map[string][]DescribedColumn {
 	all := map[string][]DescribedColumn{}
 	for _, b := range s.named {
@@ -29,7 +31,8 @@ func (s *Script) Describe() map[string][]DescribedColumn {
 	return all
 }
 
-// Views returns the names of the views that exist at the end of the script.
+// Views returns the names of the views that exist at the end of the script. s.named has both
+// tables and views, and only the relation of a table has the field Table set.
 func (s *Script) Views() (names []string) {
 	for _, b := range s.named {
 		if b.relation != nil && b.relation.Table == nil {

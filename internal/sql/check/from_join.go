@@ -16,18 +16,21 @@ import (
 // database, or any other join (package joins).
 //
 // A side gets the WHERE and the ON of its query in its clause.Context, because it may take
-// conditions from them, such as the limit rn <= 3 for its ROW_NUMBER. It gets a clause only if
-// applying that clause early cannot change the result of the join.
+// conditions from them, such as the limit rn <= 3 for its ROW_NUMBER. It gets either of the two
+// only if filtering the side before the join cannot change the result.
 
-// join checks a join. It returns nil after an error.
+// join checks a join. It returns nil after an error, such as one from c.Admit, which enforces the
+// script's limits on relations and columns.
 func (c *checker) join(q clause.Context, def *syntax.Join) *clause.Input {
 	if chain := crossJoins(def); len(chain) > 1 {
 		return joinProduct(c, q, chain)
 	}
 	inner := q
 	inner.Joined = true
+	// If WHERE removed a left row early, a right or full join would lose a match, and wrongly emit
+	// the right row padded with nulls.
 	if def.Type == syntax.Right || def.Type == syntax.Full {
-		inner.Where = nil // the rows that this join fills with nulls depend on all rows of its left side
+		inner.Where = nil
 	}
 	left := leftInput(c, inner, def)
 	if left == nil {
@@ -50,12 +53,15 @@ func (c *checker) join(q clause.Context, def *syntax.Join) *clause.Input {
 	if joins.IsLookup(def, left, right) {
 		return joins.CheckLookup(c.Builder, q, def, left, right)
 	}
+	// This changes nothing in a normal check. If a script with errors is checked again to find
+	// advice for the user, it may turn the join into a lookup; see lookup_advice.go.
 	def, left, right = c.trial.apply(def, left, right)
 	return joins.Check(c.Builder, q, def, left, right)
 }
 
 // leftInput checks the left side of a join, and returns nil after an error. That side may use the
-// conditions of ON if it is no join itself, and if the join drops its rows without a match.
+// conditions of ON if it is not a join itself, and if the join drops the left rows that have no
+// match. A left or full join must emit those rows, even if they fail ON.
 func leftInput(c *checker, q clause.Context, def *syntax.Join) *clause.Input {
 	if def.Left.Join == nil && (def.Type == syntax.Inner || def.Type == syntax.Right) {
 		q.On = def.On
@@ -97,8 +103,8 @@ func (c *checker) unnest(q clause.Context, def *syntax.Join, left *clause.Input)
 	case kind != types.Array && kind != types.Map:
 		c.Errorf(collection.Pos, "UNNEST needs an ARRAY or a MAP, and this is of type %s; declare it in CREATE TABLE",
 			collection.Type)
-	// An inner join can apply its ON as a filter after UNNEST. A left join with a condition, USING,
-	// a right or a full join, and FOR SYSTEM_TIME have no such plan.
+	// An inner join can apply its ON as a filter after UNNEST. These forms cannot run that way: a
+	// left join with a condition, a join with USING, a right or full join, and FOR SYSTEM_TIME.
 	case !always && (def.Type != syntax.Inner || def.On == nil), def.Type == syntax.Right,
 		def.Type == syntax.Full, f.AsOf != nil:
 		c.Unsupported(def.Pos, "this join with UNNEST or a table function",
@@ -120,7 +126,8 @@ func (c *checker) unnest(q clause.Context, def *syntax.Join, left *clause.Input)
 	return nil
 }
 
-// unnestAlone checks an UNNEST that follows no table. It returns nil after an error.
+// unnestAlone checks an UNNEST that follows no table, by joining it to the single row of a SELECT
+// without FROM. It returns nil after an error.
 func unnestAlone(c *checker, q clause.Context, f *syntax.From) *clause.Input {
 	at := f.Unnest.Pos
 	isOuter := func(e *syntax.Expr) bool {

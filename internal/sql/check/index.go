@@ -10,10 +10,11 @@ import (
 
 // Index is a checked CREATE INDEX. Package lower finds the table that gets it.
 type Index struct {
-	// On names Rows, which is a table or a view.
+	// On is the name of the indexed table or view as the statement writes it, and Rows is the
+	// relation of that name.
 	On   syntax.Name
 	Rows *relation.Relation
-	// Columns have their declared case.
+	// Columns are the indexed columns, in the upper and lower case of their declarations.
 	Columns []string
 }
 

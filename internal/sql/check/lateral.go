@@ -20,12 +20,13 @@ import (
 // readSubquery has joined it already (subquery.present is set). The rows of any other subquery are
 // joined here.
 
-// lateralJoin is a join with a subquery that may read the left side. Its rows are found as those of
-// a subquery in an expression are.
+// lateralJoin is a join with a subquery that may read the left side. It embeds the result of
+// readSubquery, which also checks the subqueries in expressions.
 type lateralJoin struct {
 	*subquery
 	def *syntax.Join
-	// columns are those of the subquery. Until the join, only their names and types count.
+	// columns are those of the subquery. The method declare sets their names and types, so that ON
+	// can be checked. The method result sets how they are read after the join.
 	columns []relation.Column
 }
 
@@ -105,7 +106,8 @@ func (l *lateralJoin) join(on []*syntax.Expr) (matched *syntax.Expr) {
 		return matched
 	}
 
-	// An aggregate without GROUP BY has been joined already.
+	// An aggregate without GROUP BY has been joined already. l.present is the condition that its
+	// single row exists, which is false if HAVING rejects that row.
 	matched = syntax.AllOf(append([]*syntax.Expr{l.present}, on...))
 	if l.def.Type == syntax.Left {
 		return matched
@@ -116,7 +118,8 @@ func (l *lateralJoin) join(on []*syntax.Expr) (matched *syntax.Expr) {
 	return nil
 }
 
-// markRows gives the rows a constant column, which is null where a left join has found none.
+// markRows gives the subquery's rows a column that is always TRUE, and returns a reference to it.
+// After a left join, that column is null exactly in the results without a match.
 func (l *lateralJoin) markRows() *syntax.Expr {
 	const name = "matched$"
 	at, qualifier := l.def.Pos, l.rows.table.qualifier

@@ -13,8 +13,9 @@ import (
 
 // A guard is a condition that drops the rows for which another expression would fail, as b.n <> 0
 // does for a.x / b.n. To reorder joins, product_on.go moves their conditions from ON to WHERE. This
-// file keeps the guards in front there, and rules out the orders in which a guard would come too
-// late.
+// file puts the guards first in the new WHERE, and rules out the join orders in which an expression
+// would be evaluated before its guard. Otherwise a reordered query could fail where the written one
+// does not.
 
 // mayFail reports whether e can fail for some row. An expression that cannot be checked by itself,
 // such as a subquery, counts too.
@@ -26,9 +27,10 @@ func trialConjuncts(e *syntax.Expr, names *clause.Scope) []*expr.Expr {
 	return trial.Conjuncts(names.Try(e))
 }
 
-// guardsFirst combines the conditions that were moved from ON with where. A join checks the
-// conditions that can fail last, wherever they are written, and its key may come from where. To
-// keep that protection, if a condition of ON can fail, all conditions that cannot fail come first.
+// guardsFirst returns the new WHERE: the conditions that were moved from ON, and those of the old
+// WHERE. In the written query, the join evaluates a condition of ON that can fail only after its
+// other conditions and its key, and that key may come from WHERE. Any of those may be a guard. So if
+// a moved condition can fail, all conditions that cannot fail are put first.
 func guardsFirst(on []*syntax.Expr, where *syntax.Expr, names *clause.Scope) *syntax.Expr {
 	all := slices.Concat(on, syntax.SplitAnd(where))
 	if _, failing := splitGuards(on, names); failing == nil {
@@ -71,8 +73,9 @@ func partsOfCondition(e *syntax.Expr) []*syntax.Expr {
 
 // keyMayFail reports whether a join may get a key that can fail, such as a.x / a.n = b.y, from the
 // conditions in on or from WHERE. A key is computed before any guard is checked. An equality that
-// reads a single input, or has a constant operand, does not count as a key. all has the columns of
-// the whole FROM.
+// reads a single input, or has a constant operand, does not count as a key. Nor does one that stays
+// a filter because the written order has it in no key (isNoWrittenKey). all has the columns of the
+// whole FROM.
 func (p product) keyMayFail(on []*syntax.Expr, all *clause.Scope) bool {
 	isFailingEquality := func(e *expr.Expr) bool {
 		if e.Calls("NOT") && e.Args[0].Calls("IS DISTINCT FROM") {
@@ -95,7 +98,7 @@ func (p product) areKeys(conditions []*syntax.Expr, order []*factor, n int, all 
 	isFilter := func(e *syntax.Expr) bool {
 		a, b, ok := p.equated(e)
 		if !ok {
-			return trialConjuncts(e, all) != nil
+			return trialConjuncts(e, all) != nil // nil means TRUE, which drops no row
 		}
 		i := max(slices.Index(order, a), slices.Index(order, b))
 		return i < len(order)-n || !slices.ContainsFunc(order[:i+1], (*factor).isStream)
@@ -103,8 +106,9 @@ func (p product) areKeys(conditions []*syntax.Expr, order []*factor, n int, all 
 	return !slices.ContainsFunc(conditions, isFilter)
 }
 
-// needsGuard reports whether one of the joins may fail, or call a database, for a row that an
-// earlier ON drops.
+// needsGuard reports whether one of the later joins, which follow the reordered ones, may fail or
+// call a database for a row. Such a join must not see the rows that an earlier ON drops, so that ON
+// cannot move to WHERE. Any UNNEST, FOR SYSTEM_TIME or LATERAL counts as such a join.
 func (p product) needsGuard(later []*syntax.Join, all *clause.Scope) bool {
 	return slices.ContainsFunc(later, func(def *syntax.Join) bool {
 		conditions := syntax.SplitAnd(def.On)
@@ -117,9 +121,9 @@ func (p product) needsGuard(later []*syntax.Join, all *clause.Scope) bool {
 }
 
 // keepGuardsOfSubqueries removes from the script's JoinOrder the orders that are unsafe for the
-// subqueries that o has joined. Subqueries are joined before WHERE is applied. If an order leaves
-// the conditions of ON to WHERE (JoinRange.Unfiltered), a subquery would see rows that ON drops,
-// and might fail for them.
+// subqueries of the query o. Each subquery has been rewritten to a join with the result of FROM
+// (o.base), and that join runs before WHERE. If an order leaves the conditions of ON to WHERE
+// (JoinRange.Unfiltered), a subquery would see rows that ON drops, and might fail for them.
 func keepGuardsOfSubqueries(o *enclosing) {
 	order := &o.c.script.JoinOrder
 	order.Ranges = slices.DeleteFunc(order.Ranges, func(r catalog.JoinRange) bool {

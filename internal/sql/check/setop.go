@@ -17,12 +17,12 @@ import (
 
 // This file checks the set operations and VALUES. UNION ALL only merges the rows of its branches.
 // UNION also groups them by all columns. For EXCEPT and INTERSECT, each row gets the number of its
-// branch, and the group counts the rows of each branch. A row of a INTERSECT b, for example, is in
-// the result while both counts are positive. With ALL, an UNNEST then repeats the row as often as
-// those counts demand.
+// branch, and the group counts the rows of each branch. With "x INTERSECT y", for example, a row is
+// in the result while both counts are positive. With ALL, an UNNEST then repeats the row as often
+// as those counts demand.
 
-// setOperation checks UNION, EXCEPT and INTERSECT. All but UNION ALL group the rows of all branches,
-// so nulls are equal.
+// setOperation checks UNION, EXCEPT and INTERSECT. All but UNION ALL compare rows by grouping them,
+// so two nulls count as equal, as SQL demands for set operations.
 type setOperation struct {
 	*checker
 	op string
@@ -67,9 +67,10 @@ func (s setOperation) grows(branches []*relation.Relation) bool {
 	return slices.ContainsFunc(branches, (*relation.Relation).GrowsWithStream)
 }
 
-// describe derives the facts of a union from its branches. If any branch is a table, the union is a
-// table too. SQL cannot name its key, so the name of that key is a phrase for error messages. Its
-// columns then have no timing.
+// describe sets the properties of a union (relation.Facts) from those of its branches. If any branch
+// is a table, the union is a table too, and its columns have no timing. The key of that table is not
+// made of its columns, which is what the key form relation.ForeignKey says. A query cannot refer to
+// that key, so in place of a column name it gets a phrase that reads well in error messages.
 func (s setOperation) describe(all *relation.Relation) {
 	all.Loadable, all.Grows = true, slices.ContainsFunc(all.Union, (*relation.Relation).GrowsWithStream)
 	for _, b := range all.Union {
@@ -87,7 +88,7 @@ func (s setOperation) describe(all *relation.Relation) {
 }
 
 // occurrences numbers the branches of a union, and returns the aggregate that tells how often a row
-// is in the result. It may be negative.
+// is in the result. With EXCEPT that number may be negative, which means the same as zero.
 //
 // For EXCEPT, all branches after the first share the number 1, because they are subtracted
 // together.

@@ -17,8 +17,12 @@ import (
 // n = 0 OR 7 / n IN (SELECT ...), that is the condition that n = 0 is not true.
 type branchConditions map[*syntax.Select][]*syntax.Expr
 
-// note adds the subqueries of e, which is computed only under the given conditions. It keeps the
-// entry of a subquery that it has seen as part of a larger expression.
+// note records the conditions for each subquery in e. e itself is computed only under the given
+// conditions.
+//
+// The caller visits an expression first, and then each of its parts, without conditions. So note
+// keeps an existing entry, which has the conditions from the larger expression. An entry has at
+// most analysis.MaxGuards conditions, and keeps those nearest to the subquery.
 func (all branchConditions) note(e *syntax.Expr, conditions []*syntax.Expr) {
 	isNew := func(e *syntax.Expr) bool {
 		_, seen := all[e.Query]
@@ -74,9 +78,10 @@ func whenCondition(e *syntax.Expr, k int) *syntax.Expr {
 	return nil
 }
 
-// guardJoin tells the last join under which conditions the current subquery is read. It leaves out
-// a condition that the join cannot compute from a single row of its left side, such as one with an
-// aggregate, OVER or the bound of a hopping window.
+// guardJoin is called when a subquery has just been joined. It gives that join the conditions under
+// which the subquery's value is read (o.readIf). It leaves out a condition that the join cannot
+// compute from a single row of its left side, such as one with an aggregate, OVER or the bound of a
+// hopping window.
 func (o *enclosing) guardJoin() {
 	j := o.in.Join
 	for _, e := range o.readIf {

@@ -9,13 +9,14 @@ import (
 
 // Lack is a group of functions that Flink or another dialect has, and Weir lacks.
 type Lack struct {
-	// Names has spaces between the names.
+	// Names lists the functions, separated by spaces. Advice is what the error tells the user to do.
 	Names, Advice string
 	// Example is an expression to write in place of a call. It may be empty.
 	Example string
 }
 
-// Lacks lists the functions that Weir refuses with advice.
+// Lacks lists functions that Weir refuses with advice. [Foreign] lists more of them, from ksqlDB and
+// other systems.
 func Lacks() []Lack {
 	return []Lack{
 		{"RANDOM", "use the name that Flink has", "RAND()"},
@@ -36,7 +37,9 @@ func Lacks() []Lack {
 
 // Missing returns what to write in place of a known function that Weir lacks, and otherwise "".
 func Missing(name string) string {
-	if name == "PROCTIME" { // the checker takes it only where it declares a column
+	// PROCTIME() is in no Group, because the checker handles its valid uses by itself. This is the
+	// advice for any other use.
+	if name == "PROCTIME" {
 		return "declare a column TIMESTAMP_LTZ(3) METADATA FROM 'timestamp' for the time of the record"
 	}
 

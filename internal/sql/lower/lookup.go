@@ -27,7 +27,8 @@ type Lookup struct {
 	Table    *tabledef.Table
 }
 
-// lookup writes a map of the carried columns and the verb lookup.
+// lookup writes two operators: a map that keeps only the input columns that the query uses, and an
+// operator with the verb lookup. A changing row with several matches also needs a flat_map.
 func (l *lowering) lookup(r *relation.Relation) stream {
 	k, parent, role := r.Unnest.Lookup, r.Unnest.Parent, "lookup-"+itemName(r.Unnest.Alias)
 	s := l.relation(parent.Input)
@@ -71,7 +72,7 @@ func (l *lowering) lookup(r *relation.Relation) stream {
 // lookupPrefilter returns the conditions of the WHERE after the lookup r that read only the table's
 // columns, so that the lookup can drop those rows early. It returns nil for:
 //   - a LEFT JOIN, which would write nulls in place of a dropped row;
-//   - a lookup with another reader or an output, which needs all rows;
+//   - a lookup whose results also go to another query or to a sink, which need all rows;
 //   - changing rows, whose results are stored and must survive an edit of that WHERE;
 //   - a lookup by primary key, whose single row is not worth a filter.
 func (l *lowering) lookupPrefilter(r *relation.Relation) (all *expr.Expr) {
@@ -102,7 +103,9 @@ func (l *lowering) lookupPrefilter(r *relation.Relation) (all *expr.Expr) {
 	return all
 }
 
-// lookupTable sets the keys that describe the table. For a file, the caller of Lower gives the rows.
+// lookupTable sets the keys that describe the table. If the rows of a file replace the table
+// (Table.File), it omits the settings for connecting to the database. It sets a placeholder for the
+// option stand_in instead, and the caller of Lower supplies the real rows.
 func (l *lowering) lookupTable(verb section, k *relation.Lookup) {
 	settings := k.Table.Destination.Lookup
 	if k.Table.File != "" {
@@ -119,7 +122,9 @@ func (l *lowering) lookupTable(verb section, k *relation.Lookup) {
 	var unpadded []string
 	for _, c := range k.Columns() {
 		verb.sub("columns").at(c.Name.Pos).set(c.Name.Text, lookupType(c.Type))
-		if strings.HasPrefix(c.Spelling, " CHAR") { // WHERE would count the padding, unlike PostgreSQL
+		// PostgreSQL pads a CHAR(n) with spaces, but ignores them in comparisons. Weir's comparisons
+		// would count them, so such a column is read without them. Spelling begins with a space.
+		if strings.HasPrefix(c.Spelling, " CHAR") {
 			unpadded = append(unpadded, c.Name.Text)
 		}
 	}

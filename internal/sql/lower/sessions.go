@@ -5,7 +5,9 @@ import (
 	"github.com/weirstream/weir/internal/sql/relation"
 )
 
-// windowRows writes the steps that emit each row with the bounds of a window that has closed.
+// windowRows writes the steps that emit each row with the bounds of a window that has closed. If the
+// input is a stream, k.Table is nil, and the windows are always sessions. If the input is a table,
+// k.Table has the further settings of its windows.
 func (l *lowering) windowRows(r *relation.Relation) stream {
 	k, role := r.WindowRows, "sessions"
 	if k.Table != nil {
@@ -21,7 +23,8 @@ func (l *lowering) windowRows(r *relation.Relation) stream {
 	l.retime(&s, r, role, k.Retime)
 
 	o := l.stateful(&s, r, role, "stream; each row is stored until its windows have closed")
-	// Without a partition of its own, the operator keeps the key that the records have.
+	// k.Rows.Key is the PARTITION BY of the sessions. Without it, the option "key: key" makes the
+	// operator keep the key that the records have.
 	if k.Rows.Key == nil {
 		o.set("key", "key")
 	} else {
@@ -38,8 +41,8 @@ func (l *lowering) windowRows(r *relation.Relation) stream {
 	return s
 }
 
-// windowRowsVerb gives the operator o its verb, and returns the section of that verb. That is
-// sessions for a stream, and window_rows for an input whose rows change.
+// windowRowsVerb gives the operator o its verb, and returns the section of that verb. The verb is
+// "sessions" for a stream, and "window_rows" for a table.
 func windowRowsVerb(o section, k *relation.WindowRows) section {
 	if k.Table == nil {
 		verb := o.sub("sessions")

@@ -11,6 +11,9 @@ import (
 
 // This file writes the two ends of a pipeline: the source of each table that the script reads, and
 // the sink of each INSERT or SELECT statement.
+//
+// A table "with an input file" has Table.File set: its rows come from lines of JSON that the caller
+// supplies, in place of the topic that it declares.
 
 // localKeys are the options of a source that also apply to a local run.
 var localKeys = []string{"on_error", "dead_letter", "on_late", "late_topic", "decimals", "encoding"}
@@ -23,6 +26,7 @@ var timeKeys = []string{"time", "on_late", "late_topic"}
 // no Kafka keys, so for a PRIMARY KEY a further operator sets the key and makes the table.
 func (l *lowering) source(r *relation.Relation) stream {
 	t := r.Table
+	// A table with the connector "pipeline" reads a stream of the pipeline file, and has no source.
 	if isOfPipeline(t) && t.File == "" {
 		return l.readPipeline(r)
 	}
@@ -78,14 +82,16 @@ func (l *lowering) source(r *relation.Relation) stream {
 	return out
 }
 
-// applyDeletes removes the rows of a file whose last line is a deletion.
+// applyDeletes adds a filter that removes each row for whose key the file's last line is a deletion.
+// Only the file reader of a local run marks such lines, with the field tabledef.Deleted.
 func (l *lowering) applyDeletes(s *stream, r *relation.Relation) {
 	if l.Local != nil {
 		l.operator(s, r, "kept", r.Pos, describe(r.Facts)).set("filter", `value["`+tabledef.Deleted+`"] == nil`)
 	}
 }
 
-// requireFields sets the key of a source for the option fail-on-missing-field.
+// requireFields translates the table option fail-on-missing-field to the source's option "required",
+// which lists the fields that each record must have.
 func requireFields(s section, t *tabledef.Table) {
 	if !t.RequiresFields || len(t.Fields) == 0 {
 		return
@@ -104,14 +110,16 @@ func (l *lowering) requireOptions(t *tabledef.Table) {
 	}
 }
 
-// refuseTopicList reports a table that is read, and whose list of topics only a sink can use.
+// refuseTopicList reports an error if the table t, which the script reads, declares a list of topics.
+// Such a list is supported only for a table that is written.
 func (l *lowering) refuseTopicList(t *tabledef.Table) {
 	if t.Choice != nil && t.Choice.List != nil && t.File == "" {
 		l.report.Unsupported(t.Choice.Pos, "reading a list of topics", "write 'topic-pattern' = 'a|b'")
 	}
 }
 
-// refuseNestedCSV reports the columns that a cell cannot fill, because a cell is read as a string.
+// refuseNestedCSV reports an error for each ARRAY, MAP or ROW column of a CSV table, because a CSV
+// cell is read as a string.
 func (l *lowering) refuseNestedCSV(t *tabledef.Table) {
 	isCSV := t.Format == connector.CSV || t.IsFiles() && t.Destination.CSV
 	for _, c := range t.Fields {
@@ -151,7 +159,8 @@ func (l *lowering) decoding(s section, t *tabledef.Table) {
 	}
 	for _, c := range t.Fields {
 		declared := "any"
-		if debezium && !t.AvroEvents && c.Type.Kind == types.Decimal { // the envelope then detects base64
+		// Debezium may write a decimal as base64. The source detects that only in a declared decimal.
+		if debezium && !t.AvroEvents && c.Type.Kind == types.Decimal {
 			declared = "decimal"
 		}
 		s.sub("fields").at(c.Name.Pos).set(c.Name.Text, declared)
@@ -173,7 +182,10 @@ func (l *lowering) output(out *relation.Output) {
 		projection = l.project(&s, r)
 	}
 	l.dropTombstones(&s, r)
-	l.orderFor(&s, r, "upsert-sorted", arrivalUseOfOutput(out)) // finished rows fit any edit of the query
+	// A stream into an upsert table may have to be sorted by time, so that the latest row of a key
+	// wins. The sort comes after the SELECT list. The rows that wait in it then already have the
+	// columns of the output, and need no conversion if the query is edited.
+	l.orderFor(&s, r, "upsert-sorted", arrivalUseOfOutput(out))
 	l.warnOfAppends(out)
 	t := out.Target
 	if t != nil && t.Trial == connector.Blackhole {

@@ -15,10 +15,16 @@ import (
 )
 
 // The rest of the compiler treats the call of a user's function as any other expression. This file
-// then goes through the written operators, and moves each call into an operator with the verb apply
-// just before its reader. A new kind of query therefore needs no code for functions.
+// then goes through the operators of the generated pipeline, and hoists each call: it moves the call
+// into a new operator with the verb apply, which stores the result in a field. The operator that had
+// the call, its reader, follows directly and reads that field. A new kind of query therefore needs no
+// code for functions.
+//
+// A formula is a value in the pipeline file that contains sql("...") expressions. Its field forms
+// has, for each of them, the expression at index 0 and then its guards.
 
-// rawField holds the value of a table with the format raw, so that a result can stand beside it.
+// rawField is the field into which the value of a table with the format raw is moved. Such a value
+// has no fields, so the result of a call could not be added to it otherwise.
 const rawField = "raw_value"
 
 // maxApplies limits the operators with apply in a job, each of which has connections and buffers.
@@ -36,7 +42,7 @@ type contents struct {
 // hoisting is the state of the pass that moves the calls.
 type hoisting struct {
 	*lowering
-	// written has the operators as they were before.
+	// written has all sources and operators from before this pass. New operators must avoid their names.
 	written section
 	// streams has the contents of the output of each source and operator, by name. applies counts
 	// the operators that have been added for calls.
@@ -44,7 +50,8 @@ type hoisting struct {
 	applies int
 }
 
-// filterAfterJoins prepares the joins whose conditions call functions.
+// filterAfterJoins moves the conditions that call a user's function out of the ON of each inner join,
+// into a filter after the join. Only there can the hoisted call read the columns of both sides.
 func filterAfterJoins(outputs []*relation.Output) {
 	var all []*relation.Relation
 	for _, out := range outputs {
@@ -145,7 +152,8 @@ func (h *hoisting) rewriteInput(o, from section, side string, formulas []formula
 	}
 
 	hoister := analysis.Hoister{Calls: slices.Clone(in.calls)}
-	// In these verbs, equal calls at different places of the script each get a result of their own.
+	// In these verbs, equal calls at different places of the script each get a result of their own, so
+	// that SELECT token(), token() makes two calls. In other verbs, equal calls share one result.
 	hoister.Separates = o.index("map") >= 0 || o.index("flat_map") >= 0 || o.index("filter") >= 0
 	// The first pass moves the calls that every record reaches. The second moves those under a
 	// condition, which can then share the results of the first.
@@ -166,6 +174,8 @@ func (h *hoisting) rewriteInput(o, from section, side string, formulas []formula
 			"let one function return a ROW with several values", maxApplies)
 		return in
 	}
+	// Write the repetitions of an equal call last, so that adding one does not change the input of the
+	// operators for the other calls.
 	for _, call := range analysis.RepeatsLast(added) {
 		h.writeCall(o, from, call)
 	}

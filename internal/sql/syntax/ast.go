@@ -37,7 +37,8 @@ func (*Explain) statement()     {}
 
 // CreateTable declares a topic or a file.
 type CreateTable struct {
-	// Alters is true for ALTER TABLE. The table then replaces the one that Like names.
+	// Alters is true for ALTER TABLE, which is parsed as a table that is LIKE its former self, and
+	// replaces it.
 	Alters bool
 	// OfView is true for the table that the checker makes for a materialized view.
 	OfView bool
@@ -75,7 +76,8 @@ type ColumnDef struct {
 	// Lengths has an entry for each string or binary type within the type, from left to right. It is
 	// the n of VARCHAR(n) and the like, or NoLength.
 	Lengths []int
-	// TimeDigits has the precision of each TIME within the type, or -1 if it states none. Type keeps at most 3.
+	// TimeDigits has the declared precision of each TIME within the type, or -1 if it states none.
+	// The field Type cannot tell that, because it keeps at most 3 digits of a TIME.
 	TimeDigits []int
 }
 
@@ -106,7 +108,8 @@ type Insert struct {
 	OnConflict Name
 }
 
-// Deduplicate is the action of ON CONFLICT that a plain INSERT has too.
+// Deduplicate is the action in ON CONFLICT DO DEDUPLICATE, which keeps the latest row of each key.
+// An INSERT without ON CONFLICT does the same.
 const Deduplicate = "DEDUPLICATE"
 
 // Explain holds one *Select, or any number of *Insert.
@@ -204,14 +207,16 @@ const (
 	Star
 	// Call has Args, and in Text a function or an operator in upper case.
 	Call
-	// Cast has one argument and Type. Its Text is CAST, TRY_CAST, :: or a name of package implied.
+	// Cast has one argument and Type. Its Text is CAST, TRY_CAST or ::, or for a conversion that
+	// SQL adds by itself, one of the names in package implied.
 	Cast
-	// Member is the field Name of its argument. A name with one dot is a Column.
+	// Member is the field Name of its argument. But a.b is parsed as a Column with the Table a.
 	Member
 	// Subquery has Query, and in Text how its rows are used; see Scalar.
 	Subquery
-	// ArrayQuery is a Subquery whose FROM is only UNNEST of a value of the row. That value precedes the
-	// operands in Args. It needs no join, so it counts as an ordinary expression.
+	// ArrayQuery is a Subquery whose FROM is only UNNEST of an array in the current row. Args has
+	// that array, followed by the operands that are compared with the query's rows, as x is in x IN
+	// (SELECT ...). It needs no join, so it counts as an ordinary expression.
 	ArrayQuery
 )
 

@@ -16,7 +16,8 @@ const (
 	postfixLevel
 )
 
-// levels has the precedence of each token that can follow an operand. NOT is that of NOT IN.
+// levels has the precedence of each token that can follow an operand. After an operand, NOT can
+// only begin a predicate such as NOT IN or NOT LIKE, so it has predicateLevel here, not notLevel.
 var levels = map[string]int{
 	"OR": orLevel, "AND": andLevel, "IS": isLevel,
 	"=": comparisonLevel, "<>": comparisonLevel, "!=": comparisonLevel,
@@ -29,7 +30,7 @@ var levels = map[string]int{
 
 // level returns the precedence of the operator that comes next, or 0.
 func (p *parser) level() int {
-	if p.is("SIMILAR TO") { // SIMILAR alone is a name
+	if p.is("SIMILAR TO") { // without TO, SIMILAR is an identifier, so it is not in levels
 		return predicateLevel
 	}
 	return levels[p.peek(0).key]
@@ -80,7 +81,9 @@ func (p *parser) prefixed() *Expr {
 	switch at := p.pos(); {
 	case p.accept("NOT"):
 		return p.call(at, "NOT", p.above(notLevel))
-	case p.peek(1).kind == numberToken && p.accept("-"): // the lowest BIGINT has no positive counterpart
+	// A minus before a number is part of the literal. Otherwise the lowest BIGINT could not be
+	// written, because its digits without the sign are too large for a BIGINT.
+	case p.peek(1).kind == numberToken && p.accept("-"):
 		return p.number(at, "-"+p.next().text)
 	case p.is("-"), p.is("+"):
 		return p.call(at, p.next().key, p.above(signLevel))
@@ -145,7 +148,8 @@ func (p *parser) predicate(left *Expr) *Expr {
 		args = append(args, commaList(p, p.expr)...)
 		p.expect(")")
 	case p.accept("BETWEEN"):
-		if p.peek(1).key != "::" && !p.accept("ASYMMETRIC") && p.accept("SYMMETRIC") { // a field may be called so
+		// Before ::, the word SYMMETRIC or ASYMMETRIC is the name of a field in a canonical text.
+		if p.peek(1).key != "::" && !p.accept("ASYMMETRIC") && p.accept("SYMMETRIC") {
 			t.key = BetweenSymmetric
 		}
 		args = append(args, p.above(predicateLevel))
@@ -181,12 +185,13 @@ func (p *parser) operand() *Expr {
 	case p.is("ARRAY ( SELECT"):
 		return p.subqueryExpr(p.next().pos, AsArray)
 	case p.accept("("):
+		// Units may follow the parentheses, as in (later - earlier) DAY TO SECOND.
 		return p.distance(p.parenthesized(t.pos))
 	case p.is("ARRAY ["), p.is("MAP ["):
 		return p.constructor()
 	case p.accept("CASE"):
 		return p.choice(t.pos)
-	case p.atClock():
+	case p.atClock(): // a function without parentheses, such as CURRENT_TIMESTAMP
 		return p.call(t.pos, p.next().key)
 	case p.atFunction():
 		return p.function()

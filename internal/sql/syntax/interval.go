@@ -51,7 +51,9 @@ func (p *parser) interval(at Pos) *Expr {
 			p.fail(at, "the INTERVAL has no valid unit, expected %s", types.UnitNames)
 		}
 		n, _ := new(big.Rat).SetString(sign + numbers[i]) // intervalText matches only numbers
-		// MICROSECOND and NANOSECOND have no Size, so their number is converted to milliseconds.
+		// unit.Size is a whole number of milliseconds or months, which cannot express MICROSECOND
+		// or NANOSECOND. Those have Digits instead, 6 or 9, and their number is converted to
+		// milliseconds here.
 		if unit.Digits > 0 {
 			n.Mul(n, big.NewRat(1000, int64(math.Pow10(unit.Digits))))
 			unit = types.Unit{Kind: types.Millis, Size: 1}
@@ -82,7 +84,8 @@ func (p *parser) intervalType() types.Type {
 func (p *parser) intervalUnits() []string {
 	first := p.intervalUnit()
 	for _, fields := range intervalFields {
-		// In FLOOR(t + INTERVAL '8' HOUR TO DAY), TO belongs to FLOOR.
+		// TO makes a range only if a smaller unit follows it. In FLOOR(t + INTERVAL '8' HOUR TO
+		// DAY), it belongs to FLOOR.
 		from, to := slices.Index(fields, first), slices.Index(fields, p.peek(1).key)
 		if from >= 0 && to > from && p.accept("TO") {
 			p.intervalUnit()

@@ -26,7 +26,8 @@ type Join struct {
 	Lateral bool
 }
 
-// from reads inputs with commas between them. Commas and JOIN both bind from left to right.
+// from reads inputs with commas between them. Commas and JOIN both bind from left to right. Each
+// join makes the tree one level deeper, so it counts towards the parser's limit on nesting.
 func (p *parser) from() *From {
 	f := p.joinOperand()
 	for depth := p.depth; ; depth++ {
@@ -58,7 +59,8 @@ func (p *parser) from() *From {
 	}
 }
 
-// lateral reads LATERAL, and reports whether a subquery follows. UNNEST is lateral without the word.
+// lateral reads an optional LATERAL, and reports whether it precedes a subquery. Before UNNEST or a
+// table function the keyword changes nothing, because those may always read the left side.
 func (p *parser) lateral() bool {
 	isSubquery := p.is("LATERAL") && p.atSubquery(1)
 	if isSubquery || p.is("LATERAL UNNEST") || p.is("LATERAL TABLE (") {
@@ -79,7 +81,8 @@ func (p *parser) joinCondition(j *Join) {
 	}
 }
 
-// nestedJoin reads a join in parentheses. An alias hides the aliases of its inputs.
+// nestedJoin reads a join in parentheses. With an alias, as in (a JOIN b ON ...) AS j, the join
+// becomes a subquery, so the enclosing query can refer to j, but no longer to a or b.
 func (p *parser) nestedJoin() *From {
 	p.enter()
 	defer p.leave()

@@ -12,7 +12,7 @@ type Order struct {
 	Pos       Pos
 	Partition []*Expr
 	By        []SortKey
-	// Limit is NoLimit in OVER, and without LIMIT.
+	// Limit is the most rows to return. It is NoLimit for a query without LIMIT, and always in OVER.
 	Limit int
 	// Offset is the number of rows that are skipped before Limit counts.
 	Offset int
@@ -53,8 +53,10 @@ func (p *parser) offset(o *Order) bool {
 	return true
 }
 
-// ordered reads ORDER BY, OFFSET and LIMIT or FETCH after s. If s has an order of its own, a rank
-// or QUALIFY, it becomes the subquery of a SELECT * that takes those clauses.
+// ordered reads ORDER BY, OFFSET and LIMIT or FETCH after s. If s already has such clauses, or has
+// QUALIFY or a ranking function such as ROW_NUMBER, the new clauses must apply after those. s then
+// becomes the subquery of a SELECT * that takes the new clauses. SortsRanked marks that SELECT * if
+// it was added only because of QUALIFY or a ranking function.
 func (p *parser) ordered(s *Select) *Select {
 	o := &Order{Pos: p.pos(), Limit: NoLimit}
 	if p.accept("ORDER BY") {

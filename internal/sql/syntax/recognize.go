@@ -15,7 +15,8 @@ type Recognize struct {
 	// it, such as past_last. SkipTo is the variable of TO FIRST or TO LAST.
 	Skip   string
 	SkipTo Name
-	// Variables has the name of each step of Pattern, whose own names are placeholders.
+	// Pattern has the placeholder v in place of each variable. Variables has the real names, in the
+	// order in which they appear in the pattern.
 	Pattern   rowpattern.Pattern
 	Variables []Name
 	// Within is nil, and Limit is 0, without that clause.
@@ -69,7 +70,9 @@ func (p *parser) recognize(f *From) {
 // keywords only before a call, as in FINAL LAST(A.price).
 func (p *parser) measure() Item {
 	if p.peek(1).kind == wordToken && !reserved[p.peek(1).key] && p.peek(2).key == "(" {
-		p.accept("FINAL", "RUNNING") // they mean the same for the last row of a match
+		// Weir computes the measures only at the last row of a match, where both words mean the
+		// same.
+		p.accept("FINAL", "RUNNING")
 	}
 	e := p.expr()
 	p.expect("AS")

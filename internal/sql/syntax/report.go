@@ -2,8 +2,9 @@ package syntax
 
 import "slices"
 
-// maxReported limits the errors of a Report. maxWarnings is higher, so that the notes on ignored
-// options leave room for the warnings about queries.
+// maxReported limits the errors of a Report, and maxWarnings its warnings. maxWarnings is higher,
+// because a script may get many warnings about ignored options, which must not crowd out those
+// about its queries.
 const maxReported, maxWarnings = 20, 200
 
 // Report collects the errors and the warnings about a script, each once.
@@ -28,8 +29,8 @@ func (r *Report) WarnOnce(at Pos, message string) {
 	}
 }
 
-// Advise adds a warning, unless the report has it already. The warning shows no mistake, and so
-// leaves a job healthy.
+// Advise adds a warning that a correct script can get too, unless the report has it already. Unlike
+// other warnings, it does not count against the health of the job.
 func (r *Report) Advise(at Pos, message string) {
 	if !r.hasWarning(message) {
 		r.Warnings = add(r.Warnings, maxWarnings, &Error{Pos: at, Message: message, IsAdvice: true})

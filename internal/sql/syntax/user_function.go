@@ -20,8 +20,9 @@ type Function struct {
 
 func (*Function) statement() {}
 
-// createFunction reads what follows CREATE FUNCTION. The function hides a built-in one of its name, so
-// that a release with more functions leaves the script unchanged.
+// createFunction reads what follows CREATE FUNCTION. The user's function takes precedence over a
+// built-in one of the same name. Otherwise a later release that adds such a built-in function would
+// change the meaning of the script.
 func (p *parser) createFunction() []Statement {
 	mayExist := p.accept("IF NOT EXISTS")
 	f := &Function{Name: p.tableName()}
@@ -76,7 +77,8 @@ func (p *parser) dropFunction(c *Command) {
 	delete(p.functions, key)
 }
 
-// userCall reads the arguments of f. The Text of the result is not the name of any built-in function.
+// userCall reads the arguments of a call of the user's function f. The checker recognizes built-in
+// functions by Expr.Text, so this call gets the Text "the function NAME", which none of them has.
 func (p *parser) userCall(at Pos, f *Function) *Expr {
 	var args []*Expr
 	if !p.is(")") {

@@ -22,7 +22,8 @@ import (
 // explains separated tables and pending SSTables.
 
 // sstableKind says what an SSTable of a Batch holds. The SSTables of one checkpoint are ingested in
-// this order, which is also the order of their names (ingestRestored).
+// this order. Their names must sort in the same order, because a restore (DB.ingestRestored)
+// ingests them by name.
 type sstableKind int
 
 const (
@@ -118,8 +119,9 @@ func (f *Flusher) Write(
 }
 
 // write adds the SSTables to b: first the deletions of expired entries, and then the changes to
-// each database. A database without changes is skipped, unless it is the only one or a cleaning
-// (cleaning.go) has to collect its blob files.
+// each database. Of several databases, one is skipped if b.frozen has none of its key groups. None
+// is skipped during a cleaning, the series of flushes that removes dead data (cleaning.go), because
+// writeChanges also does the blob garbage collection.
 func (f *Flusher) write(ctx context.Context, b *Batch) error {
 	for i, d := range f.set.dbs {
 		if err := os.MkdirAll(filepath.Join(b.dir, layout.DatabaseDir(i)), 0o755); err != nil {
@@ -176,8 +178,9 @@ func (f *Flusher) writeChanges(ctx context.Context, b *Batch, database int) erro
 	return d.blobs.LinkTo(filepath.Join(b.dir, layout.DatabaseDir(database)))
 }
 
-// Ingest makes the entries of a batch visible to lookups, and lets memory evict them. The files of
-// the batch stay in place. A retry continues where the last call failed.
+// Ingest makes the entries of a batch visible to lookups in the databases. It then marks them as
+// flushed, so that they may be evicted from memory. The files of the batch stay in place. A retry
+// continues where the last call failed.
 func (f *Flusher) Ingest(ctx context.Context, b *Batch) error {
 	for i := range b.files {
 		file := &b.files[i]

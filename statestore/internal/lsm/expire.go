@@ -14,18 +14,20 @@ import (
 	"github.com/weirstream/weir/statestore/internal/memtable"
 )
 
-// An entry that sits untouched in the database is in no snapshot. So every flush also does a round
-// of TTL cleanup: it continues a scan of the database and deletes the expired entries. A round
-// examines twice what can have been added since the last one, so the scan keeps up. Large values
-// count with their size, as they do in changes, although they are not read.
+// A flush writes only the entries in memory, so it would never meet an expired entry that sits
+// untouched in the database. Every flush therefore also does a round of TTL cleanup: it continues a
+// scan of the database and deletes the expired entries. A round examines twice as many bytes as can
+// have been added since the last one (Config.CleanupBytes), so the scan keeps up. A value in a blob
+// file is not read, but counts with its full size, as it did when it was added.
 //
-// The deletions of a Batch are part of its checkpoint, because a deleted entry may refer to a blob
-// file that is then collected.
+// The deletions of a Batch are part of its checkpoint. A deleted entry may refer to a blob file
+// that garbage collection then removes, so a restore must not bring that entry back.
 
 // minCleanup is the least that a round examines, in bytes.
 const minCleanup = 1 << 20
 
-// expiryCursor is the table ID and the key group at which TTL cleanup or a Survey continues.
+// expiryCursor is the table ID and the key group at which a scan continues. TTL cleanup has one,
+// and so has a [Survey], which measures the live entries.
 type expiryCursor struct{ table, group int }
 
 // cleanup is one round. It writes one SSTable of deletions for each database that needs one.
@@ -39,9 +41,9 @@ type cleanup struct {
 	moves  map[int][]blob.Move
 }
 
-// DeleteExpired does a round of TTL cleanup with the thresholds of frozen, and ingests the
-// deletions. Call it after Flush, which clears the blob index: DeleteExpired does not update that
-// index.
+// DeleteExpired does a round of TTL cleanup, and ingests the deletions. frozen.ExpiredBefore tells
+// which entries of each table have expired. DeleteExpired does not update the blob index, so call
+// it only after Flush, which clears that index.
 func (f *Flusher) DeleteExpired(ctx context.Context, frozen *memtable.Frozen) error {
 	path := f.ingestPath()
 	of := func(database int) string { return fmt.Sprint(path, database) }

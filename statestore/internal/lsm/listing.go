@@ -9,8 +9,8 @@ import (
 	"github.com/weirstream/weir/statestore/multiget"
 )
 
-// listing caches the list of a database's SSTables, which costs as much to make as a lookup. Any
-// goroutine may use it.
+// listing caches the list of a database's SSTables, because asking Pebble for that list takes as
+// long as a lookup. Any goroutine may use it.
 type listing struct {
 	// version rises after each ingestion and excise, and when Pebble has deleted an SSTable.
 	version atomic.Uint64
@@ -23,7 +23,9 @@ type versionedList struct {
 	version uint64
 }
 
-// of returns the SSTables of db. A compaction may have replaced some of them, and may be deleting those.
+// of returns the SSTables of db, from the cache if the version is unchanged. The list may be from
+// before a compaction. It then still has the right data, but Pebble may delete a listed file at any
+// moment.
 func (l *listing) of(db multiget.Database) (tableList, error) {
 	version := l.version.Load()
 	if last := l.last.Load(); last != nil && last.version == version {
@@ -38,8 +40,8 @@ func (l *listing) of(db multiget.Database) (tableList, error) {
 	return levels, nil
 }
 
-// listedOnce is the multiget.Database of one batch. Its first list comes from the cache. A further
-// one comes from Pebble, because multiget asks again only if a listed SSTable is gone.
+// listedOnce is the multiget.Database for one batch of lookups. It returns the cached list on the
+// first call. Later calls ask Pebble, because multiget asks again only if a listed SSTable is gone.
 type listedOnce struct {
 	db    *DB
 	asked bool
@@ -55,8 +57,8 @@ func (l *listedOnce) SSTables(options ...pebble.SSTablesOption) ([][]pebble.SSTa
 }
 
 // versioned wraps a database, and raises listing.version before an ingestion or an excise returns.
-// Memory evicts a flushed entry only after that, so no lookup of the entry uses an older list of
-// SSTables.
+// A flushed entry is evicted from memory only after its ingestion has returned. So a lookup that
+// has to read the entry from disk never uses a cached list that lacks the entry's SSTable.
 type versioned struct {
 	ingesting
 	version *atomic.Uint64

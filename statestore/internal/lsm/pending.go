@@ -14,8 +14,8 @@ import (
 // stay pending, which means that the database does not ingest them yet, and the blob index answers
 // lookups for their keys. Checkpoints contain them all the same, and a restore ingests them.
 
-// indexShare is the inverse of the share of Config.CacheBytes that the blob indexes may take. When
-// memory is short, an index entry saves more time than a few cached values.
+// indexShare limits the blob indexes to Config.CacheBytes / indexShare. When memory is short, an
+// index entry saves more time than a few cached values.
 const indexShare = 2
 
 // pendingSSTable is an SSTable that Pebble has not ingested yet.
@@ -28,16 +28,19 @@ type pendingSSTable struct {
 
 // postpone puts the changes of an SSTable into the blob index and leaves the SSTable pending. It
 // reports whether that is possible. It is possible only for an SSTable of separated tables, and
-// only if the index can refer to its blob file. If the index would outgrow its memory, postpone
-// first makes Pebble ingest the earlier SSTables, and clears the index.
+// only if its blob file is among the limited number of files that the index can address. If the
+// index would outgrow its memory, postpone first makes Pebble ingest the earlier SSTables, and
+// clears the index.
 func (f *Flusher) postpone(ctx context.Context, b *Batch, file *batchFile) (bool, error) {
 	d := f.set.dbs[file.database]
 	if file.kind != separated || file.values != nil && !file.values.Indexable() {
 		return false, nil
 	}
+	// The index keeps some of its slots empty, so the estimate allows two slots for each move.
 	full := d.blobs.IndexBytes()+int64(2*blob.SlotSize*len(file.moves)) > f.indexLimit()
-	// At most three eighths of SSTableLimit stay pending. Pebble then has time to compact them
-	// before the limit forces the next base, a checkpoint that copies the whole database.
+	// SSTableLimit is the most SSTables that may be ingested between two bases, the checkpoints
+	// that copy the whole database. At most three eighths of that stay pending, so that Pebble has
+	// time to compact them before the limit forces the next base.
 	if full || len(d.pending) >= f.set.config.SSTableLimit/8*3 {
 		if err := f.ingestPending(ctx, d); err != nil {
 			return false, err
@@ -93,6 +96,8 @@ func (f *Flusher) classifyTables(ctx context.Context, d *DB) error {
 // ingestPending ingests the pending SSTables of a database, oldest first.
 func (f *Flusher) ingestPending(ctx context.Context, d *DB) error {
 	for len(d.pending) > 0 {
+		// ingest removes its file even if it fails. It gets a second link, so that a retry still
+		// finds p.path.
 		p, link := d.pending[0], f.ingestPath()
 		if err := os.Link(p.path, link); err != nil {
 			return err

@@ -19,8 +19,9 @@ type Cache struct {
 	verified identities
 }
 
-// identities maps the digest of each complete file to its FileIdentity. The zero value is ready for
-// any goroutine.
+// identities maps the digest of each verified file to its FileIdentity at that time: a string of its
+// inode, size and modification time. While that string stays the same, the file need not be read
+// again. The zero value is ready for use, and any goroutine may call its methods.
 type identities struct {
 	mu       sync.Mutex
 	byDigest map[string]string
@@ -64,7 +65,8 @@ func (c *Cache) has(blob record.Blob) bool {
 	return err == nil && identity == FileIdentity(info)
 }
 
-// admit records a file whose digest is right.
+// admit records the current identity of a cached file. The caller must know that the file has the
+// digest of blob.
 func (c *Cache) admit(blob record.Blob) error {
 	info, err := os.Stat(c.path(blob))
 	if err == nil {
@@ -73,9 +75,12 @@ func (c *Cache) admit(blob record.Blob) error {
 	return err
 }
 
-// Keep removes from the cache all files but those of handles. stores lists the directories of
-// stores: a file that one of their local copies has is linked into the cache. Keep returns the
-// files that are still missing, each once, for the caller to Load.
+// Keep removes from the cache all files but those of handles. It returns the files of handles that
+// are still missing, each once, for the caller to Load.
+//
+// stores lists the directories of the stores on this disk. If a local copy in one of them has a
+// needed file, Keep links that file into the cache, which saves its download. In a directory that is
+// marked as suspect, it reads the file to verify the digest first.
 func (c *Cache) Keep(ctx context.Context, handles []record.StateHandle, stores []string) ([]record.Blob, error) {
 	var local []localFiles
 	for _, dir := range stores {
@@ -127,7 +132,8 @@ func (c *Cache) Load(ctx context.Context, fetch Fetcher, blob record.Blob) error
 	return c.admit(blob)
 }
 
-// Before returns a Fetcher that asks fetch only for the files that the cache cannot provide.
+// Before puts the cache in front of fetch. The returned Fetcher asks fetch only for the files that
+// the cache cannot provide.
 func (c *Cache) Before(fetch Fetcher) Fetcher { return cachedFetcher{c, fetch} }
 
 // cachedFetcher is a Fetcher that tries the cache first, and then the checkpoint store.
@@ -136,8 +142,9 @@ type cachedFetcher struct {
 	store Fetcher
 }
 
-// link makes a cached file appear at path, and reports whether it could. intact must check the file
-// at path and not the one in the cache, because the cache may replace that at any time.
+// link makes a cached file appear at path, and reports whether it could. It keeps the link only if
+// the function intact returns true. intact must check the file at path and not the one in the cache,
+// because the cache may replace its file at any time.
 func (f cachedFetcher) link(blob record.Blob, path string, intact func() bool) bool {
 	if os.Link(f.cache.path(blob), path) != nil {
 		return false
@@ -146,7 +153,7 @@ func (f cachedFetcher) link(blob record.Blob, path string, intact func() bool) b
 		return true
 	}
 
-	_ = os.Remove(path) // if that fails, so does the download
+	_ = os.Remove(path) // an error will surface when the caller fetches the file to path
 	return false
 }
 

@@ -23,9 +23,10 @@ type Deleter struct {
 	running sync.WaitGroup
 }
 
-// discard moves an entry of the store's directory to the trash. It begins to delete the trash of an
-// earlier start at once. Otherwise each start in a crash loop would leave another copy of the
-// state.
+// discard moves an entry of the store's directory to the trash, which is deleted only after Start.
+// If the entry is itself the trash directory of an earlier start, discard begins to delete it at
+// once. A process in a crash loop may never reach Start, and would otherwise leave another copy of
+// the state on the disk each time.
 func (s *Deleter) discard(dir, name string) error {
 	if strings.HasPrefix(name, trashPrefix) {
 		s.deleteInBackground(filepath.Join(dir, name))
@@ -45,7 +46,7 @@ func (s *Deleter) discard(dir, name string) error {
 	return err
 }
 
-// Start begins to remove the files that were scheduled for deletion.
+// Start begins to remove the files in the trash. A store calls it once its restore has succeeded.
 func (s *Deleter) Start() {
 	if s.trash != "" {
 		s.deleteInBackground(s.trash)

@@ -18,7 +18,9 @@ import (
 	"github.com/weirstream/weir/statestore/internal/layout"
 )
 
-// Fetcher reads files from the checkpoint store. The contract is that of statestore.Fetcher.
+// Fetcher reads files from the checkpoint store, like statestore.Fetcher. Download checks the size
+// and the digest. Link makes a hard link if it can, and checks only the size. Either may give a file
+// that shares its storage with the checkpoint store, and must never be written to.
 type Fetcher interface {
 	Download(ctx context.Context, blob record.Blob, path string) error
 	Link(ctx context.Context, blob record.Blob, path string) (bool, error)
@@ -29,7 +31,7 @@ type Fetcher interface {
 const downloadsAtOnce = 8
 
 // ErrUnverified accompanies ErrCorrupt if the damage may be in a file whose digest was not
-// verified.
+// verified. statestore.Open then repeats the restore, and verifies every file.
 var ErrUnverified = errors.New("some file digests were not verified")
 
 // Downloader gets the checkpoint files for one restore.
@@ -55,7 +57,8 @@ func NewDownloader(dir string, fetch Fetcher, verifyAll bool, log *slog.Logger) 
 	return f
 }
 
-// Download puts the files of a handle into dir, and lists their digests there.
+// Download puts the files of a handle into dir, and records their digests in a list in dir, so that
+// a later restore can reuse the files without reading them.
 func (f *Downloader) Download(ctx context.Context, h record.StateHandle, dir string) error {
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return err
@@ -73,7 +76,8 @@ func (f *Downloader) Download(ctx context.Context, h record.StateHandle, dir str
 }
 
 // downloadFile fetches one file, with a hard link if the file is on this disk. Only immutable files
-// may share their storage with the checkpoint store. Pebble's other files are copied.
+// may share their storage with the checkpoint store. Pebble may write to its other files, which
+// would damage the checkpoint, so each of those is fetched under a temporary name and then copied.
 //
 // For an immutable file it tries a local copy, then a link from the Fetcher, and then a download.
 // With verifyAll it skips the link from the Fetcher, which checks no digest.
@@ -88,6 +92,7 @@ func (f *Downloader) downloadFile(ctx context.Context, blob record.Blob, path st
 		}
 		return errors.Join(diskio.CopyFile(shared, path), diskio.Remove(shared))
 	}
+	// done is true once the file is at path, and read is true if it was read to verify its digest.
 	done, read := f.local.link(ctx, blob, path, path)
 	if !done && !f.verifyAll {
 		var err error

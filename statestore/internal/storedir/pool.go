@@ -18,7 +18,8 @@ type Pool struct {
 	// copies is true for the digest of each file that NewPool has linked from a local copy into
 	// dir.
 	copies map[string]bool
-	// unlisted are the files of local copies whose digest is unknown, as after a reboot.
+	// unlisted are the files of local copies whose digest is unknown, as after a reboot. Pool.Prefetch
+	// does not download a file with such a name and size, since the local one is probably the same.
 	unlisted map[namedSize]bool
 	mu       struct {
 		sync.Mutex
@@ -45,6 +46,8 @@ func NewPool(dir string, stores []string, needed []record.StateHandle, fetch Fet
 		}
 	}
 	for _, store := range stores {
+		// Trust the recorded digests, even in a suspect directory. Only Link hands out these files,
+		// and a restore that verifies every digest does not call Link.
 		local := localFilesIn(store, true)
 		p.noteUnlisted(local)
 		for digest, path := range local.listed {
@@ -57,7 +60,7 @@ func NewPool(dir string, stores []string, needed []record.StateHandle, fetch Fet
 }
 
 // path returns where the pool keeps a file. kind is "copy-" for a link to a local copy, "link-" for
-// a link that Prefetch got from the Fetcher, and empty for a download.
+// a link that Pool.Prefetch got from p.fetch, and empty for a download.
 func (p *Pool) path(kind, digest string) string { return filepath.Join(p.dir, kind+digest) }
 
 // Link implements Fetcher.

@@ -2,12 +2,14 @@
 //
 // Suppose that a service writes a customer and then an order. The order stays unread for one round:
 //
-//  1. Its subtask notes the ends of its streams, and begins the next round. The others do the same.
-//  2. Once all have joined, each asks Kafka for the ends of its tables. Those requests follow every
-//     noted record, so one of the ends includes the customer.
-//  3. A subtask that has read that far puts the round into the watermarks of its tables. The round
-//     follows the changes through all steps up to the lookups.
-//  4. Once the round has passed the lookups of all subtasks, the noted records are read.
+//  1. Its subtask notes the end offsets of its stream partitions, and begins the next round. The
+//     others do the same. The records before those offsets, including the order, are "noted".
+//  2. Once all have joined, each asks Kafka for the end offsets of its table partitions. Every noted
+//     record was written before those requests, so the customer is before one of these offsets.
+//  3. A subtask that has read that far adds the round's number to the watermarks of its tables. The
+//     number thus travels behind the tables' changes through all steps up to the lookups.
+//  4. Once the number has passed the lookups of all subtasks, the noted records are released, which
+//     means that they may be read.
 //
 // A busy table cannot prolong a round, because its end is fixed. A backlog needs few rounds, and a job
 // without input needs none. No clocks are compared. Checkpoints store nothing, because the records are unread.
@@ -27,7 +29,7 @@ const (
 	Patience = 10 * time.Second
 	// Tick is the longest time between two calls of Wait, while the subtask can read.
 	Tick = 250 * time.Millisecond
-	// usualRound is the most that one round adds to Member.Clock.
+	// usualRound is the most that one round adds to Member.Clock, however long the round takes.
 	usualRound = 100 * time.Millisecond
 )
 
@@ -37,15 +39,17 @@ type Input interface {
 	HoldsRecords() bool
 	// HoldsUnnoted reports whether some of them came after the last NoteStreams.
 	HoldsUnnoted() bool
-	// StreamsAhead reports whether released records may be delaying those of the tables.
+	// StreamsAhead reports whether released records of streams are still queued. Records of tables
+	// may be behind them in the same queue.
 	StreamsAhead() bool
-	// NoteStreams notes records that are in Kafka, including all waiting ones. ReleaseNoted delivers them.
+	// NoteStreams notes the stream records that are known to be in Kafka, including all waiting
+	// ones. ReleaseNoted releases the noted records.
 	NoteStreams()
 	ReleaseNoted()
 	// ReleaseAll delivers all records until the next ReleaseNoted.
 	ReleaseAll()
-	// TablesRead reports whether the tables are delivered up to ends that they had after some subtask's
-	// first call for the round.
+	// TablesRead reports whether the tables are delivered up to their end offsets for the round.
+	// The first call for a round, by any subtask of the instance, requests those offsets.
 	TablesRead(round int64) bool
 }
 
@@ -67,7 +71,7 @@ type Member struct {
 	own record.Rounds
 	// read is the last round whose tables the subtask has read, and ended the last one to pass all lookups.
 	read, ended int64
-	// loading is true while any subtask loads a table or is busy.
+	// loading is true while any subtask loads a table or is busy (see isBusy).
 	loading bool
 	// waited is how much of Patience the oldest waiting record has used up. unnotedWaited is the
 	// same for the records that arrived after the round began, and so need the next round too.
@@ -153,9 +157,12 @@ func (m *Member) end(now time.Time) {
 	m.waited, m.unnotedWaited = m.unnotedWaited, 0
 }
 
-// Wait counts the time of a round, and reports whether it needs another call within Tick. The subtask
-// calls it whenever it is ready to read. A long gap counts as a short one, so a paused process does
-// not use up Patience. Neither does a subtask that is busy, or that loads a table at the start.
+// Wait adds the time since its last call to the time that records have waited, and releases all
+// records once that reaches Patience. It reports whether it needs another call within Tick. The
+// subtask calls it whenever it is ready to read.
+//
+// One call adds at most two Ticks, so a paused process does not use up Patience. Nothing is added
+// while any subtask is busy (see isBusy), or loads a table at the start.
 func (m *Member) Wait(now time.Time) (again bool) {
 	if !m.inRound() || m.TimedOut() {
 		return false
@@ -182,11 +189,15 @@ func (m *Member) TimedOut() bool { return m.waited >= Patience }
 // Status returns what the other subtasks need to know.
 func (m *Member) Status() record.Rounds { return m.own }
 
-// Read returns the round for the watermarks of the subtask's tables.
+// Read returns the last round whose tables the subtask has read. The watermarks of its tables carry
+// that number (step 3 in the package comment).
 func (m *Member) Read() int64 { return m.read }
 
-// Clock returns the time since NewMember, without the delays of slow rounds. A lookup must not forget a
-// former row while the record that needs it waits for such a round.
+// Clock returns the time since NewMember, in which each round counts for at most usualRound.
+//
+// A row of a table may be replaced while a stream record waits, and the record must still find the
+// old row. Lookups therefore remember replaced rows for a short time, which this clock measures. By
+// the wall clock, they would forget such a row during a slow round.
 func (m *Member) Clock(now time.Time) time.Duration {
 	if m.inRound() {
 		return m.clock + min(now.Sub(m.changed), usualRound)

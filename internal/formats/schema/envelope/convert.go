@@ -19,10 +19,12 @@ const (
 	convertArray
 	convertMap
 	convertTime
+	// convertZoned is for Debezium's ZonedTimestamp, a text with an offset, which is converted to UTC.
 	convertZoned
 	// convertDecimal is for a decimal whose scale is known.
 	convertDecimal
-	// convertUnscaled is for a decimal whose scale is not known, unless the value has it.
+	// convertUnscaled is for a decimal whose scale neither a schema nor the options give. The value
+	// must show the scale itself, as 12.50 or an object of scale and value does.
 	convertUnscaled
 )
 
@@ -31,12 +33,14 @@ type converter struct {
 	kind  conversion
 	time  schema.Kind // Date, Time or Timestamp, for convertTime
 	scale int         // the digits after the point of a decimal or of a second
-	// finite keeps the counts that stand for infinity as ordinary times; see schema.DecodeOptions.Key.
+	// Debezium writes PostgreSQL's infinite dates and timestamps as special numbers, which normally
+	// become "infinity" or "-infinity". finite converts them like any other number. It is set for
+	// keys, whose text must never change because state is stored under it.
 	finite bool
 	// guessed marks a struct that was inferred from a configured path such as a.b. The dot may also
 	// be part of a column's name, so a value that is no object is copied.
 	guessed bool
-	// lenient marks a field of Options.Lenient.
+	// lenient marks a decimal of Options.Lenient, whose invalid values are copied and do not fail.
 	lenient bool
 	// ambiguous calls Options.Ambiguous. It may be nil.
 	ambiguous func()
@@ -97,8 +101,8 @@ func (c *converter) member(dst, name, value []byte) ([]byte, error) {
 	return append(dst, ','), nil
 }
 
-// array converts each element. Options name a field without saying whether it is an array, so the
-// converter of a struct or a decimal applies to the elements of one.
+// array converts each element of a JSON array. Options name a field without saying whether it is an
+// array. So if c is the converter of a struct or a decimal, c itself converts each element.
 func (c *converter) array(dst, value []byte) ([]byte, error) {
 	dst = append(dst, '[')
 	err := lazyjson.Elements(value, func(element []byte) (err error) {

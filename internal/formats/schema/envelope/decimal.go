@@ -12,6 +12,8 @@ import (
 )
 
 // configuredConverter returns the converter of the decimals that o names, or nil if it names none.
+// o.Declared gives only the paths of decimals, and o.Decimals also their scales, so o.Decimals wins
+// if both have a path.
 func configuredConverter(o Options) (*converter, error) {
 	root := &converter{fields: map[string]*converter{}}
 	for _, path := range o.Declared {
@@ -43,6 +45,7 @@ func (c *converter) put(path string, leaf *converter) {
 		if c.fields[name] == nil {
 			c.fields[name] = &converter{fields: map[string]*converter{}, guessed: true}
 		}
+		// If name is itself configured as a decimal, it has no members.
 		if c.fields[name].kind == convertStruct {
 			c.fields[name].put(rest, leaf)
 		}
@@ -74,6 +77,7 @@ func (c *converter) appendDecimal(dst, value []byte) ([]byte, error) {
 		return dst, fmt.Errorf("%w; to read such values, declare the column as a string", err)
 	}
 	var buf [logical.MaxUnscaledBytes]byte
+	// The result keeps all digits of the value, and is padded with zeros up to c.scale.
 	unscaled, err := logical.ParseDecimal(buf[:0], value, 0, max(scale, c.scale))
 	if err != nil {
 		return dst, err
@@ -105,8 +109,9 @@ func isDigits(text []byte) bool {
 	return len(text) > 0 && len(text) <= logical.MaxDigits && !slices.ContainsFunc(text, isOther)
 }
 
-// appendDecimalOrCopy leaves an invalid value to a later step. Base64 without a scale stays an error,
-// because it shows a missing setting.
+// appendDecimalOrCopy is appendDecimal for a field of Options.Lenient. It copies an invalid value
+// unchanged, so that the code that reads the field later can reject it. Base64 that cannot be
+// converted stays an error, because it shows that a setting such as the scale is missing.
 func (c *converter) appendDecimalOrCopy(dst, value []byte) ([]byte, error) {
 	converted, err := c.appendDecimal(dst, value)
 	if err == nil || value[0] == '"' && isBase64(value) {

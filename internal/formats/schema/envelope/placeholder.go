@@ -24,11 +24,13 @@ var errUnavailable = errors.New("the value is the placeholder of Debezium for an
 	"the pipeline reads or writes this column, so remove it with map or drop, set REPLICA IDENTITY FULL on the table, " +
 	"use ReselectColumnsPostProcessor, or add the column to column.exclude.list")
 
-// Unchanged lists the columns that have a placeholder in the last value. It is valid until the next one.
+// Unchanged lists the columns that have a placeholder in the last value. The slice is valid until
+// the next call of Value.
 func (u *Unwrapper) Unchanged() []string { return u.unchanged }
 
 // noteUnchanged records that a column has the placeholder. That is an error if the pipeline uses
-// the column and no table stores an earlier value to put in its place.
+// the column, unless the job stores the column's previous value and can put that in place of the
+// placeholder (Options.Stored).
 func (u *Unwrapper) noteUnchanged(column []byte) error {
 	name := string(column)
 	if isStored := u.options.Stored != nil && u.options.Stored(name); !isStored && !u.isUnused(column) {
@@ -81,8 +83,9 @@ func isPlaceholderString(value []byte) bool {
 }
 
 // isPlaceholderArray recognizes an array of one placeholder, and an array with one element for each
-// byte of placeholder. Those elements may be numbers, decimals or times, so the test is that they
-// repeat exactly where the bytes do.
+// byte of placeholder. In the second form, a byte may be written as a number, a decimal or a time,
+// so the values cannot be compared with the bytes. The test is therefore that two elements are
+// equal if and only if placeholder has equal bytes at their positions.
 func isPlaceholderArray(value []byte) bool {
 	var elements [len(placeholder)][]byte
 	count := 0

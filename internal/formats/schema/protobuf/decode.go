@@ -25,7 +25,8 @@ var errRequired = errors.New("the required field is missing")
 type decoder struct {
 	// root is the plan of the payload's top-level message.
 	root *plan
-	// payload is being decoded, and its JSON must end before dst[limit].
+	// payload is the input of the current call of Decode. limit is the greatest length that the
+	// output buffer may reach, which bounds the size of the JSON.
 	payload []byte
 	limit   int
 	// slots, parts and entries are stacks that the nested messages of a payload share. A message
@@ -84,8 +85,9 @@ func (d *decoder) message(dst []byte, p *plan, at part, depth int) ([]byte, erro
 	return dst, err
 }
 
-// record appends a message as an object. slots is the result of scan for the message. The hidden
-// fields at the end of the plan were scanned only to resolve oneofs, and are not written.
+// record appends a message as an object. slots is the result of scan for the message. The plan ends
+// with hidden fields, which are not written. They are members of a oneof that the job does not
+// read, and were scanned only because each would clear an earlier member of its oneof.
 func (d *decoder) record(dst []byte, p *plan, slots []slot, depth int) (_ []byte, err error) {
 	if depth > schema.MaxDepth {
 		return nil, errTooDeep

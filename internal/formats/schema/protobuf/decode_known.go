@@ -28,6 +28,7 @@ type ints [4]int64
 // of its fields.
 func (d *decoder) known(dst []byte, p *plan, slots []slot, depth int) (_ []byte, err error) {
 	switch p.shape {
+	// A wrapper such as Int32Value, a Struct or a ListValue is written as its only field.
 	case bareShape:
 		return d.field(dst, &p.fields[0], &slots[0], depth)
 	case valueShape:
@@ -49,7 +50,7 @@ func (d *decoder) known(dst []byte, p *plan, slots []slot, depth int) (_ []byte,
 		n[i] = int64(d.number(&p.fields[i], slots[i].part))
 	}
 	if !n.valid(p.shape) {
-		parts := n // Only this copy escapes to the heap.
+		parts := n // Passing n itself to Errorf would move it to the heap for valid messages too.
 		return nil, fmt.Errorf("%v is not a valid %s", parts[:len(p.fields)], p.name)
 	}
 	return n.appendJSON(dst, p.shape), nil

@@ -24,7 +24,8 @@ var errNull = errors.New("the value is null, but the field is not optional")
 // defaults, as generated code does. A key then has the same bytes as from any other producer.
 type encoder struct {
 	root *plan
-	// members is a stack that holds the JSON of each field and oneof of the open records.
+	// members is a stack with one slot for the JSON of each field and oneof. It covers the message
+	// that is being encoded, and all messages that enclose it.
 	members [][]byte
 	// scratch and text are reused buffers for converting numbers and times.
 	scratch, text []byte
@@ -76,7 +77,8 @@ func open(value []byte, bracket byte, depth int) error {
 }
 
 // message appends the fields of a message. depth is the number of objects and arrays around value.
-// limits applies only if the message is a decimal.
+// The parameter limits has the precision and the scale, and is used only if the message is a
+// decimal.
 func (e *encoder) message(dst []byte, p *plan, limits digits, value []byte, depth int) ([]byte, error) {
 	if p.shape != recordShape {
 		return e.known(dst, p, limits, value, depth)
@@ -103,9 +105,10 @@ func (e *encoder) message(dst []byte, p *plan, limits digits, value []byte, dept
 	return dst, err
 }
 
-// fields appends the fields of a record in the order of their numbers. members holds the JSON of
-// each field at the field's index in p.fields, or nil if the object lacks it. The slots of the
-// oneofs follow, and fields fills them to detect a second member of the same oneof.
+// fields appends the fields of a record in the order of their numbers. The slice members holds the
+// JSON of each field at the field's index in p.fields, or nil if the object lacks it. After those,
+// it has a slot for each oneof. That slot is filled when a member of the oneof is written, so that
+// a second member is detected.
 func (e *encoder) fields(dst []byte, p *plan, members [][]byte, depth int) (_ []byte, err error) {
 	for _, i := range p.byNumber {
 		f, value := &p.fields[i], members[i]

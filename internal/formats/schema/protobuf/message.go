@@ -85,9 +85,9 @@ func each[T any](list interface {
 	}
 }
 
-// At implements schema.Schema. No indexes mean the first message. The indexes are the path that
-// follows the schema ID in a record: [1, 0] is the first message nested in the second top-level
-// message.
+// At implements schema.Schema. The indexes are the path that follows the schema ID in a record: [1,
+// 0] is the first message nested in the second top-level message. An empty path selects the first
+// top-level message.
 func (f *file) At(indexes []int) (schema.Message, error) {
 	if len(indexes) == 0 {
 		indexes = []int{0}
@@ -119,8 +119,10 @@ func (f *file) NameCountingEntries(indexes []int) (name string) {
 	return name
 }
 
-// counted returns the messages that message indexes count: those in the registered schema. Confluent's
-// Java client counts them in the text, which has no entry message for a field of the form map<K, V>.
+// counted returns the list into which a message index points. That list has the messages as the
+// registered schema declares them, because Confluent's Java client counts them there. A schema in
+// text form declares no entry message for a field of the form map<K, V>, so the generated entry
+// messages are left out unless f.hasEntries is true.
 func (f *file) counted(messages protoreflect.MessageDescriptors) []protoreflect.MessageDescriptor {
 	if f.hasEntries {
 		return slices.Collect(each(messages))

@@ -88,9 +88,9 @@ func (r *Reader) messageFor(writer schema.Message) schema.Message {
 	if m := r.named(writer.Name()); m != nil {
 		return m
 	}
-	// Two kinds of writers get the only reader message whatever their names. For an Avro union, the
-	// decoder matches each branch by itself. A key of another type is decoded with the reader's
-	// message so that its text, under which state is stored, stays the same.
+	// If the reader has only one message, two kinds of writers get it whatever their names. One is
+	// an Avro union, whose branches the decoder matches one by one. The other is the type of a key.
+	// State is stored under the key's text, which would change if another message decoded the key.
 	if len(r.messages) == 1 && (r.options.Key || branchesOf(writer) != nil) {
 		return r.messages[0]
 	}
@@ -108,10 +108,13 @@ func (r *Reader) admit(k *knownSchema, writer schema.Message, fields []string) e
 	}
 	o := r.options
 	switch {
+	// A reader without event types expects nothing, and accepts every record.
 	case len(r.types) == 0:
 		return nil
 	case len(o.Records) == 0 && (o.TypeField != "" || o.Key):
-		// The pipeline can tell the types of values apart, and a key of any type becomes text.
+		// Unless the user has listed the wanted types, two readers accept all: one with TypeField,
+		// which tells the pipeline the type of each value, and a reader of keys, because a key is
+		// used only as text.
 		return nil
 	case k.format == JSONSchema && r.knowsTitle(k.schema, writer.Name()):
 		return nil
@@ -121,8 +124,12 @@ func (r *Reader) admit(k *knownSchema, writer schema.Message, fields []string) e
 	return r.otherType(writer.Name())
 }
 
-// knowsTitle reports whether Options.Records names the JSON schema s or one of its alternatives. A
-// payload does not tell its alternative. Without Records, an alternative of the reader counts.
+// knowsTitle reports whether records with the JSON schema s are accepted because of a title, which
+// is the name of a JSON schema or of one of its alternatives. title is that of s as a whole.
+//
+// A payload does not tell which alternative it follows. So it is enough that Options.Records lists
+// the title of s or of any alternative. Without Options.Records, the reader's own schemas must have
+// a message or an alternative with the given title.
 func (r *Reader) knowsTitle(s schema.Schema, title string) bool {
 	if len(r.options.Records) == 0 {
 		return r.named(title) != nil
@@ -158,7 +165,8 @@ func (r *Reader) otherType(name string) error {
 // is no Avro union. The function leaves a corrupt payload to the decoder.
 func (r *Reader) branchFilter(k *knownSchema, writer schema.Message, fields []string) func(payload []byte) error {
 	union, ok := writer.(avroMessage)
-	// unseen holds each branch until its first payload.
+	// admit runs once for each branch, at its first payload. errs then keeps the result, and the
+	// branch becomes nil in unseen.
 	unseen := branchesOf(writer)
 	if !ok || unseen == nil {
 		return nil

@@ -15,10 +15,11 @@ import (
 type Recoder struct {
 	writer  *Writer
 	encoder *Encoder
-	// own decodes the payloads of writer, and others those of any ID.
+	// own decodes payloads with the sink's current schema. others decodes a record with the schema
+	// that its ID names.
 	own    schema.Decoder
 	others *Decoder
-	// woken signals that a schema lookup of others has ended.
+	// woken signals that the registry lookup which the decoder c.others was waiting for has ended.
 	woken chan struct{}
 	// formers caches the results of encoderOf.
 	formers map[*messageDecoder]schema.Encoder

@@ -97,7 +97,8 @@ func (s *Store) create(ctx context.Context, name string, content io.ReaderAt, si
 	return e.Blob, nil
 }
 
-// upload stores the content and completes e. After an error it starts again with new keys (rule 2).
+// upload stores the content in chunks, or within e if it is small. It sets the digest and the
+// offsets of the chunks in e. After an error it starts again with new keys (rule 2).
 func (s *Store) upload(ctx context.Context, e *entry, content io.ReaderAt) error {
 	if e.Size <= maxInline {
 		e.inline = make([]byte, e.Size)
@@ -192,8 +193,11 @@ func (x *index) conflict(e *entry) error {
 }
 
 // publishOwned writes the entry of a name that only this process creates, to partition 1 (rule 4).
-// used is true if an entry may name the chunks. It does not rely on an existing entry with the same
-// content, whose chunks may have been removed.
+// It writes one even if the name already has an entry with the same content, because the chunks of
+// that entry may have been removed.
+//
+// used is true if an entry that lists the chunks of e may have reached Kafka, even after an error.
+// The caller must then keep those chunks.
 func (s *Store) publishOwned(ctx context.Context, e *entry) (used bool, err error) {
 	v := s.views[ownedPartition]
 	check := func(x *index) error {
@@ -202,8 +206,9 @@ func (s *Store) publishOwned(ctx context.Context, e *entry) (used bool, err erro
 	}
 
 	err = retry(ctx, func() error {
-		// A view that is slightly behind saves a sync record. But it may still show a file that
-		// another process has removed, so a conflict is confirmed with a current view.
+		// Bringing the view fully up to date would cost the write of a sync record, so the first
+		// check accepts a view that is slightly behind. That may still show a file that another
+		// process has removed, so a conflict is confirmed with a current view.
 		err := v.use(ctx, ownWrites, true, check)
 		if errors.Is(err, contract.ErrExists) {
 			err = v.use(ctx, current, true, check)
@@ -222,14 +227,15 @@ func (s *Store) publishOwned(ctx context.Context, e *entry) (used bool, err erro
 }
 
 // publishShared writes the entry of a name for which processes may compete, to partition 0 (rule
-// 3). The entry counts only if it lands at the offset that it states. used is true if an entry may
-// name the chunks.
+// 3). The entry counts only if it lands at the offset that it states. used means the same as in
+// publishOwned.
 //
 // After a lost response, the next sync record settles the outcome: either the entry precedes that
 // record, or it can no longer land at its offset.
 func (s *Store) publishShared(ctx context.Context, e *entry) (used bool, err error) {
 	v := s.views[sharedPartition]
-	// The view sets counts when it reads the entry that was sent last and finds it valid.
+	// The flag counts becomes true when the view reads the entry that was sent last, and finds it
+	// at the offset that it states.
 	var counts atomic.Bool
 	forget := func() { v.sent.remove(e.key[:]) }
 	defer forget()

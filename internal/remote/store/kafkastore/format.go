@@ -31,7 +31,8 @@ const (
 	// maxInline is the size in bytes up to which a file is inside its entry.
 	maxInline = 1 << 10
 	chunkSize = 256 << 10
-	// maxFile keeps an entry smaller than a chunk, with up to three bytes for each offset.
+	// maxFile limits a file, so that its entry stays smaller than a chunk. The entry takes up to
+	// three bytes for the offset of each chunk.
 	maxFile = 16 << 30
 )
 
@@ -41,7 +42,8 @@ const (
 	// where a partition ends. A swept record tells when the last sweep ended.
 	syncKey  = "sync"
 	sweptKey = "swept"
-	// removedValue removes an entry in partition 0. Unlike a tombstone, it never expires (rule 6).
+	// removedValue removes an entry in partition 0. A tombstone expires, so a replica that misses
+	// it in a long outage would bring the file back. This value never expires (rule 6).
 	removedValue = "removed"
 	// entryMagic and entryVersion begin the value of an entry.
 	entryMagic   = "WEIR"
@@ -89,7 +91,8 @@ type entry struct {
 	// other offset. In partition 1, it orders the entries of a name, however late they arrive.
 	at int64
 	// sharedEnd is the offset after the last change in partition 0 that the writer had read. A
-	// start compares it with partition 0, to notice that Kafka has lost records there.
+	// process that starts compares it with partition 0, to notice that Kafka has lost records
+	// there.
 	sharedEnd int64
 
 	// inline is the content of a file of up to maxInline bytes.

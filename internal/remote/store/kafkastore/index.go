@@ -26,8 +26,9 @@ type index struct {
 	unusable map[id]error
 	// bytes is the size of all files.
 	bytes int64
-	// changed is the offset after the last entry that counted, or the last value "removed". In
-	// partition 0, compaction never lowers it and sync records never raise it.
+	// changed is the offset after the last entry that counted, or after the last value "removed".
+	// In partition 0, a process that reads the partition after a compaction gets the same value,
+	// because the last such record is never compacted away. Sync records do not raise it.
 	changed int64
 	// synced and swept are the broker's times of the last records with those keys, in milliseconds.
 	synced, swept int64
@@ -62,12 +63,12 @@ func (x *index) apply(r *record.Record, topic *topicInfo) *entry {
 	}
 
 	key := id(r.Key)
-	x.remove(key) // as compaction will
+	x.remove(key) // a record replaces the earlier one with its key, as it does in compaction
 	e, err := decodeEntry(r.Value)
 	switch {
 	case string(r.Value) == removedValue:
 		x.changed = r.Offset + 1
-	case errors.Is(err, errNoEntry):
+	case errors.Is(err, errNoEntry): // a tombstone, or a record of another program
 	case err != nil:
 		x.unusable[key] = damagedf("offset %d in partition %d of the checkpoint topic %s: %v",
 			r.Offset, x.partition, topic.name, err)

@@ -46,8 +46,9 @@ func TopicSettings() kafka.Settings {
 // optionalSettings returns the settings that are left out if the brokers refuse them. segment.ms
 // bounds what a new process reads, because Kafka does not compact the active segment.
 //
-// max.compaction.lag.ms frees the chunks of removed files. Kafka otherwise waits until half of a
-// partition is new, and the tombstones of a large savepoint are only a few bytes.
+// max.compaction.lag.ms makes Kafka free the chunks of removed files within an hour. Otherwise it
+// compacts a partition only once half of its bytes were written since the last compaction. Removing
+// a large savepoint would not trigger that, because its tombstones are only a few bytes.
 func optionalSettings() kafka.Settings {
 	return kafka.Settings{
 		uncleanElection: "false", deleteRetention: "3600000", "segment.bytes": "67108864", "segment.ms": "600000",
@@ -100,7 +101,8 @@ func (l *brokerLog) ensureTopic(ctx context.Context) error {
 		refusal = l.beforeCreate(ctx, l.cluster())
 	}
 
-	// Only the controller knows for certain that the topic is missing, so a refusal asks it too.
+	// beforeCreate may forbid the creation, but that matters only if the topic is really missing.
+	// Only the controller knows that for certain, so the request is still sent to it, as a dry run.
 	topic.ValidateOnly = refusal != nil
 	err = CreateTopic(ctx, l.cluster(), topic)
 	// The topic is missing, or this user may not create it. If it exists after all, the refusal of
@@ -163,7 +165,8 @@ type topicInfo struct {
 // differsFrom reports whether other is the ID of another topic. Some services report no IDs.
 func (t *topicInfo) differsFrom(other id) bool { return t.id != other && t.id != id{} && other != id{} }
 
-// number returns the value of a numeric setting, or absent if the brokers report none.
+// number returns the value of a numeric setting. If the brokers report none, it returns the
+// parameter absent.
 func (t *topicInfo) number(setting string, absent int64) int64 {
 	n, err := strconv.ParseInt(t.settings[setting], 10, 64)
 	if err != nil {
@@ -172,7 +175,9 @@ func (t *topicInfo) number(setting string, absent int64) int64 {
 	return n
 }
 
-// retention returns a time for which the brokers keep a tombstone at least.
+// retention returns a time for which the brokers keep a tombstone at least. It is a lower bound,
+// and at most an hour. A view that has not been read to its end for half that time starts again,
+// because it might miss a removal.
 func (t *topicInfo) retention() time.Duration {
 	hour := time.Hour.Milliseconds()
 	millis := t.number(deleteRetention, hour)

@@ -60,12 +60,15 @@ func (b *Builder) Admit(at syntax.Pos, columns int) bool {
 //
 // A statement gets the first form wherever it is valid with it, and running jobs have the state of
 // that form. Otherwise it is checked again, and all its steps take the second form. The choice
-// depends on the statement and its views alone, so no other statement changes it. Making a
-// further statement valid in the first form costs the jobs that run it in the second their state.
+// depends on the statement and its views alone, so no other statement changes it.
+//
+// Take care when extending what the first form accepts. A statement that needed the second form
+// would then switch to the first, and the jobs that run it would lose their state.
 
 // StreamForms is the state of that choice.
 type StreamForms struct {
-	// Wanted is true during the second check, and Taken counts the steps that have obeyed.
+	// Wanted is true during the second check. Taken counts the steps that have taken their second
+	// form because of that.
 	Wanted bool
 	Taken  int
 	// Expanded has the hopping windows whose query needs a copy of each row for each window.
@@ -111,8 +114,10 @@ func (b *Builder) Rename(columns []relation.Column, names []syntax.Name) {
 	}
 }
 
-// WithoutHop refuses an expression that needs the hopping windows or the session of a single record.
-// e may be nil. The second check of the statement copies the records of a hopping window instead.
+// WithoutHop returns e, which may be nil, unless e reads a bound of a hopping window or a session
+// for a single record. A record alone does not determine one such window, so WithoutHop refuses e
+// then, and counts that in MissingBounds. A second check of the statement can avoid the error for a
+// hopping window, by copying each record into each of its windows.
 func (b *Builder) WithoutHop(e *expr.Expr) *expr.Expr {
 	if e == nil || !e.Has(expr.ReadsHop) {
 		return e

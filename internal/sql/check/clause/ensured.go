@@ -7,9 +7,10 @@ import (
 	"github.com/weirstream/weir/internal/sql/types"
 )
 
-// Ensured is the set of the equalities in WHERE that must not be checked again, because a lookup in
-// a database has checked them. A database may take two strings for equal that differ here, such as
-// a UUID in upper and in lower case.
+// Ensured is the set of the equalities in WHERE that a lookup in a database has checked, and that
+// must not be checked again. The database may consider two strings equal that differ for Weir, such
+// as a UUID in upper and in lower case. A second check would then drop the row that the lookup has
+// found.
 //
 // An equality is identified by the position of its first operand, because the equalities of (a, b)
 // = (1, 2) have no positions of their own.
@@ -26,8 +27,8 @@ func (s Ensured) has(condition *syntax.Expr) bool {
 	return syntax.IsCallOf(condition, "=") && s[condition.Args[0].Pos]
 }
 
-// assume returns where without the ensured conditions. If none remains, it returns TRUE and not
-// nil, so that a job keeps the step that filters.
+// assume returns the condition where without the ensured equalities. If nothing remains, it returns
+// TRUE. A nil would remove the filter step, and so change the steps of the job's plan.
 func (s Ensured) assume(where *syntax.Expr) *syntax.Expr {
 	if len(s) == 0 {
 		return where

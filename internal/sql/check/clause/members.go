@@ -49,6 +49,8 @@ func bareMember(b *bind.Binder, columns []relation.Column, name syntax.Name) *ex
 	for level != nil {
 		var names []string
 		level, names = membersOf(level)
+		// Each searched member counts toward the weight limit of the script, which bounds the work
+		// for a ROW with very many members.
 		if !b.Spend(name.Pos, len(level)) {
 			return expr.Invalid()
 		}

@@ -22,7 +22,8 @@ type Scope struct {
 	Columns []relation.Column
 	// Names has the name of each column, as PlainNames gives it.
 	Names []string
-	// Selected are the items of the SELECT list, for GROUP BY and HAVING. Columns hide them.
+	// Selected are the items of the SELECT list, whose aliases GROUP BY and HAVING may use. If a
+	// column has the same name as an alias, the column wins.
 	Selected []relation.Column
 	// exact is true if a name without a table must match a column exactly, also in case. That
 	// serves a scope with only the first inputs of a join, where a later input may have a better
@@ -57,7 +58,8 @@ func ScopeOf(columns []relation.Column) *Scope {
 	return s
 }
 
-// PlainNames returns the name of each column, with its table only if USING hides it.
+// PlainNames returns the name of each column. After JOIN ... USING (id), the bare name id means the
+// merged column, so the id of each side gets its table in front, as in a.id.
 func PlainNames(columns []relation.Column) []string {
 	names := relation.NamesOf(columns)
 	for i, c := range columns {
@@ -82,8 +84,9 @@ func (s *Scope) Knows(e *syntax.Expr) bool {
 	return syntax.MatchNames(e.Table, s.Tables) != nil || syntax.MatchNames(e.Table, s.Names) != nil
 }
 
-// IsOutOfReach reports whether only a query around that of s has the syntax.Column e. The references
-// that Weir can run have been rewritten before s sees them.
+// IsOutOfReach reports whether e, a syntax.Column, is unknown in s and belongs to an enclosing
+// query. Weir supports such references only where it can rewrite the subquery into a join. That
+// rewrite comes first, so a reference that is still left is not supported.
 func (s *Scope) IsOutOfReach(b *bind.Binder, e *syntax.Expr) bool {
 	return slices.ContainsFunc(b.Around, func(outer bind.OuterNames) bool { return outer.Knows(e) }) && !s.Knows(e)
 }
@@ -177,6 +180,8 @@ func (s *Scope) Column(b *bind.Binder, name syntax.Name) *expr.Expr {
 	name.Quoted = name.Quoted || s.exact
 	switch found := syntax.MatchNames(name, s.Names); {
 	case found == nil:
+		// An alias does not count if its item is a rank (Over is set), because a rank is computed
+		// only after GROUP BY and HAVING.
 		if found := syntax.MatchNames(name, relation.NamesOf(s.Selected)); len(found) == 1 &&
 			s.Selected[found[0]].Over == nil {
 			return s.Selected[found[0]].Value
@@ -202,7 +207,8 @@ func (s *Scope) Column(b *bind.Binder, name syntax.Name) *expr.Expr {
 	return expr.Invalid()
 }
 
-// IsTable reports whether the qualifier of a column is absent or names an input.
+// IsTable reports whether the qualifier of a column is absent or names an input. If it is unknown,
+// IsTable also reports an error to b.
 func (s *Scope) IsTable(b *bind.Binder, qualifier syntax.Name) bool {
 	if qualifier.Text == "" || syntax.MatchNames(qualifier, s.Tables) != nil {
 		return true

@@ -47,7 +47,8 @@ type matching struct {
 	respelled bool
 }
 
-// asText returns a nested value as a string. In a key, a null at any depth would match nothing.
+// asText returns a nested value as its JSON text, for use in a key. The value itself is not
+// suitable, because a key with a null at any depth matches nothing.
 func asText(e *expr.Expr) *expr.Expr {
 	return expr.New(expr.Call, "JSON_STRING", types.Of(types.String), e)
 }
@@ -88,6 +89,8 @@ func match(b *clause.Builder, j *relation.Join, at syntax.Pos, on []*expr.Expr, 
 		b.Errorf(at, "no pair can meet the time bounds of the join; put the earlier bound first")
 		return false
 	case j.Type == syntax.Inner:
+		// An inner join can leave the remaining conditions to a filter after it. Any other join
+		// must test them itself (j.On), because they decide which rows have a match.
 		j.Filter = bind.AllTrue(b.Binder, without(on, m.ensured))
 		joinKeys(b, j, at, m)
 	default:
@@ -98,10 +101,12 @@ func match(b *clause.Builder, j *relation.Join, at syntax.Pos, on []*expr.Expr, 
 }
 
 // joinKeys sets the keys of both sides. Keys match by their text, and a ROW with a null matches
-// nothing. A table on the right keeps the key that its records have, and the left key is built in
-// the same form (relation.KeyForm). The right side gets a new key from its columns only if it is a
-// stream, if its own key need not have the declared columns, as with change events, or if m is
-// respelled.
+// nothing. A table on the right normally keeps the key that its records have, and the left key is
+// built in the same form (relation.KeyForm).
+//
+// The right side gets a new key from its columns in three cases: it is a stream, its records' own
+// key need not have the declared columns (relation.ForeignKey, as with change events), or asText
+// has converted a part of the key.
 func joinKeys(b *clause.Builder, j *relation.Join, at syntax.Pos, m *matching) {
 	for i := range m.left {
 		j.KeyParts = append(j.KeyParts, relation.Comparison{Left: m.left[i], Right: m.right[i], Op: "="})
@@ -117,7 +122,9 @@ func joinKeys(b *clause.Builder, j *relation.Join, at syntax.Pos, m *matching) {
 	}
 }
 
-// objectOf returns the relation.ObjectKey that has values in its parts. It is null if one of them is.
+// objectOf returns a key of the form relation.ObjectKey: a ROW whose members are named after parts,
+// and have the given values. The whole key is null if one of the values is null, so that it matches
+// nothing.
 func objectOf(b *clause.Builder, at syntax.Pos, parts []relation.Column, values []*expr.Expr) *expr.Expr {
 	var pairs []*expr.Expr
 	var absent *expr.Expr
@@ -168,8 +175,9 @@ func byKey(j *relation.Join, conditions []*expr.Expr) *matching {
 			return nil
 		}
 
-		// The key has only milliseconds, and is compared with a Fine timestamp. The join looks up
-		// the milliseconds, and the condition stays.
+		// If a key column in milliseconds is compared with a Fine timestamp, it has been cast to
+		// Fine, and Unrefined removes that cast. The join then looks the row up by milliseconds.
+		// The condition is not ensured, and so is still tested for each pair.
 		if key := expr.Unrefined(all[i].Right); key != all[i].Right { // the condition checks the further digits
 			m.left, m.right = append(m.left, expr.InMillis(all[i].Left)), append(m.right, key)
 		} else {
@@ -179,8 +187,9 @@ func byKey(j *relation.Join, conditions []*expr.Expr) *matching {
 	return m
 }
 
-// needsInferredBounds reports whether j has time bounds only if timings that are Inferred count,
-// such as those downstream of a union. Without those, j would be a regular join.
+// needsInferredBounds reports whether j has time bounds only if inferred timings count: those that
+// were derived through a step such as a union (eventtime.Timing.Inferred). Without those, j would
+// be a regular join.
 func needsInferredBounds(j *relation.Join, on []*expr.Expr, where func() []*expr.Expr) bool {
 	trial := *j
 	if j.Kind != relation.Interval || byTime(&trial, on) != nil {
@@ -222,8 +231,9 @@ func byTime(j *relation.Join, conditions []*expr.Expr) *matching {
 		}
 		left, right := relation.TimingOf(c.Left, j.Left.Columns), relation.TimingOf(c.Right, j.Right.Columns)
 		ofWindows := c.Op == "=" && left.ClosesLike(right)
-		// Local window bounds need a margin for the offsets of their zone, unless the equality
-		// pairs the same windows.
+		// A window bound in local time is shifted by the UTC offset of its zone, so ByValue widens
+		// its timing to cover every such offset. That is not needed for an equality that matches
+		// each window only with the same window of the other side.
 		if c.Op != "=" || !left.PairsWindows(right) {
 			left, right = left.ByValue(), right.ByValue()
 		}
@@ -239,7 +249,8 @@ func byTime(j *relation.Join, conditions []*expr.Expr) *matching {
 			m.ensured = append(m.ensured, c.Of)
 		}
 	}
-	// One end is still open.
+	// A bound beyond twice MaxShift, the longest interval that counts, means that no condition has
+	// limited that end.
 	if j.Between.Lower < -2*expr.MaxShift || j.Between.Upper > 2*expr.MaxShift {
 		return nil
 	}
@@ -265,6 +276,7 @@ func decidedByEventTime(c relation.Comparison, left, right eventtime.Timing) boo
 
 // windowEnd returns the time at which the window of a row closes, for a join whose key has a window
 // bound. It prefers the end of a window to its start, which several cumulative windows share. The
+// expression is evaluated for a single row of either side, so it is a COALESCE over both sides. The
 // result is nil without such a bound.
 func windowEnd(j *relation.Join, m *matching) (end *expr.Expr) {
 	var fromEnd int64

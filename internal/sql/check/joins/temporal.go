@@ -13,8 +13,10 @@ import (
 	"github.com/weirstream/weir/internal/sql/types"
 )
 
-// canLookUpAt reports whether the left side of a temporal join can read its table at a time. A
-// stream needs a time near its event time. For rows that change, the join keeps earlier versions.
+// canLookUpAt reports whether s, the left side of a temporal join, can read the table as of the
+// given time. For a stream, that time must lie within a known distance of the record's event time.
+// Rows that change need event time too, but may use any timestamp, because the join then keeps the
+// table's earlier versions.
 func canLookUpAt(s *relation.Side, time *expr.Expr, columns []relation.Column) bool {
 	if s.Input.Updating {
 		return s.Input.Timed && time.Type.IsTimestamp()
@@ -23,8 +25,9 @@ func canLookUpAt(s *relation.Side, time *expr.Expr, columns []relation.Column) b
 }
 
 // timeLookup makes j read its table at the time asOf, and returns the further conditions of the
-// join. Rows that change each read it at their own time, and the join keeps the table's earlier
-// versions for a TTL. A stream needs nothing if asOf is its event time.
+// join. If the left rows change, each reads the table at its own value of asOf, and the join keeps
+// the table's earlier versions for a TTL. A stream always reads the table at its event time, so
+// asOf is made the event time unless it is that already.
 func timeLookup(
 	b *clause.Builder, q clause.Context, j *relation.Join, asOf *syntax.Expr, left *clause.Scope,
 ) (conditions []*expr.Expr) {
@@ -48,6 +51,7 @@ func lookUpAt(b *bind.Binder, s *relation.Side, asOf *syntax.Expr) (conditions [
 		conditions = []*expr.Expr{b.IsNotNull(at)}
 		own := expr.New(expr.Part, "METADATA", types.Of(at.Type.Kind), expr.StringLiteral("timestamp"))
 		at = b.Apply(at.Pos, "COALESCE", at, own)
+		// A row with a null keeps its event time, so the range of lags must include zero.
 		t = eventtime.Timing{Known: true, Lag: t.ByValue().Lag.Hull(eventtime.Span{})}
 	}
 
@@ -55,10 +59,13 @@ func lookUpAt(b *bind.Binder, s *relation.Side, asOf *syntax.Expr) (conditions [
 	return conditions
 }
 
-// sharesSource reports whether a lookup reads a table with a WATERMARK from the source that its
-// other readers have. A job of release 0.3.0 (commit 23b9540) has a second source, whose offsets it
-// must continue from. The source is shared only if each WATERMARK counts (Session.DeclaredTime),
-// the script runs as a job, and neither the session nor the table asks for the order of time.
+// sharesSource reports whether a lookup reads a table with a WATERMARK from the same source as the
+// table's other readers. Otherwise the lookup gets a second source. That is the default, because a
+// job of release 0.3.0 (commit 23b9540) has such a source, and must continue from its offsets.
+//
+// The source is shared only if the script sets 'weir.event_time' = 'declared'
+// (Session.DeclaredTime) and runs as a job, and neither the session nor the table asks for
+// processing in event-time order.
 func sharesSource(b *clause.Builder, table *relation.Relation) bool {
 	session, t := b.Session, table.Table
 	if t == nil || !session.DeclaredTime || session.InTimeOrder || b.RunsOnce {
@@ -94,8 +101,10 @@ func temporal(b *clause.Builder, j *relation.Join, at *expr.Expr, left []relatio
 	}
 }
 
-// currentRows returns the rows of table in a form that a job loads at its start and that never waits for
-// a watermark, or nil. A topic with a WATERMARK is read a second time, unless lookups share its source.
+// currentRows returns the rows of table for a lookup at PROCTIME(), or nil if the table cannot
+// serve one. The job must be able to load those rows at its start, without waiting for a watermark.
+// For a topic with a WATERMARK, the result is therefore a second source without event time, which
+// table.Untimed caches. sharesSource tells the exception.
 func currentRows(b *clause.Builder, table *relation.Relation) *relation.Relation {
 	switch {
 	case table.Loadable, sharesSource(b, table):

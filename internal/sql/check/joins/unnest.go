@@ -22,6 +22,8 @@ func Expand(
 		return nil
 	}
 	u.Parent = clause.NewSide(parent, "l_", at)
+	// The stored description of each resulting column quotes the whole parent row and the
+	// collection. So each column gets the weight of all those.
 	columns, weight := slices.Concat(u.Parent.Columns, added), u.Collection.Weight
 	for _, column := range u.Parent.Columns {
 		weight += column.Read.Weight
@@ -30,6 +32,8 @@ func Expand(
 		columns[i].Read = expr.Weighing(columns[i].Read, weight)
 	}
 	r := &relation.Relation{Name: q.Name, Pos: at, Facts: parent.Facts, Unnest: u}
+	// Rows that change need a unique key, which becomes the parent's key plus the element's
+	// position.
 	if r.Updating {
 		keyByPosition(r, columns)
 	}
@@ -37,8 +41,11 @@ func Expand(
 }
 
 // Elements returns the collection that UNNEST reads for its argument, and the columns of an
-// element. The result of COLLECT maps each value to its count. If f names only one column for both,
-// as in AS t(x), UNNEST gives each value as often as it was collected.
+// element.
+//
+// The result of COLLECT is a map from each value to its count, so its elements normally have those
+// two columns. If the alias in f lists only one, as in AS t(x), UNNEST instead gives each value as
+// often as it was collected.
 func Elements(b *clause.Builder, argument *expr.Expr, f *syntax.From) (*expr.Expr, []relation.Column) {
 	columns := ElementColumns(b, argument, f)
 	t, isCounts := argument.Type.Counted()

@@ -108,7 +108,7 @@ func (e *MissingStoreError) OperatorDecides() bool { return true }
 // otherwise start from scratch unnoticed.
 type EmptyStoreError struct{ Job, Store string }
 
-// Error says what to look at.
+// Error names the remedies for a wrong or unmounted store, and for a lost one.
 func (e *EmptyStoreError) Error() string {
 	return fmt.Sprintf("checkpoint.store: %s has nothing of job %s, which has had checkpoints on this machine: "+
 		checkStore+". %s. Otherwise the job starts "+
@@ -146,17 +146,18 @@ const Checkpoints = "checkpoints"
 // InFlightError means that a checkpoint or savepoint has in-flight records that the pipeline cannot
 // process. Their operator was removed, is connected differently, or would misread them.
 type InFlightError struct {
-	// Records is the number of affected records. Gone lists the destinations and sources that were
-	// removed or changed.
+	// Records is the number of affected records. Gone lists the removed or changed steps that those
+	// records were on their way to, and the removed sources that they came from.
 	Records int
 	Gone    []string
 	// Savepoint names the savepoint that holds the records. It is empty for a checkpoint.
 	Savepoint string
-	// Obstacle tells why Weir cannot make the records from their input again. It may be empty.
+	// Weir can sometimes replace an in-flight record by reading its input record from Kafka again.
+	// Obstacle tells why that is not possible here. It may be empty.
 	Obstacle string
 }
 
-// Error names what is gone, and how the records are processed first.
+// Error names the changed parts, and tells how to let the previous pipeline finish the records.
 func (e *InFlightError) Error() string {
 	holder, start, then := "the checkpoint", "start the previous pipeline", "start the new pipeline"
 	if e.Savepoint != "" {
@@ -202,7 +203,7 @@ func (e *NoSuchCheckpointError) OperatorDecides() bool { return true }
 // NothingCommittedError means that the store has no committed checkpoint of the job.
 type NothingCommittedError struct{ Job, Store string }
 
-// Error names the store, for the job may run with another one.
+// Error names the store, because the running job may be using another one.
 func (e *NothingCommittedError) Error() string {
 	return fmt.Sprintf("job %s has no committed checkpoint in %s, which checkpoint.store names; "+
 		"if the job runs with another --checkpoint-store, "+

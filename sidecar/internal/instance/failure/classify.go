@@ -23,9 +23,10 @@ func IsFinal(err error) bool {
 }
 
 // IsLocal reports whether the settings or the disk of this instance caused err, so that the other
-// instances can continue without it. The cases are another checkpoint store or Kafka cluster than
-// the coordinator's, a Kafka cluster in which no topic has the ID that the checkpoint recorded, and
-// a state directory with files that are not Weir's.
+// instances can continue without it. That is so if the instance uses a different checkpoint store
+// or Kafka cluster than the coordinator, if no topic in its Kafka cluster has the ID that the
+// checkpoint recorded (LostLedgerError.Strange), or if its state directory has files that are not
+// Weir's.
 func IsLocal(err error) bool {
 	var (
 		store   *OtherStoreError
@@ -94,7 +95,9 @@ func CauseOf(err error) jobstatus.Cause {
 		return jobstatus.CauseOperator
 	case errors.As(err, &code), errors.Is(err, kafka.ErrNoLeader), kafka.Permanent(err), kafka.OfBroker(err):
 		return jobstatus.CauseKafka
-	case errors.As(err, new(*fs.PathError)), errors.As(err, new(*os.LinkError)): // those of state.dir are told apart above
+	// Any remaining file error is attributed to the checkpoint store. Failures of the local state,
+	// such as statestore.ErrBroken, have matched above.
+	case errors.As(err, new(*fs.PathError)), errors.As(err, new(*os.LinkError)):
 		return jobstatus.CauseStore
 	}
 	return jobstatus.CauseOther

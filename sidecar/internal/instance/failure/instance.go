@@ -14,8 +14,8 @@ type AnotherInstanceError struct {
 	// Evidence describes how the other instance was detected.
 	Evidence string
 	// Fenced is true if the other instance has taken over from this one. Stays is true if
-	// --take-over cannot displace the other instance: both use the same directory, or nothing would
-	// fence it.
+	// --take-over cannot displace the other instance: either both use the same directory, or there
+	// is no Kafka transaction through which to fence it.
 	Fenced, Stays bool
 }
 
@@ -35,13 +35,14 @@ func (e *AnotherInstanceError) Error() string {
 // OperatorDecides reports that a restart cannot fix the error: an administrator must act.
 func (e *AnotherInstanceError) OperatorDecides() bool { return true }
 
-// StopError means that a graceful shutdown did not complete. That alone loses nothing.
+// StopError means that a graceful shutdown ended without its final checkpoint. No data is lost by
+// that, because the next start resumes from the last committed checkpoint.
 type StopError struct {
 	// Cause is why the last checkpoint is not committed.
 	Cause error
 	// Checkpoint is the last one known to be committed; 0 where none is known.
 	Checkpoint record.CheckpointID
-	// Open tells of the transactions that were left open, "" where none was.
+	// Open is the part of the message about transactions that were left open, or "" if none was.
 	Open string
 }
 

@@ -18,7 +18,8 @@ type NullsError struct {
 	names *scriptnames.Names
 }
 
-// NewNulls returns an error without fields, for a start of g.
+// NewNulls returns a NullsError to which the caller adds the Changes. g is the pipeline that is
+// starting.
 func NewNulls(from string, g *topology.Graph) *NullsError {
 	return &NullsError{From: from, names: topology.ScriptNames(g)}
 }

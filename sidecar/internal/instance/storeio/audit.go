@@ -34,8 +34,8 @@ func (l *Loss) Note(name string, err error) {
 
 // Audit calls check regularly until ctx ends, and reports each loss to the log and through warn.
 // check looks for files of the last checkpoint that are missing from the store, and uploads them
-// again where it can. The pause between two calls is the discovery interval, or maxAuditPause if
-// that is less.
+// again where it can. The pause between two calls is the interval of partition discovery, or
+// maxAuditPause if that is less.
 func Audit(ctx context.Context, s *settings.Settings, warn func(string), check func(context.Context) (Loss, error)) {
 	var failing seldom.Log
 	for sleep.For(ctx, min(cmp.Or(s.Discovery, maxAuditPause), maxAuditPause)) == nil {
@@ -47,7 +47,9 @@ func Audit(ctx context.Context, s *settings.Settings, warn func(string), check f
 			failing.Warn(s.Logger, "cannot check that the files of the last checkpoint exist; trying again", "error", err)
 		}
 
-		if loss.Replaced+len(loss.Remaining) > 0 { // a warning stays, so it must also hold after the repair
+		// The warning is never withdrawn, so its text must still be true once the files are
+		// replaced.
+		if loss.Replaced+len(loss.Remaining) > 0 {
 			warn("the checkpoint store has lost files; the job replaces them, and must not be stopped while its log " +
 				"repeats an error about them; find the cause, and check the savepoints in that store")
 		}

@@ -16,8 +16,9 @@ import (
 
 var errSlowStore = errors.New("the checkpoint store did not respond within kafka.start_timeout")
 
-// Open opens the job's part of the checkpoint store. It waits up to kafka.start_timeout for the
-// server to respond, and for each part of a topic that it reads.
+// Open opens the job's part of the checkpoint store. It fails if kafka.start_timeout passes without
+// progress. A store in a Kafka topic is read when it is opened, which may take longer than that as
+// long as data keeps arriving.
 func Open(ctx context.Context, s *settings.Settings) (*checkpoint.Catalog, error) {
 	ctx, cancel := progress.WithTimeout(ctx, s.Timeouts.Start, errSlowStore)
 	defer cancel()
@@ -38,7 +39,9 @@ func Open(ctx context.Context, s *settings.Settings) (*checkpoint.Catalog, error
 	return catalog, err
 }
 
-// storeError adds the name of the setting to an error from opening the store.
+// storeError adds the name of the setting to an error from opening the store. An error that needs
+// an administrator is returned as it is, unless it comes from the store's server. Any other error
+// is reported as a problem of the store's directory.
 func storeError(err error) error {
 	if failure.OfStoreServer(err) {
 		return fmt.Errorf("checkpoint.store: %w", err)

@@ -8,7 +8,8 @@ import (
 	"github.com/weirstream/weir/internal/report/jobstatus"
 )
 
-// throttleShown is how long the status names a quota after its last wait.
+// throttleShown is how long the status keeps warning after a broker has last throttled the store's
+// requests because of a quota.
 const throttleShown = time.Minute
 
 // FillTopic adds the sizes and the warnings of a store in Kafka to a status.

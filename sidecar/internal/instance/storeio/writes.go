@@ -23,15 +23,17 @@ import (
 )
 
 // Writes retries writes to the checkpoint store. A checkpoint cannot be skipped, because its
-// results are already in Kafka. A write is therefore retried until it succeeds or the attempt ends,
-// which happens shortly before the checkpoint's transaction times out. Any goroutine may use it.
+// results are already written to Kafka, in a transaction that can commit only with that checkpoint.
+// A write is therefore retried until it succeeds or the attempt ends, which happens shortly before
+// the transaction times out. Any goroutine may use it.
 type Writes struct {
 	path string
 	// state is state.dir, where snapshots are written before their upload.
 	state  string
 	logger *slog.Logger
-	// limit is how long a write is retried, or 0 for no limit. It is set if nothing else would end
-	// the attempt, and another instance might succeed.
+	// limit is how long a write is retried, or 0 for no limit. It is set only in a cluster without
+	// transactions (see settings.WriteTimeout). No transaction timeout ends the attempt there, and
+	// another instance might be able to write.
 	limit time.Duration
 	mu    struct {
 		sync.Mutex

@@ -10,9 +10,9 @@ import (
 	"github.com/weirstream/weir/task"
 )
 
-// A command can replay a job's history in its own process while the job runs on; see package ahead.
-// It uses the same workers as the job, but must not write to the job's topics. This file hands the
-// results of such a process to a Bystander instead.
+// A command can replay a job's history in its own process while the job runs on; see the package
+// sidecar/internal/run/ahead. It uses the same workers as the job, but must not write to the job's
+// topics. This file hands the results of such a process to a Bystander instead.
 
 // Bystander takes the place of the outputs in a process that replays beside the job. Several subtasks may
 // call it at once.
@@ -33,8 +33,9 @@ func (dep *Deployment) sinkOf(subtask int) task.Sink {
 }
 
 // activeAtCut returns the partitions that must not count as idle at the cut, the offsets at which
-// the replay ends. A replay beside the job ends while those partitions still get records. The
-// result is nil without a Bystander.
+// the replay ends. A replay beside the job ends while those partitions still get records. If they
+// counted as idle, the watermark would advance without them, and their next records could be late.
+// The result is nil without a Bystander.
 func (dep *Deployment) activeAtCut() []record.Position {
 	if dep.env.Bystander != nil {
 		return dep.deploy.Repair.Active

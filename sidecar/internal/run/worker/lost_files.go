@@ -17,10 +17,13 @@ type storedFiles struct {
 	blobs      []record.Blob
 }
 
-// replaceLostFiles uploads the files of the last snapshots again that the checkpoint store has lost.
-// Later checkpoints build on those files, and nothing else reads them before a restore.
+// replaceLostFiles checks whether the checkpoint store still has the files of the last snapshots,
+// and uploads each missing one again from a local copy. Later checkpoints build on those files.
+// Nothing else reads them, so a loss would otherwise show only when a restore fails.
 //
-// If a file cannot be uploaded from a local copy, it makes an idle job take another checkpoint.
+// If a file cannot be replaced, it makes the job take another checkpoint even if the job is idle.
+// That helps with the state backend fs: it keeps no local copies, but each of its snapshots is
+// complete, and so does not need the lost file.
 func (dep *Deployment) replaceLostFiles(ctx context.Context) (loss storeio.Loss, _ error) {
 	owners, checkpoint := dep.states.storedFiles()
 	lost, err := dep.env.Catalog.Missing(ctx, slices.Collect(maps.Keys(owners)))
@@ -31,7 +34,8 @@ func (dep *Deployment) replaceLostFiles(ctx context.Context) (loss storeio.Loss,
 	for _, blob := range lost {
 		o := owners[blob]
 		path, needed := o.pathOf(blob)
-		if !needed { // a later checkpoint has replaced it, so it may have been collected
+		// A newer snapshot no longer has the file, so garbage collection may have rightly deleted it.
+		if !needed {
 			continue
 		}
 		err := storeio.ErrNoCopy
@@ -42,7 +46,7 @@ func (dep *Deployment) replaceLostFiles(ctx context.Context) (loss storeio.Loss,
 		}
 		loss.Note(blob.Name, err)
 	}
-	if len(loss.Remaining) > 0 { // the backend fs keeps no copy, but each of its snapshots is complete
+	if len(loss.Remaining) > 0 {
 		return loss, dep.endIdleness(ctx, checkpoint)
 	}
 	return loss, nil

@@ -27,7 +27,8 @@ func (dep *Deployment) isSkipped(r *record.Record) bool {
 
 // offerSkip adds to err the --seek flag that would skip the failing input record. It returns err
 // unchanged if no single input record is to blame, as for a result of several records. It also does
-// so in a trial run (Settings.Bounded), whose checkpoints are thrown away.
+// so in a trial run of a pipeline, whose checkpoints are thrown away, so that there is nothing to
+// resume with that flag. Settings.Bounded marks such a trial, and not a bounded run.
 func (dep *Deployment) offerSkip(err error) error {
 	bad, ok := errors.AsType[*task.RecordError](err)
 	if !ok || bad.Topic == "" || bad.Partition < 0 || bad.Offset < 0 || dep.env.Settings.Bounded {
@@ -74,7 +75,8 @@ func (dep *Deployment) readsJoinedRows(step string) bool {
 // warnOfWaitingSeeks logs each --seek flag of this instance that the job has not applied. Only the
 // coordinator's own flags take effect.
 func (dep *Deployment) warnOfWaitingSeeks() {
-	pending, _ := dep.seeks().Pending(dep.env.Settings.Restore.Seek) // only a coordinator refuses a request
+	// Ignore the error for an invalid flag. This instance reports it if it becomes the coordinator.
+	pending, _ := dep.seeks().Pending(dep.env.Settings.Restore.Seek)
 	for _, r := range pending {
 		dep.env.Settings.Logger.Warn("--seek waits until an instance with this flag coordinates the job; "+
 			"give it to all instances", "seek", r.String())

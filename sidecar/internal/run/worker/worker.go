@@ -26,12 +26,14 @@ type Worker interface {
 	Resume()
 	Trigger(b record.Barrier)
 	Committed(n record.CheckpointID)
-	// Flush says that a bounded run has read its input. Unless n is 0, that checkpoint has the last
-	// results. It does not block.
+	// Flush tells the worker that a bounded run has read all its input. The worker stops the wall
+	// clock of its operators, so that periodic timers cannot keep the job from ending. Unless n is 0,
+	// checkpoint n has the last results, which the destinations must still get. Flush does not block.
 	Flush(n record.CheckpointID)
 	// Run returns when ctx ends or a subtask fails. It is called after Deploy.
 	Run(ctx context.Context) error
-	// Drained reports that the final checkpoint is committed. It is called between Run and Close.
+	// Drained tells the worker that the final checkpoint of a graceful stop is committed. It is
+	// called between Run and Close.
 	Drained()
 	// Close frees the subtasks, after Run or a failed Deploy.
 	Close()
@@ -94,7 +96,8 @@ func (w *local) Deploy(ctx context.Context, d control.Deploy, report Reporter) (
 	return err
 }
 
-// Drained implements Worker.
+// Drained implements Worker. It records that this process has no uncommitted records, and so can
+// stop without another checkpoint.
 func (w *local) Drained() { w.host.Settle() }
 
 // Close implements Worker.

@@ -14,9 +14,10 @@ import (
 // the state of its old name.
 
 // declineConversions marks in the stored blueprint what --drop-state gives up, so that the next
-// comparison takes it into account. before.Dropping gets the steps that the flag names, or would
-// have to name. before.Unconverted gets those among them whose conversion could stop the start. It
-// reports whether it has added a step to either list.
+// comparison takes it into account. before.Dropping gets the names that the flag has, and the steps
+// that lose state and so require the flag. before.Unconverted gets the steps that are dropped
+// instead of converted, because their conversion could stop the start. It reports whether it has
+// added a name to either list.
 func declineConversions(r settings.Restore, before *topology.Blueprint, list []topology.Transition) (added bool) {
 	// The user will have to pass the flag for each step that loses state. Treat those steps as named
 	// already, so that a preview without flags shows all that the flag will drop.
@@ -36,6 +37,8 @@ func declineConversions(r settings.Restore, before *topology.Blueprint, list []t
 	for _, t := range list {
 		// A conversion can stop the start in two ways: a stored value may fail its check, or the
 		// pipeline reads a field that the stored rows lack, and --accept-nulls does not allow that.
+		// In the second case, the step is dropped only if the user has really passed --drop-state
+		// for it. covers matches a step by its own name or by that of its operator.
 		mayFail := t.ChecksValues() && covers(dropping, t.To)
 		refused := len(t.Nulls()) > 0 && covers(r.DropState, t.To) && !covers(r.AcceptNulls, t.To)
 		if (mayFail || refused) && !slices.Contains(before.Unconverted, t.From) {

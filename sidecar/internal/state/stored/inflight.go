@@ -94,7 +94,8 @@ func (f InFlight) Check(ctx context.Context, s *settings.Settings, plan *topolog
 	}
 	// Record in the plan the floors: the offsets below which a later edit must not read input
 	// again. After --seek, or --accept-loss for anything but in-flight records, the job may
-	// continue in a replaced log, in which the stored offsets belong to other records.
+	// continue in a topic that was recreated or truncated, in which the stored offsets belong to
+	// other records.
 	if rules != nil {
 		skips := slices.ContainsFunc(s.AcceptLoss, func(loss string) bool { return loss != failure.InFlight })
 		rules.KeepFloors(f.destinations(), f.From.Offsets(), skips || f.Moved)
@@ -144,8 +145,9 @@ func (f InFlight) addUnplaced(ctx context.Context, e *failure.InFlightError, pla
 	return nil
 }
 
-// addRemovedSources adds the records of h whose source the plan lacks to e. h lists every source of its
-// job, so only the file tells which have records. counted marks the channels that e.Records includes.
+// addRemovedSources adds to e the records of h whose source the plan lacks. h.Sources lists every
+// source of the job that wrote it, so the file must be read to learn whether a removed source has
+// any records in it. counted marks the channels that e.Records already includes.
 func (f InFlight) addRemovedSources(
 	ctx context.Context, e *failure.InFlightError, plan *topology.Plan, h *record.InFlight, counted []bool,
 ) error {
@@ -169,9 +171,10 @@ func (f InFlight) addRemovedSources(
 	})
 }
 
-// detachStale renames each destination whose in-flight records the pipeline would misread. The plan
-// then has no place for those records, here and in the workers. A destination whose key is only
-// spelled in another way gets its name in the plan.
+// detachStale renames each destination whose in-flight records the pipeline would misread. No step
+// of the plan has the new name, so neither Check nor the workers that restore f.Files find a place
+// for those records. A destination whose key is only spelled in another way gets the name that it
+// has in the plan.
 func (f InFlight) detachStale(plan *topology.Plan, before *topology.Blueprint) {
 	match, renamed := plan.MatchInFlight(before), map[string]string{}
 	for _, h := range f.Files {

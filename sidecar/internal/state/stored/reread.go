@@ -18,18 +18,19 @@ import (
 // partition and offset of its input record, which can be read again and sent through the new steps.
 // This file decides for which records that is safe. originals.go fetches them.
 
-// claim asks for the input record of an in-flight record.
+// claim is a request to read again the input record from which an in-flight record came.
 type claim struct {
 	// at and offset locate the input record. due is the due time of the in-flight record.
 	at          record.SourcePartition
 	offset, due int64
 	// addresses are the destinations in the new plan that must get the input record.
 	addresses []string
-	// destination is that of the in-flight record.
+	// destination is where the in-flight record was going in the stored plan.
 	destination string
 }
 
-// claims has, for each stored destination, the claims of its records or the obstacle to a reread.
+// claims collects, for each stored destination, the claims for its in-flight records, and the
+// reason why those records cannot be read again, if there is one.
 type claims struct {
 	rules     *topology.Rereading
 	lists     map[string][]claim
@@ -129,8 +130,8 @@ func (f InFlight) destinations() []string {
 	return slices.Sorted(maps.Keys(names))
 }
 
-// replace redirects the records of a destination in Files to other destinations. With none, nothing
-// receives them in its place.
+// replace redirects the records of a destination in Files to the destinations in by. If by is
+// empty, the destination is only removed.
 func (f InFlight) replace(destination string, by ...string) {
 	for _, h := range f.Files {
 		for i := range h.Channels {

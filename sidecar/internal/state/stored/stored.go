@@ -29,8 +29,8 @@ type State interface {
 	Offsets() []record.Position
 }
 
-// IsOutdated reports whether s has an earlier plan version. The binary that wrote it cannot read the
-// checkpoints of this binary.
+// IsOutdated reports whether the blueprint of s has an earlier format than topology.PlanVersion.
+// The binary that wrote s cannot read the checkpoints of this binary.
 func IsOutdated(s State) bool {
 	version, err := topology.PlanVersionOf(s.Blueprint())
 	return err == nil && version < topology.PlanVersion
@@ -81,7 +81,8 @@ func WalkCheckpointWithin(c Checkpoint, s *settings.Settings, files storeio.File
 	}
 }
 
-// DumpBlock is the block size of state dumps. It bounds the memory for each dump being written.
+// DumpBlock is the block size of state dumps, the files of plain entries from which savepoints are
+// made (statestore.DumpFile). It bounds the memory for each dump being written.
 const DumpBlock = 64 << 10
 
 // FindSavepoint reads a savepoint by its name, JOB/NAME, or the path of its directory, which begins

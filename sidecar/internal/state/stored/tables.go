@@ -19,14 +19,16 @@ import (
 // their topics again. This file cuts that part out of a checkpoint, and counts its rows.
 
 // OnlyTables returns the part of c that belongs to some sources: their rows, their positions, and
-// the changes that are in flight between the two.
+// the changes that were read before those positions but are still in flight to the rows.
 func (c Checkpoint) OnlyTables(sources []string) (Checkpoint, error) {
 	before, err := topology.ParseBlueprint(c.Blueprint())
 	if err != nil {
 		return c, fmt.Errorf("%s: %w", c, err)
 	}
 
-	part := *c.Manifest // States stays whole, because the stores of a subtask share a journal
+	// States keeps the handles of all steps, because the small changes of several stores share the
+	// files of one statestore.Journal.
+	part := *c.Manifest
 	part.Plan = topology.OnlyTables(before, sources).Text()
 	part.Positions = slices.DeleteFunc(slices.Clone(c.Positions), func(p record.Position) bool {
 		return !slices.Contains(sources, subscription.SourceOf(p.Source))
@@ -67,7 +69,8 @@ func (c Checkpoint) InFlightTo(source string) (records int64) {
 
 // Counts describes the entries of a step.
 type Counts struct {
-	// Rows is valid for the step that stores a table. Waiting counts the buffered records.
+	// Rows counts the rows of a table, and has a meaning only if the step stores one. Waiting
+	// counts the buffered records.
 	Rows, Waiting int64
 }
 

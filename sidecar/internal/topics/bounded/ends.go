@@ -21,7 +21,8 @@ import (
 // End is the value of --until that selects the high watermarks at the first start.
 const End = "end"
 
-// Parse returns the canonical form of a value of --until. A time must not be after now.
+// Parse returns the canonical form of a value of --until, which is End or a time. It refuses a time
+// in the future.
 func Parse(text string, now time.Time) (string, error) {
 	if text == End {
 		return End, nil
@@ -55,9 +56,9 @@ func Find(
 		}
 		t, err := unread(ctx, client.Cluster, source, positions)
 		// A time in --until shortens the spans, except for two kinds of source that are read to
-		// their end. In the topic of a source with fill, the timestamps only tell when Weir copied
-		// the rows. A table without event time means its latest rows, because compaction has
-		// removed earlier ones.
+		// their end. One has the option fill, with which Weir first copies outside rows to the
+		// topic, so the timestamps only tell when it did. The other is a table without event time.
+		// Its rows as of an earlier time cannot be read, because compaction has removed them.
 		if node := inputs.Node(s.Graph, source.Name); err == nil && s.Until != End && fills[source.Topic] == nil &&
 			(!node.Shape.Table || node.Time.IsEventTime()) {
 			err = cut(ctx, client, t, s.Until)
@@ -92,6 +93,8 @@ func unread(
 		return nil, err
 	}
 	for _, p := range positions {
+		// A stored position overrides the configured start, unless the topic has been recreated
+		// since.
 		if p.Source == s.Name && !t.ID.Replaces(p.TopicID) {
 			starts[kafka.TopicPartition{Topic: p.Topic, Partition: p.Partition}] = p.Offset
 		}
@@ -112,9 +115,9 @@ func partitionsOf(t *scan.Topic) (all []kafka.TopicPartition) {
 
 var errFound = errors.New("the end of the partition is found")
 
-// cut ends each span of t at its first committed record from the time until on. The brokers' time
-// index only tells where to start looking: it also finds aborted records, and transaction markers,
-// which carry the time of the commit.
+// cut ends each span of t just before its first committed record whose timestamp is at or after the
+// time in until. The brokers' time index only tells where to start looking: it also finds aborted
+// records, and transaction markers, which carry the time of the commit.
 func cut(ctx context.Context, client *scan.Client, t *scan.Topic, until string) error {
 	at, err := time.Parse(time.RFC3339Nano, until)
 	if err != nil {

@@ -67,8 +67,10 @@ func CheckStore(ctx context.Context, s *settings.Settings, catalog *checkpoint.C
 	return nil
 }
 
-// Completed reports whether the run with s and the revision own has finished. It fails if the job
-// has finished with another bound or pipeline, because exit status 0 would then be misleading.
+// Completed reports whether the run with the settings s has finished. The parameter own is the
+// revision of its pipeline. The revisions that earlier releases compute for the same pipeline count
+// too. It fails if the job has finished with another bound or pipeline, because exit status 0 would
+// then be misleading.
 func Completed(ctx context.Context, s *settings.Settings, catalog *checkpoint.Catalog, own string) (bool, error) {
 	done, err := catalog.Completion(ctx)
 	switch {

@@ -12,8 +12,9 @@ import (
 // Progress is what the committed checkpoints of an attempt say about its run.
 type Progress struct {
 	jobstatus.Bounded
-	// Flush is the checkpoint up to which the destinations must flush the results. It is 0 until
-	// all input is read and processed.
+	// Flush is the checkpoint up to which the results must be flushed: delivered from the sinks'
+	// topics to their external destinations, such as a database. It is 0 until all input is read
+	// and processed.
 	Flush record.CheckpointID
 	// Complete is true if the last checkpoint leaves nothing to compute or to deliver.
 	Complete bool
@@ -28,7 +29,7 @@ type Tracker struct {
 	total int64
 	mu    struct {
 		sync.Mutex
-		// open has the checkpoints in flight.
+		// open has a summary for each checkpoint that has reports, and is not committed yet.
 		open map[record.CheckpointID]*summary
 		// results counts the results up to the checkpoint progress.Flush.
 		results  int64
@@ -101,8 +102,8 @@ func (t *Tracker) Report(r *control.Report) {
 
 // Committed updates the progress with checkpoint n, for which all subtasks have reported. Once all
 // input is read and no subtask has work left, the destinations must flush the results up to n. A
-// later checkpoint with new results asks for another flush. One without them completes the run if
-// all subtasks have reported the flush.
+// later checkpoint with new results asks for another flush. A checkpoint without new results
+// completes the run if all subtasks have reported the flush.
 func (t *Tracker) Committed(n record.CheckpointID) {
 	if t == nil {
 		return

@@ -12,8 +12,9 @@ import (
 )
 
 // A job that starts in the middle of a topic, or ends before its end, has only a part of the
-// records of some windows. The cutoff gives the event times at which that is so. This file finds it
-// by reading a sample of the records beside the start and the end.
+// records of some windows. The cutoff has the event times that separate those windows from the
+// complete ones. This file finds it by reading a sample of the records beside the start and the
+// end.
 
 // A sample has the firstSample offsets beside an edge. It grows while it has no event time, up to
 // lastSample offsets.
@@ -24,7 +25,8 @@ type Part struct {
 	Plan *topology.Plan
 	// Source is an index into Plan.Sources.
 	Source int
-	// Starts are the first positions of the job. A partition without one starts at its beginning.
+	// Starts has the offsets at which the job begins to read. A partition without one starts at its
+	// beginning.
 	Starts []record.Position
 	// Ends has the end offset of each partition in a bounded run.
 	Ends []int64
@@ -32,10 +34,12 @@ type Part struct {
 
 // Cutoff returns the event times at which the input is incomplete. It samples the last records
 // before the start and the first ones after the end. If a partition has lost its earlier records,
-// or they tell no time, it samples the first records from the start on.
+// or none of them has an event time, it samples the first records from the start on.
 //
 // In the result, Skipped is the latest time of a record before the start, and windows up to that
-// time are not written. Windows up to Missed, and from Beyond on, are only reported as incomplete.
+// time are not written. Missed is the latest time at which further records may be missing, and
+// Beyond is the earliest time of a record after the end. Windows up to Missed, and from Beyond on,
+// are written, but reported as incomplete.
 func Cutoff(ctx context.Context, client *scan.Client, in Part) (cutoff.Cutoff, error) {
 	ctx, cancel := context.WithTimeout(ctx, scan.Patience)
 	defer cancel()
@@ -51,7 +55,9 @@ func Cutoff(ctx context.Context, client *scan.Client, in Part) (cutoff.Cutoff, e
 		return c, err
 	}
 
-	// One record with a wrong clock must not silence the job until that time.
+	// A skipped record may have a time far in the future. If that became Skipped, the job would
+	// write no windows until then. So Skipped is capped at the present, and a later time only
+	// counts as Missed.
 	present := time.Now().Add(in.Plan.Sources[in.Source].Time.ClockTolerance()).UnixMilli()
 
 	before, within, after := in.split(topic)
@@ -60,14 +66,15 @@ func Cutoff(ctx context.Context, client *scan.Client, in Part) (cutoff.Cutoff, e
 		if t > present {
 			c.Missed = max(c.Missed, t)
 		}
-		// This partition has told a time, so it needs no second sample.
+		// A time was found before the start, so this partition needs no second sample.
 		within[partition] = scan.Span{}
 	})
 	if err != nil {
 		return c, err
 	}
 
-	// Where earlier records exist or existed and none tells its time, the first one read is the bound.
+	// In the remaining partitions, records precede the start, or did so, but their times are
+	// unknown. They are assumed to be no later than the first record that the job will read.
 	seen := map[int32]bool{}
 	err = s.sample(ctx, within, head, func(partition int32, t int64) {
 		if !seen[partition] {

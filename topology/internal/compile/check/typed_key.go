@@ -9,8 +9,9 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
-// A key is stored as text. After key: shop, later operators read shop as a string unless its source
-// declares a type. key: shop as int states the type in place, so that they get a number.
+// A key is stored as text. So after an operator with "key: shop", later operators read shop as a
+// string, unless its source declares a type. With "key: shop as int", the operator states the type
+// itself, and they get a number.
 
 // compileKey compiles a key with an optional type. It returns nil after an error.
 func (c *compilation) compileKey(path string, scope *expression.Scope, source string) *expression.Program {

@@ -83,7 +83,8 @@ func (o *OperatorNode) Edits() []verb.Edit {
 
 // OutputField lists the expressions from which a verb computes one column of its results.
 type OutputField struct {
-	// Name is a column, or WholeValue.
+	// Name is a column. If the verb computes its result as one value, Name is WholeValue, the name
+	// "value" under which expressions read that.
 	Name     string
 	Programs []*expression.Program
 	// ReadsValue is true if the result may also depend on the bytes of the input value.

@@ -11,7 +11,7 @@ import (
 // A Go program that embeds Weir can register functions, which a pipeline then calls by name. The
 // definitions of the verbs contain those functions, so each registration builds the verbs again.
 
-// WithFunctions returns a registry in which the verbs process and apply can also run the given
+// WithFunctions returns a registry in which the verbs "process" and "apply" can also run the given
 // functions. It does not change r, which may be nil.
 func (r *Registry) WithFunctions(functions ...invoke.Function) (*Registry, error) {
 	var with Registry
@@ -35,5 +35,6 @@ func (r *Registry) WithFunctions(functions ...invoke.Function) (*Registry, error
 	return &with, nil
 }
 
-// BranchName matches the valid names of branches, functions and added destinations.
+// BranchName matches the valid names of branches, which are the further outputs of an operator. The
+// functions and the destinations that a Go program registers follow the same rule.
 var BranchName = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_-]*$`)

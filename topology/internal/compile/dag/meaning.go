@@ -25,9 +25,9 @@ import (
 // find names in string literals. To learn what an expression reads, use scalar.Expr.Columns
 // instead.
 
-// Meaning returns what a field or the key of a stream stands for. Made has that text for the names
-// that operators have computed. If an operator has computed a whole JSON value, its field id means
-// "id of" that value. Any other name means itself.
+// Meaning returns what a field or the key of a stream stands for. The map in.Made has that text for
+// the names that operators have computed. If an operator has computed a whole JSON value, its field
+// id means "id of" that value. Any other name means itself.
 func Meaning(in *format.Shape, name string) string {
 	if made, ok := in.Made[name]; ok {
 		return made
@@ -47,9 +47,9 @@ var AllOfValue = regexp.MustCompile(`\bvalue\b\s*([^.\[?\s]|\?[^.]|$)`)
 // different keys, so a key must not become a decimal unnoticed.
 const AsDecimal = " as decimal"
 
-// MeaningOf returns the meaning of an expression over a stream of the shape in. It leaves out
-// guards (see excused.go), and includes what verbs such as set have done to the fields that p
-// reads.
+// MeaningOf returns the meaning of the expression p over a stream of the given shape. It includes
+// what verbs such as set have done to the fields that p reads. It leaves out the guards of p: the
+// conditions that a row must meet for an error of p to count (see excused.go).
 func MeaningOf(in *format.Shape, p *expression.Program) string {
 	p = p.Unguarded()
 	m := inSourceTerms(in, p) + edit.Describe(in.Made, p.Paths()...)
@@ -134,8 +134,9 @@ func IsName(source string) bool {
 	return source != ""
 }
 
-// CutKeyType splits a key such as "shop as int". It returns any other key whole, with an empty type.
-// No expression consists of three such names.
+// CutKeyType splits a key with a declared type, such as "shop as int", into the name and the type.
+// It returns any other key whole, with an empty type. "NAME as NAME" is not a valid expression, so
+// no ordinary key is split by mistake.
 func CutKeyType(source string) (key, typeName string) {
 	words := strings.Fields(source)
 	if len(words) == 3 && IsName(words[0]) && words[1] == "as" && IsName(words[2]) {
@@ -166,7 +167,8 @@ func Bounded(text string) string {
 }
 
 // AmongMeanings reports whether each alternative in some is also in all, as with "a" and "a or b".
-// It cannot tell the separator OrElse from the operator or in an expression, and splits at both.
+// It cannot tell the separator OrElse from the boolean operator "or" in an expression, and splits
+// at both.
 func AmongMeanings(some, all string) bool {
 	alternatives := strings.Split(all, OrElse)
 	lacks := func(means string) bool { return !slices.Contains(alternatives, means) }

@@ -28,15 +28,16 @@ import (
 // ../doc.go defines "lane" and "in-flight record".
 
 // Shortcut is a cheaper way to run an operator, which changes what the operator stores. A graph
-// only offers it. An attempt takes it if the operator starts empty, or has taken it before. Off,
-// Needs and Follows make exceptions.
+// only offers it. An attempt normally takes it if the operator starts empty, or if the stored state
+// was made with it. The fields Off and Needs can prevent that, and Follows can force it.
 type Shortcut struct {
 	// Operator names an operator, or the step that stores the table of a source.
 	Operator string
 	// SameAs names an equal operator, whose state and results serve for both.
 	SameAs string
-	// RowsOf names the table of a source in which no two rows have the same key in the operator. Only the
-	// key change of the operator then runs, and it stores nothing.
+	// RowsOf names the table of a source, for a top that only gives the rows of that table a new
+	// key. No two of the rows get the same new key, so the top need not store them to choose one.
+	// Only its change of the key runs.
 	RowsOf string
 	// Skips identifies rows that a join need not store. The state continues only in a graph that
 	// offers to skip the same rows.
@@ -52,15 +53,17 @@ type Shortcut struct {
 	// even if Off is true. A shortcut with Pairing has Skips, and no Test.
 	Pairing *pairing.Plan
 	// TableCopies is set for a lookup that stores a copy of its table once in each subtask that has
-	// a lane. Checkpoints record that in Skips.InLanes.
+	// a lane. Checkpoints record this way of storing the table in Skips.InLanes.
 	TableCopies *TableCopies
 	// Fields lists, for each input, the only fields that are stored. A nil element stands for all.
 	Fields [][]string
-	// Star has the joins of a star, of which Operator is the last. Between names the maps between them.
+	// Star describes a chain of foreign-key joins of one table that run as a unit; see package
+	// star. Operator is the last of those joins, and Between names the maps between them.
 	Star    *star.Layout
 	Between []string
 	// Follows names the joins upstream. If one of them takes a shortcut with Fields, the rows that
-	// arrive here lack fields too. This shortcut is then taken in any case, so that checkpoints say so.
+	// arrive here lack fields too. This shortcut is then taken in any case, so that checkpoints
+	// record which fields the stored rows have.
 	Follows []string
 	// Needs lists pairs of operators. The shortcut applies only if SameAs makes each pair run as
 	// one.

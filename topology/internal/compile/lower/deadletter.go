@@ -15,8 +15,9 @@ import (
 // one step may drop a bad click and fail on a bad payment.
 //
 // The planner notes the policies while it adds the steps. At the end, this file gives each step its
-// table of policies by source, and adds the edges to the dead-letter topics. A step rejects a
-// record. A topic refuses one, for example because it is too large.
+// table of policies by source, and adds the edges to the dead-letter topics. Two words are kept
+// apart here: a step "rejects" a record that it cannot process, and an output topic "refuses" a
+// result, for example because it is too large.
 
 // rejecting is a step with the policies for the records that it cannot process.
 type rejecting struct {
@@ -29,9 +30,9 @@ type rejecting struct {
 	late bool
 	// ofFunction is the policy for the errors of the step's function, if that has one of its own.
 	ofFunction *dag.ErrorPolicy
-	// leftToCopy is true in a sorted copy, the second run of a step for readers that need the order
-	// of time, if the original step rejects the same records. Only the original reports them, so
-	// that none becomes two dead letters.
+	// A step can run twice: as the original, and as a sorted copy for readers that need the order of
+	// time. leftToCopy means that reporting is left to the other of the two. It is true in the sorted
+	// copy if the original rejects the same records, so that none becomes two dead letters.
 	leftToCopy bool
 }
 
@@ -73,8 +74,8 @@ func (p *planner) refusable(sink string, output int, s *stream) {
 }
 
 // deadLetters gives each step its policies for errors, late records and failing functions, and each
-// output those for refused records. All dead letters go to one final chain, each by the route of
-// its topic.
+// output those for refused records. All dead letters go to one final chain. The edge to that chain
+// sends each one to the subtask that writes its partition of the dead-letter topic.
 func (p *planner) deadLetters() {
 	routes := deadLetterRoutes{planner: p, chain: -1, edges: map[deadLetterKey]physical.Target{}}
 	for _, r := range p.rejects {
@@ -85,7 +86,9 @@ func (p *planner) deadLetters() {
 			p.plan.Steps[r.step].Lates = lates
 		}
 		if r.ofFunction != nil {
-			own := routes.ofStep(r, override(r.policies, *r.ofFunction))[0] // it is the same for each source
+			// The operator's own on_error applies to all sources alike, so any element serves. If it
+			// is fail, the error must point the user to the operator, and not to a source.
+			own := routes.ofStep(r, override(r.policies, *r.ofFunction))[0]
 			own.Overridden, own.FailingSources = own.Policy == dag.Fail, ""
 			p.plan.Steps[r.step].FunctionError = &own
 		}
@@ -111,7 +114,7 @@ func (p *planner) rejections(
 ) []physical.Rejection {
 	list, to := make([]physical.Rejection, len(p.plan.Sources)+1), map[string][]physical.Target{}
 	for i := range list {
-		policy := policies[int32(i)+physical.NoSource] //nolint:gosec // some hundreds
+		policy := policies[int32(i)+physical.NoSource] //nolint:gosec // there are at most some hundred sources
 		if policy.Policy != dag.DeadLetter {
 			list[i] = p.dropOrFail(policy.Policy, i+physical.NoSource, policies)
 			continue
@@ -127,8 +130,9 @@ func (p *planner) rejections(
 }
 
 // dropOrFail returns a rejection without a dead letter. For Fail, it notes where the user can
-// change that policy: at an operator (Overridden), or else at the source. A result without a source
-// lists the responsible ones in FailingSources.
+// change that policy, so that the error can say so: at an operator (Overridden), or else at the
+// source. A result that no single record has caused, such as that of a window, has no source. For
+// it, FailingSources names the sources whose on_error makes the policy Fail.
 func (p *planner) dropOrFail(policy dag.Policy, source int, policies map[int32]dag.ErrorPolicy) physical.Rejection {
 	if policy != dag.Fail {
 		return physical.Rejection{Policy: policy}
@@ -137,7 +141,8 @@ func (p *planner) dropOrFail(policy dag.Policy, source int, policies map[int32]d
 		return physical.Rejection{Policy: policy, Overridden: p.nodes[source].OnError.Policy != dag.Fail}
 	}
 
-	// List the sources whose own on_error is fail, and for whose records it still is at this step.
+	// List the sources whose own on_error is fail, unless an operator has changed that policy on the
+	// way to this step.
 	var failing []string
 	for upstream, here := range policies {
 		if upstream != physical.NoSource && here.Policy == dag.Fail && p.nodes[upstream].OnError.Policy == dag.Fail {

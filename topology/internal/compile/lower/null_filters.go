@@ -10,9 +10,10 @@ import (
 
 // A script can ask to drop the rows that have null in a NOT NULL column of a sink. SQL lowers that
 // to an ordinary filter. Unlike the rows that fail a WHERE, these are lost data, so the job counts
-// them and keeps examples for its notices.
+// them and keeps examples for its notices: the reports to the user of package notice.
 
-// countNulls returns the function that counts a row which one of dag.Graph.NullFilters has dropped.
+// countNulls returns a function to call for each row that such a filter (dag.Graph.NullFilters) has
+// dropped. It counts the row, and also records it as an example if Count asks for one.
 func countNulls(to *notice.Counters) func(*record.Record) {
 	return func(r *record.Record) {
 		if to.Count(notice.NullDropped) {
@@ -24,7 +25,8 @@ func countNulls(to *notice.Counters) func(*record.Record) {
 }
 
 // countingNulls wraps the builder of such a filter over a stream, so that each dropped row is
-// counted.
+// counted. A filter is built as a step.Each. Any other result, such as nil after an error, is
+// returned as it is.
 func countingNulls(build dag.Builder) dag.Builder {
 	return func(ctx dag.OperatorContext) (dag.Operator, error) {
 		operator, err := build(ctx)
@@ -35,7 +37,7 @@ func countingNulls(build dag.Builder) dag.Builder {
 
 		count := countNulls(ctx.Notices)
 		// A step.Each applies one function to each record, perhaps inside a check of its JSON. Keep
-		// that check around the new function. A dropped tombstone is no lost row.
+		// that check around the new function. A dropped tombstone holds no row, and is not counted.
 		filter, validator := each.Unwrap()
 		return each.With(validator.Around(verb.Func(func(b *record.Batch, r *record.Record) (bool, error) {
 			keep, err := filter.Apply(b, r)

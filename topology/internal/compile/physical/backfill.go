@@ -64,9 +64,9 @@ func (p *Plan) setScan(table string) error {
 	}
 
 	o := p.keyRules.Graph.Operator(st.Owner.Name)
-	// Recomputed marks a table that the backfill itself fills again. Computes reports whether the
-	// backfill computes an operator again. The results of a lookup are excluded, because a lookup
-	// has state but makes no table of its own.
+	// Scan.Recomputed marks a table that the backfill itself fills again. That requires that the
+	// backfill computes its operator again (Computes), and that this operator either builds a table
+	// or has no state. A lookup does neither: it has state, but makes no table of its own.
 	recomputed := p.Backfill.Computes(st.Owner.Name) && (o.Compiled.MakesTable || !o.Keyed)
 	st.Backfill = &backfill.Scan{Recomputed: recomputed, Routes: routes}
 	return nil
@@ -97,8 +97,10 @@ func (p *Plan) scanRoutes(stream string, targets []Target) (routes []backfill.Ro
 // routeThrough returns the route that begins with step i, which reads stream, if there is one. A
 // route ends at a sink or an operator that the backfill serves, and passes only stateless steps on
 // its way. It does not enter any other operator that has state or sets a key, or a step that turns
-// the table into a stream of changes. Repeats marks an unchanged step, which has already applied
-// on_error to the rows.
+// the table into a stream of changes.
+//
+// A step that the edit has not changed gets Route.Repeats, so that its errors are ignored. It has
+// processed these rows before, and on_error must not apply to them twice.
 func (p *Plan) routeThrough(stream string, i int) ([]backfill.Route, error) {
 	st := &p.Steps[i]
 	switch {

@@ -46,14 +46,16 @@ func (p *Plan) DeadLetter(name string, r *record.Record, cause error) record.Rec
 	dead := *r
 	dead.Key, dead.Value = slices.Clone(r.Key), slices.Clone(r.Value)
 	dead.Headers, dead.Side = nil, 0
-	if int(dead.Group) >= p.Groups { // a former output can have more partitions than the job has key groups
+	// Group may stand for a partition of an output topic from before an edit, and that topic can
+	// have more partitions than the job has key groups.
+	if int(dead.Group) >= p.Groups {
 		dead.Group = 0
 	}
 	for _, h := range record.PublicHeaders(r.Headers) {
 		dead.Headers = append(dead.Headers, record.Header{Key: slices.Clone(h.Key), Value: slices.Clone(h.Value)})
 	}
-	// If the error names a generated field by its hash, Failure puts in the column of the SQL
-	// script.
+	// The error may name a field that the SQL compiler has generated. Names.Failure replaces that
+	// name by the column of the script.
 	text := NamesOf(p).Failure(name, cause).Error()
 	about := [][2]string{{errorHeader, clip.Middle(text, MaxErrorBytes)}, {"weir.operator", name}}
 	if r.Source >= 0 && int(r.Source) < len(p.Sources) {
@@ -129,7 +131,8 @@ func shrink(letter *record.Record) bool {
 }
 
 // ownHeaders returns the number of headers that the record had before it became a dead letter.
-// It may have been one before, in another job, so the last weir.error counts.
+// Weir's headers follow them, beginning with weir.error. The record may already have been a dead
+// letter of another job, so the last weir.error marks the boundary.
 func ownHeaders(letter *record.Record) int {
 	for i, h := range slices.Backward(letter.Headers) {
 		if string(h.Key) == errorHeader {

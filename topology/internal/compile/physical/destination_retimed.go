@@ -19,11 +19,13 @@ import (
 //
 // ../doc.go defines "in-flight record" and "lookup".
 
-// TimedMark follows the values in Step.Takes of a step whose input has event time.
+// TimedMark is the part of Step.Takes, and so of a destination's name, which says that the step's
+// input has event time. It follows the description of the values.
 const TimedMark = " with event time"
 
-// RetimedPrefix precedes a stored name if its step may have gained or lost event time since. The rows
-// of a stream may then have other columns, because only a step with event time can buffer them.
+// RetimedPrefix precedes a stored name if its step may have gained or lost event time since. The
+// step may then take other columns too. Those depend on whether it can buffer the rows of a stream,
+// which only a step with event time does.
 const RetimedPrefix = "retimed "
 
 // retimedDestination finds the step for a name with RetimedPrefix. That step must have gained or
@@ -100,9 +102,10 @@ func AddedColumns(d *Destination) []string {
 	return d.columns.Added
 }
 
-// Convert returns stored records with the columns that the destination takes. It leaves records as
-// they are, because other destinations may share them. A lookup with lanes may get several copies
-// of a record; see table_copies.go.
+// Convert returns stored records with the columns that the destination takes. It does not modify
+// the slice records, because other destinations may share it. If the destination is a lookup that
+// stores several copies of its table, a change of that table is returned once for each copy; see
+// table_copies.go.
 func (d *Destination) Convert(records []record.Record) []record.Record {
 	if d.former != nil {
 		records = rewritten(records, d.rewriteFormerRows())
@@ -116,7 +119,8 @@ func (d *Destination) Convert(records []record.Record) []record.Record {
 	return records
 }
 
-// rewritten returns a copy of records with other values. It skips tombstones and partial results.
+// rewritten returns a copy of records with other values. It skips tombstones, and the partial
+// results of an aggregate, whose values are not rows.
 func rewritten(records []record.Record, rewrite keyed.Rewrite) []record.Record {
 	converted := slices.Clone(records)
 	for i := range converted {

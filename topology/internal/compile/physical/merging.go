@@ -30,12 +30,14 @@ func ForbidMergingBefore(p *Plan, steps map[int]bool) {
 }
 
 // Merges reports whether step i merges in this attempt. aligned is true if no barrier can become
-// unaligned. Such a barrier would overtake the results that it releases. No step merges during a
-// backfill, or with Plan.Unmerged, as in weir test or in a search for the record behind an error.
+// unaligned. A merging step emits its results just before it passes the barrier on, and an
+// unaligned barrier would overtake them. No step merges during a backfill, or with Plan.Unmerged,
+// as in weir test or in a search for the record behind an error.
 //
-// An output topic may have rows that the state does not know, as after the restore of a savepoint
-// (OutputsAhead) or after state is dropped (OutputsInherited). An intermediate row may be the only
-// cause of their tombstones, so each must pass.
+// Nor does a step merge if an output topic may have rows that the state does not know, as after the
+// restore of a savepoint (OutputsAhead) or after state is dropped (OutputsInherited). Merged, an
+// insertion and the deletion of its row cancel out. The topic may have that row already, and would
+// then never get its tombstone.
 func Merges(p *Plan, i int, aligned bool) bool {
 	return p.Steps[i].merges && aligned && !p.Unmerged && !p.OutputsAhead && !p.OutputsInherited && p.Backfill == nil
 }
@@ -49,7 +51,7 @@ func NewMerger(s *Step, ctx dag.OperatorContext) dag.Operator {
 }
 
 // HandlesMerged reports whether step i may get or make a row that stands for several changes. That
-// holds behind a step that merges, and in a verb that does.
+// holds downstream of a step that merges, and for a step whose verb merges its own results.
 func HandlesMerged(p *Plan, i int, aligned bool) bool {
 	var targets []Target
 	for at := range p.Steps {

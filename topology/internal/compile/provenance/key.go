@@ -20,9 +20,9 @@ import (
 // sources. Equal hashes prove that equal source records get equal keys. results.go has the rules
 // for passing one operator.
 
-// Identity names how a value follows from the columns of the sources, with one digest for each way
-// in which records can get it. Behind a union of map: {k: a} and map: {k: b}, k has two ways. It is
-// nil if that is unknown. It is never stored.
+// Identity tells how a value is computed from the columns of the sources. It has one digest for
+// each way in which a record can get the value: behind a union of map: {k: a} and map: {k: b}, k
+// has two ways. A nil Identity means that the computation is unknown. Identities are never stored.
 type Identity []string
 
 // Equal reports whether both identities are known, and the same.
@@ -50,8 +50,9 @@ func either(ways ...Identity) Identity {
 
 func (id Identity) unknown() bool { return id == nil }
 
-// Lineage derives the identities in one plan. Unlike a Term, an Identity passes every verb, and does not
-// tell the sources apart: an operator may read the same key from another source.
+// Lineage derives the identities in one plan. Unlike a Term, an Identity can be derived through
+// every verb. It does not tell the sources apart, because an edit may make an operator read the
+// same key from another source.
 type Lineage struct {
 	plan *blueprint.Blueprint
 	// ignored has the input columns that affect nothing, by operator.
@@ -66,12 +67,13 @@ type Lineage struct {
 }
 
 // part is what an expression reads of a record. With the op Field, it is a field. With Attribute,
-// it is the key or the whole value. With NamedKey, it is a field or else the key: after key: shop,
-// the name shop can read the key.
+// it is the record's key or its whole value, which expressions read under the names "key"
+// (dag.RecordKey) and "value" (dag.WholeValue). With NamedKey, it is a field or else the key: after
+// key: shop, the name shop can read the key.
 type part struct {
 	op   steps.Op
 	name string
-	// below leads to the only member of a field that is read.
+	// below is a path within the field, if only that member is read: [city] for address.city.
 	below []string
 }
 
@@ -179,7 +181,7 @@ func (l *Lineage) origin(o *blueprint.OperatorBlueprint, t steps.Tree) Identity 
 }
 
 // tree returns the identity of the expression t: a hash of its outermost node and of the identities
-// of its arguments. The scope, called in, provides the identity of each field that t reads.
+// of its arguments. The function in returns the identity of each field that t reads.
 //
 // If only one member of the result of t is read, the parameter below has its path. For
 // address.city, the field address is looked up with the path [city], so a step that sets
@@ -243,7 +245,8 @@ func (l *Lineage) derive(stream string, p part) Identity {
 }
 
 // ofSource returns the identity of a part of a source's records. It covers how the source decodes
-// its key and its declared times, because that changes the values.
+// its key, and the types of the fields that the source declares as times (plan.Times), because both
+// change the values.
 func (l *Lineage) ofSource(source string, p part) Identity {
 	switch {
 	case p.op != steps.Attribute:

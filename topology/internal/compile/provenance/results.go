@@ -19,9 +19,9 @@ import (
 // The origin of a result is the expression tree from which a step computes it; see
 // steps/origins.go.
 
-// resultKey returns the identity of the key of the results of o. An empty Step.ResultKey means that
-// the verb keeps the key which it sees. A Partial step comes from an old release, whose plan does
-// not tell that.
+// resultKey returns the identity of the key of the results of o. An empty Step.ResultKey normally
+// means that the results keep the key by which the verb processes its records. In a Partial step it
+// proves nothing, because the plan of an old release lacks that field.
 func (l *Lineage) resultKey(o *blueprint.OperatorBlueprint) Identity {
 	switch s := o.Step; {
 	// An aggregate is the exception, because its results always have the key of their group.
@@ -29,14 +29,16 @@ func (l *Lineage) resultKey(o *blueprint.OperatorBlueprint) Identity {
 		return nil
 	case s.ResultKey == "":
 		return l.sideKey(o, verb.Left)
-	// An order that is joined by shop gets its order ID back.
+	// The results get back the key that the left record had before the step. For example, an order
+	// is joined by its shop, and the result has the order's ID as its key again.
 	case s.ResultKey == steps.LeftKey:
 		return l.formerKey(blueprint.Sides(o)[verb.Left])
-	// A shallow lineage does not follow a key to its inputs, so only the verb counts.
+	// A shallow lineage (see KeyExpression) does not follow a key to its inputs, so only the verb
+	// counts.
 	case l.shallow:
 		return derived(string(s.Kind))
-	// These make their keys by a fixed rule, such as the old key and a position, whatever they
-	// select.
+	// A join and a flat_map make their keys by a fixed rule, such as the old key plus a position.
+	// The fields that they compute do not affect those keys.
 	case s.Kind == steps.Join, s.Kind == steps.FlatMap:
 		return derived(string(s.Kind), l.Key(o))
 	case s.Origins.Key.Known() && l.followsOrigins(s):
@@ -45,12 +47,13 @@ func (l *Lineage) resultKey(o *blueprint.OperatorBlueprint) Identity {
 	return derived("key", l.computation(o))
 }
 
-// followsOrigins reports whether to use what s declares about its results; see ByArguments.
+// followsOrigins reports whether to use the origins that s declares for its results. A lineage from
+// ByArguments ignores those of an added verb.
 func (l *Lineage) followsOrigins(s *steps.Step) bool { return s.Kind != steps.Added || !l.byArguments }
 
-// field returns the identity of one field of the results of o. A name that the results lack may
-// read their key, as shop does after a count by shop. It then depends on that key. A field without
-// a known origin depends on the whole result.
+// field returns the identity of one field of the results of o. If the results have no field of that
+// name, the name may read their key, as shop does after a count by shop. The identity then depends
+// on that key. A field without a known origin depends on the whole result.
 func (l *Lineage) field(o *blueprint.OperatorBlueprint, p part) Identity {
 	s := o.Step
 	if s.Origins.Drops(p.name) { // the name may now stand for the key
@@ -68,7 +71,7 @@ func (l *Lineage) field(o *blueprint.OperatorBlueprint, p part) Identity {
 	case !l.followsOrigins(s):
 	case i >= 0 && columns[i].Tree.Known():
 		return l.origin(o, columns[i].Tree)
-	case i < 0 && columns != nil: // the named key
+	case i < 0 && columns != nil: // no column has the name, so it may read the key
 		return derived("implicit "+p.name, l.resultKey(o))
 	// The verb computes its value as a whole, so each field depends on that computation.
 	case s.Origins.Value.Known() && p.op == steps.Field:
@@ -142,9 +145,9 @@ func (l *Lineage) row(o *blueprint.OperatorBlueprint, columns []steps.Origin) Id
 	return derived("row", parts...)
 }
 
-// computation returns the identity of the verb and the options of an operator. It is nil if the
-// step may lack an option (Partial or Hidden). An option of a built-in verb that only decides which
-// results exist is left out, because it changes no value.
+// computation returns the identity of the verb and the options of an operator. It is nil if
+// Step.Options may be incomplete, which is so in a step that is Partial or Hidden. An option of a
+// built-in verb that only decides which results exist is left out, because it changes no value.
 func (l *Lineage) computation(o *blueprint.OperatorBlueprint) Identity {
 	if o.Step.Partial || o.Step.Hidden {
 		return nil
@@ -155,7 +158,7 @@ func (l *Lineage) computation(o *blueprint.OperatorBlueprint) Identity {
 		parts = append(parts, l.Key(o))
 	}
 	options := o.Step.Effective(verb.RoleSelection)
-	if o.Step.Kind == steps.Added { // its option order may mean anything
+	if o.Step.Kind == steps.Added { // in an added verb, an option such as "order" may affect values
 		options = o.Step.Options
 	}
 	for _, option := range options {
@@ -183,8 +186,9 @@ func (l *Lineage) wholeInput(o *blueprint.OperatorBlueprint) Identity {
 		for _, streams := range blueprint.Sides(o) {
 			parts = append(parts, l.read(streams, wholeValue))
 		}
-	// inputs describes only stored inputs. An added verb may get the former key as a further
-	// column, so that key counts too.
+	// Step.Inputs is empty if the state holds no input records, so the columns are unknown. An
+	// added verb may then get the key with which a record arrives as a further column, so that key
+	// counts too.
 	case len(inputs) == 0 && o.Step.Kind == steps.Added && !o.Step.Passes: // see verb.Verb.CarriesKey
 		parts = append(parts, l.read(o.From, wholeValue), l.formerKey(o.From))
 	// The columns of the input are not described, so it counts as one value.

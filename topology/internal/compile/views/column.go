@@ -7,9 +7,10 @@ import (
 	"github.com/weirstream/weir/topology/internal/eval/scalar"
 )
 
-// A view shows each column with a SQL type, and has a kind for it that decides how its values
-// compare: as numbers, 9 comes before 10, and as text after. This file derives both from the type
-// of a script, or from the static type in a pipeline file.
+// Each column of a view has a SQL type, which clients see, and a kind, which decides how its values
+// compare. For example, 9 comes before 10 with the kind Number, but after 10 with the kind Text. This
+// file derives both from the column's type in a SQL script, or from the type that the compiler has
+// inferred for it in a pipeline file.
 
 // ofSQL returns a column of a SQL type. For a type that cannot be stored, such as the zero type,
 // the column has only its name. A nested type gets no kind.

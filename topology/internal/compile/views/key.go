@@ -32,12 +32,13 @@ type key struct {
 	// columns has the key's columns as the view shows them.
 	columns []viewdef.Column
 	// members has the name of each column within a composed key, and is nil if the whole key is one
-	// column. cells has the members in the order in which a CSV key has them. It is nil unless the
-	// key is an object.
+	// column. A key that is written as CSV has no names, so cells lists the members in the order of
+	// its cells. cells is nil unless the key is an object.
 	members, cells []string
 }
 
-// wholeKey returns a key that is one column. Without a type it is text, so that 7 and 7.0 stay apart.
+// wholeKey returns a key that is one column. A column of unknown type becomes text. The record keys
+// 7 and 7.0 differ in Kafka, and would be merged into one row if they were compared as numbers.
 func wholeKey(c viewdef.Column) key {
 	if c.Kind == viewdef.Any {
 		c = ofSQL(c.Name, types.Of(types.String))
@@ -138,8 +139,8 @@ func keyOfInput(g *dag.Graph, from string, in *dag.SinkInput) key {
 	return wholeKey(ofStatic(columnFor(in, root, dag.RecordKey), static))
 }
 
-// unwrap returns the syntax tree inside an Opaque node, which marks an expression for the general
-// interpreter. It returns any other node as it is.
+// unwrap returns the syntax tree inside a scalar.Opaque node, and any other node as it is. That
+// wrapper only decides how an expression is evaluated, and this file needs just its syntax.
 func unwrap(n scalar.Node) scalar.Node {
 	if opaque, ok := n.(scalar.Opaque); ok {
 		return opaque.Syntax
@@ -164,9 +165,9 @@ func ofKeyObject(e *expr.Expr) key {
 	return objectKey(columns)
 }
 
-// ofObject returns the key of an object such as {s: shop, d: day}. Its cells are sorted by name, as
-// the members of a written key are. It returns the zero key unless n is an object with constant
-// names.
+// ofObject returns the key of an object such as {s: shop, d: day}. Its cells are sorted by name,
+// because Weir writes the members of an object key in that order. It returns the zero key unless n
+// is an object with constant names.
 func ofObject(n scalar.Node) key {
 	object, _ := n.(scalar.Call)
 	if object.Fn != "object" {
@@ -222,9 +223,10 @@ func ofLayout(layout unique.Key) key {
 // numbered returns the default name of a part of the key: key1 for the index 0.
 func numbered(part int) string { return dag.RecordKey + strconv.Itoa(part+1) }
 
-// columnFor returns the name of the field that a part of a key copies. It returns fallback for a
-// computed part, and if the rows have another value under the field's name. If the rows have a
-// field that is called like fallback, underscores are appended to fallback until it is unique.
+// columnFor returns the column name for a part of a key. If the part is a plain field, that is the
+// name of the field. It returns fallback for a computed part. It also does so if the sink's rows may
+// have a different value under that name, because the key column would hide that value. If the rows
+// already have a field named fallback, underscores are appended to fallback until it is unique.
 func columnFor(in *dag.SinkInput, part scalar.Node, fallback string) string {
 	for in.Shape.Fields.Index(fallback) >= 0 {
 		fallback += "_"

@@ -12,7 +12,7 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// This file defines and validates the section view of a sink, which SinkNode.Served holds:
+// This file defines and validates the "view:" section of a sink, which SinkNode.Served holds:
 //
 //	out: {from: total, topic: totals, view: {key: shop, indexes: ["city, n"], aliases: [sales]}}
 //
@@ -21,7 +21,7 @@ import (
 // maxIndexes limits the indexes of a view, and maxColumns the columns of an index or of view.key.
 const maxIndexes, maxColumns = 16, 16
 
-// Property defines the keys that the section view allows, with their documentation.
+// Property defines the keys that the "view:" section allows, with their documentation.
 func Property() verb.Property {
 	return verb.Property{
 		Name: "view", Form: verb.Section,
@@ -68,7 +68,7 @@ func indexesOf(k *dag.SinkNode) (indexes [][]string) {
 	return indexes
 }
 
-// Check validates the section view of each sink. g must have passed all other checks.
+// Check validates the "view:" section of each sink. g must have passed all other checks.
 func Check(g *dag.Graph) []written.Fault {
 	c := checker{graph: g, taken: map[string]bool{}}
 	for i := range g.Sinks {
@@ -82,7 +82,7 @@ func Check(g *dag.Graph) []written.Fault {
 	return c.faults
 }
 
-// checker collects the errors of all sections view.
+// checker collects the errors of the "view:" sections of all sinks.
 type checker struct {
 	graph *dag.Graph
 	// taken has the names of the sinks, and the aliases so far.
@@ -94,7 +94,7 @@ func (c *checker) errorf(path, format string, values ...any) {
 	c.faults = append(c.faults, written.Fault{Path: path, Message: fmt.Sprintf(format, values...)})
 }
 
-// section validates the section view of the sink k, at path in the file. If k writes a SQL table,
+// section validates the "view:" section of the sink k, at path in the file. If k writes a SQL table,
 // the table declares the key, so view.key needs no check.
 func (c *checker) section(path string, k *dag.SinkNode) {
 	if reason := obstacle(c.graph, k); reason != "" {
@@ -114,8 +114,9 @@ func (c *checker) section(path string, k *dag.SinkNode) {
 	c.retention(path+".retention", k)
 }
 
-// key validates view.key. Several names must match the parts of the sink's key, if those are known.
-// A single name is always allowed, because it can stand for the whole key.
+// key validates view.key. If it has several names, their number must equal the number of parts in
+// the sink's key, as far as that is known. A single name is always allowed, because it can stand for
+// the whole key.
 func (c *checker) key(path string, k *dag.SinkNode) {
 	names := texts(k.Served.Get("key"))
 	c.columnList(path, names)

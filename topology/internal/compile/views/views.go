@@ -1,6 +1,6 @@
 // Package views describes the outputs that a job serves over HTTP. A view is an upsert topic read
-// as a table: the last record of each key is a row. If the sink totals writes a count by shop as a
-// table, a client can ask the view totals for the current count of one shop.
+// as a table: the last record of each key is a row. If a sink named "totals" writes a table of
+// counts by shop, a client can ask the view "totals" for the current count of one shop.
 //
 // The optional section "view:" of a sink (SinkNode.Served) adds settings such as indexes and
 // aliases, and [Check] validates it. Checkpoints do not store that section, so another index or
@@ -25,7 +25,9 @@ func Of(g *dag.Graph) (views []viewdef.View) {
 		if obstacle(g, k) != "" || slices.ContainsFunc(views, isSame) {
 			continue
 		}
-		if taken[name] { // the script has dropped a table, and used its name again
+		// Two views want the same name if a script drops a table, and creates one of that name for
+		// another topic. The later view gets the name of its sink, which is unique.
+		if taken[name] {
 			name = k.Name
 		}
 		taken[name] = true
@@ -57,7 +59,8 @@ func nameOf(g *dag.Graph, k *dag.SinkNode) string {
 	return k.Name
 }
 
-// obstacle returns the reason why the topic of k cannot be a view, or "" if it can.
+// obstacle returns the reason why the topic of k cannot be a view, or "" if it can. Every sink of
+// that topic must write records that replace the previous one of their key (Graph.IsReadAsRows).
 func obstacle(g *dag.Graph, k *dag.SinkNode) string {
 	switch {
 	case k.Route != nil:

@@ -85,7 +85,9 @@ func (s *Source) addDecimal(path string, scale int) {
 	if _, given := u.Decimals[path]; s.decimalMode == precise && !given {
 		u.Decimals[path] = scale
 	}
-	if !slices.Contains(u.Declared, path) { // an invalid part of an ARRAY or a ROW fails where it is read
+	// Declared makes the envelope read the field as a decimal. Lenient makes it copy an invalid
+	// value unchanged, so that an invalid part of an ARRAY or a ROW fails only where it is read.
+	if !slices.Contains(u.Declared, path) {
 		u.Declared = append(u.Declared, path)
 		u.Lenient = append(u.Lenient, path)
 	}
@@ -130,7 +132,8 @@ func (s *Source) keyConversions() map[string]string {
 }
 
 // describeKeyConversions lists the key columns that are converted, as ", COLUMN as CONVERSION".
-// KeyMeans appends the text, because a conversion changes the bytes of the key.
+// Source.KeyMeans adds the text to the description of the keys that checkpoints store, because a
+// conversion changes the bytes of the key.
 func (s *Source) describeKeyConversions() string {
 	var text strings.Builder
 	conversions := s.keyConversions()
@@ -172,7 +175,8 @@ func (o *Operator) addEnvelope() (err error) {
 }
 
 // noteAmbiguous is called for a decimal whose string is valid both as digits and as base64. It
-// remembers the field for a notice, unless the pipeline does not use it.
+// remembers the field for a notice. It does not if both the field and its top-level column are
+// unused, which means that they affect no result.
 func (o *Operator) noteAmbiguous(path string) {
 	if column, _, _ := strings.Cut(path, "."); !o.source.isUnused(column) || !o.source.isUnused(path) {
 		o.ambiguous = path
@@ -224,7 +228,8 @@ func (o *Operator) flattenedKey(key []byte) (_ []byte, err error) {
 
 // markUnchanged attaches a header to r that lists the columns which the current change event has
 // left out. Debezium omits a large (TOAST) value that an update has not changed. The table then
-// copies that value from its stored row.
+// copies that value from its stored row. Without such a table (KeepsRows is false), no header is
+// needed.
 func (o *Operator) markUnchanged(b *record.Batch, r *record.Record) {
 	if o.envelope == nil || !o.source.KeepsRows || len(o.envelope.Unchanged()) == 0 {
 		return

@@ -33,8 +33,8 @@ func (s *Source) compileKeyType(r *schemas.Resolver, a verb.Arg) {
 	case !a.Given() && s.key.format == csvtext.Name:
 		r.Errorf(a, "is missing, expected the columns of key_format: csv, such as ROW<shop STRING, id BIGINT>")
 	case !a.Given():
-	// The keys of Debezium events have an envelope of their own, and so do those of Kafka Connect
-	// once key_format is set.
+	// The keys of Debezium events (IsTable) have an envelope of their own, and so do those of Kafka
+	// Connect once key_format is set.
 	case s.IsTable(), s.key.format != "" && s.Envelope == envelope.Connect:
 		r.Errorf(a, "does not read the keys of an envelope; remove it")
 	case s.key.format == "raw", s.key.format == "string":

@@ -49,7 +49,8 @@ var attributeTypes = map[string]schema.Type{
 
 // metadata is the compiled option metadata.
 type metadata struct {
-	// attributes has the attribute for each of fields.
+	// fields has the names of the fields to set. attributes[i] is the attribute that goes into
+	// fields[i].
 	fields, attributes []string
 	// topic is the source's topic without its cluster. It is "" unless the source has a single
 	// topic.
@@ -87,6 +88,7 @@ func (s *Source) compileMetadata(r *schemas.Resolver, spec Spec, a verb.Arg) {
 			r.Errorf(at, "needs a format with fields, such as json")
 		case field.Text == "topic" && s.metadata.topic == "":
 			r.Errorf(at, "needs a source with one topic; read each topic separately")
+		// The attributes change_... come from a Debezium event. IsTable tests for that envelope.
 		case isOfEvent(field.Text) && !s.IsTable():
 			r.Errorf(at, "needs envelope: debezium; use timestamp")
 		default:

@@ -10,8 +10,8 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// PrimaryKey returns the columns that make the key of a row. It is nil if the Kafka key does, and
-// for a nil Source.
+// PrimaryKey returns the columns of the option primary_key, which form the key of a row. It returns
+// nil if rows are keyed by their Kafka key instead, or if s is nil.
 func (s *Source) PrimaryKey() rowkey.Columns {
 	if s == nil {
 		return nil
@@ -65,8 +65,9 @@ func (s *Source) primaryKeyIn(t *schema.Type) *schema.Type {
 }
 
 // envelopeFields lists the top-level fields of the envelope that must be decoded. A primary key
-// also needs the old row (before), to find the key that an event deletes. The time of a change and
-// the attributes of an event are in the field source.
+// also needs the old row (before), to find the key that an event deletes. The field "source" has
+// the attributes of an event, and the time of the change, which DatesDeletes uses as the timestamp
+// of a tombstone.
 func (s *Source) envelopeFields() []string {
 	fields := envelope.Fields(s.Envelope)
 	if s.primaryKey != nil {

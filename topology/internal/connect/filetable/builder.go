@@ -79,9 +79,9 @@ func (b *builder) add(offset int) error {
 	return nil
 }
 
-// keyOf returns the key of a row. It must be the text that a pipeline's key expression COLUMN, or
-// [COLUMN, ...], gives for the same values, or a join would not find the row. A single string is
-// its text without quotes. Any other key is canonical JSON.
+// keyOf returns the key of a row. A join looks the row up with the result of a key expression, such
+// as shop or [shop, day], so both must give the same bytes for the same values. A key of one string
+// is that string without quotes. Any other key is canonical JSON.
 func (b *builder) keyOf(object []byte) ([]byte, error) {
 	parts := make([][]byte, len(b.Key))
 	if err := lazyjson.Fields(object, b.Key, parts); err != nil {
@@ -108,7 +108,8 @@ func (b *builder) keyOf(object []byte) ([]byte, error) {
 	return fmt.Appendf(nil, "[%s]", bytes.Join(parts, []byte(","))), nil
 }
 
-// typed returns a JSON value as an expression reads the field called name.
+// typed converts a JSON value to the declared type of the field called name. The result is the value
+// that an expression would get from that field.
 func (b *builder) typed(name string, value []byte) (row.Value, error) {
 	t := scalar.Storage(b.TypeOf(name))
 	// A number that is declared as a decimal is parsed from its digits, so that none is lost.

@@ -11,7 +11,8 @@ import (
 
 func filled(c csvtext.Cell) bool { return len(c.Text) > 0 }
 
-// nextRow returns the next row that is not empty, or nil at the end. It reuses cells.
+// nextRow returns the next row that is not empty, or nil at the end. The result reuses the memory
+// of the parameter cells.
 func nextRow(s *csvtext.Scanner, cells []csvtext.Cell) (_ []csvtext.Cell, err error) {
 	for s.More() {
 		cells, err = s.Row(cells[:0])
@@ -28,7 +29,8 @@ type csvReader struct {
 	header
 	// types has the type of each column up to the last one with a name.
 	types []*scalar.Type
-	// values converts cells to JSON, and value holds its result for the current cell.
+	// values converts cells to JSON. Unless the options name a decimal mark, it detects that mark from
+	// the numbers (Detect). value holds its result for the current cell.
 	values csvtext.Converter
 	value  []byte
 }
@@ -72,9 +74,11 @@ func (r *csvReader) addRow(cells []csvtext.Cell) (err error) {
 		return r.errorAt(cells[len(r.types)].Offset,
 			"the row has %d columns, expected %d; put quotes around a value that contains %q",
 			len(cells), len(r.types), r.rest.Separator)
+	// Concatenated files repeat the header (r.cells), so skip a row that equals it. With a single
+	// column, such a row may be a real value that happens to equal the column's name.
 	case len(cells) > 1 &&
 		slices.EqualFunc(cells, r.cells, func(a, b csvtext.Cell) bool { return bytes.Equal(a.Text, b.Text) }):
-		return nil // concatenated files repeat the header
+		return nil
 	}
 	r.object = append(r.object[:0], '{')
 	for i, t := range r.types {

@@ -123,8 +123,9 @@ func (h *header) betterThan(other *header) bool {
 	return len(h.cells) > len(other.cells)
 }
 
-// declaredHeader returns the header of a file without one. The separator is the only one that gives
-// the first row a cell for each field.
+// declaredHeader makes a header from the declared fields, for a file that has no header row. If
+// several separators are possible, exactly one must split the first row into as many cells as there
+// are fields. With fewer than two fields, there is no separator to detect, so the comma is assumed.
 func (b *builder) declaredHeader() (header, error) {
 	list := b.scanners()
 	if len(list) > 1 && len(b.Fields) > 1 {

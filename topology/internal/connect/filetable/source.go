@@ -46,11 +46,12 @@ type Source struct {
 	last atomic.Pointer[Table]
 }
 
-// Table is one content of a file.
+// Table holds the rows of one version of a file, by key.
 type Table struct {
 	// Digest is that of the file's bytes.
 	Digest string
-	// OpenEnded is true for CSV without a final line break, whose last cell may be cut off.
+	// OpenEnded is true for CSV without a final line break, whose last cell may be cut off. A job
+	// refuses to replace a table that had that line break by one that lacks it.
 	OpenEnded bool
 	rows      map[string]storedRow
 }
@@ -81,8 +82,10 @@ type Error struct {
 // Error implements error.
 func (e *Error) Error() string { return e.Place + ": " + e.Cause.Error() }
 
-// Describe tells how the content is read, and returns "" for a nil Source. Checkpoints store the text
-// and instances compare it, so it has neither the path nor anything of the content.
+// Describe returns a text with the format, the key and the fields of the table, or "" for a nil
+// Source. Checkpoints store that text, and instances compare it to tell whether they run the same
+// pipeline. It omits the path and the content, so that a moved or updated file does not count as
+// another pipeline.
 func (s *Source) Describe() string {
 	if s == nil {
 		return ""

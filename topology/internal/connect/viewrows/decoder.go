@@ -1,5 +1,5 @@
-// Package viewrows reads the records that a sink has written back as the rows of a view. It reverses
-// package encode, and puts the columns of the key into each row.
+// Package viewrows decodes the records that a sink has written, and turns them into the rows of a
+// view. It reverses package encode, and puts the columns of the key into each row.
 package viewrows
 
 import (
@@ -24,20 +24,24 @@ type Layout struct {
 	// if a row also gets the other members of the value. All three come from viewdef.View.
 	Key, Columns []viewdef.Column
 	Open         bool
-	// Members has the name of each column of Key in a key that is an object. A list has the columns
-	// in their order. Members is nil if the whole key is one column.
+	// Members has, for each column of Key, the name of its member if the record's key is a JSON
+	// object. If the record's key is a JSON list, its elements are in the order of Key. Members is
+	// nil if the whole key is one column.
 	Members []string
-	// Cells has Members in the order of a CSV key.
+	// Cells has the same names as Members, in the order of the cells of a key that is written as
+	// CSV.
 	Cells []string
 	// ValueColumn names the column of a value that is no object.
 	ValueColumn string
-	// ValueFormat is JSON, Text, Bytes or a format of package fixedwidth. CSV and a schema replace it.
+	// ValueFormat is JSON, Text, Bytes or a format of package fixedwidth. It is not used to decode
+	// a value if CSV is set or if values have a schema.
 	ValueFormat string
 	CSV         *csvtext.Dialect
 	Encoding    *encode.Sink
 }
 
-// Digest returns a digest of the columns and formats by which the decoder makes a row.
+// Digest returns a digest of the columns and formats by which the decoder makes a row. It keeps a
+// view from restoring a snapshot whose rows were decoded in another way.
 func (l *Layout) Digest() string {
 	return digest.Of(fmt.Appendf(nil, "%v %v %t %q %q %q %q %v %q %t", l.Key, l.Columns, l.Open, l.Members, l.Cells,
 		l.ValueColumn, l.ValueFormat, l.CSV, l.Encoding.KeyFormat, l.Encoding.HasSchema()))
@@ -123,8 +127,8 @@ func (d *decoder) Decode(ctx context.Context, r *record.Record) (c viewdef.Chang
 	return c, nil
 }
 
-// awaitSchemas blocks until the schemas of the key and the value of r are known, or ctx ends. Ready
-// starts the lookup of a schema that is missing.
+// awaitSchemas blocks until the schemas of the key and the value of r are known, or ctx ends. If a
+// schema is missing, the call of serde.Decoder.Ready starts its lookup in the registry.
 func (d *decoder) awaitSchemas(ctx context.Context, r *record.Record) error {
 	if !d.Encoding.HasSchema() {
 		return nil

@@ -56,10 +56,14 @@ func (d *decoder) kindOfKey() viewdef.Kind {
 	return viewdef.Any
 }
 
-// schemaKey decodes a key with a schema, and undoes what the sink may have done to fit that schema.
-// The sink wraps a key in a record of one field, so a single member that is not among Members is
-// unwrapped. The sink also writes a key of unknown type as a string, so a string is read as the
-// kind of the key.
+// schemaKey decodes a key with a schema, and undoes two things that the sink may have done to fit
+// that schema:
+//
+// The sink may have wrapped the key in a record of one field. So if the key has a single member,
+// and that is not among d.Members, its value is the key.
+//
+// The sink writes a key of unknown type as a string. So a string is converted to the kind of the
+// key's column: "7" becomes 7 unless the column holds text or timestamps.
 func (d *decoder) schemaKey(r *record.Record) ([]byte, error) {
 	key, err := d.keys.Decode(nil, r)
 	if err != nil {
@@ -116,8 +120,9 @@ func ofCell(c csvtext.Cell, kind viewdef.Kind) []byte {
 	return ofText(c.Text, kind)
 }
 
-// onlyColumn returns the value of a key that is one column. A key of an unknown type is shown as
-// text in every format, so in a text column any JSON value but a string or null becomes a string.
+// onlyColumn returns the value of a key that is one column. If the column's kind is text, any JSON
+// value but a string or null becomes a string. A key of unknown type has such a column, and so
+// looks the same whichever format the sink writes: 7 is shown as "7".
 func (d *decoder) onlyColumn(key []byte) []byte {
 	if d.Key[0].Kind == viewdef.Text && key[0] != '"' && key[0] != 'n' {
 		return ofText(key, viewdef.Text)
@@ -125,7 +130,8 @@ func (d *decoder) onlyColumn(key []byte) []byte {
 	return key
 }
 
-// split returns the elements or the Members of a valid key. A missing member shortens the result.
+// split returns the columns of a key that is valid JSON: the elements of a list, the members of an
+// object that d.Members names, or else the key itself. A missing member shortens the result.
 func (d *decoder) split(key []byte) (parts []json.RawMessage) {
 	switch key[0] {
 	case '[':

@@ -10,7 +10,8 @@ import (
 	"github.com/weirstream/weir/topology/internal/connect/csvtext"
 )
 
-// row returns the row of a record with a value. A column that the record lacks is null.
+// row returns the view's row for r, which must not be a tombstone. key has the values of the key's
+// columns. A column that the record lacks is null.
 func (d *decoder) row(r *record.Record, key []json.RawMessage) ([]byte, error) {
 	object, err := d.object(r)
 	if err != nil {
@@ -42,9 +43,10 @@ func (d *decoder) appendOthers(row, object []byte) []byte {
 }
 
 // column returns the value of column i in the current record. key has the values of the key's
-// columns. A column of the key takes its value from there, except that a timestamp keeps the
-// notation that the record's value has. The cells of CSV are all strings, and are converted to the
-// kind of their column.
+// columns, and a column of the key normally takes its value from there. The exception is a
+// timestamp that the record's value also has: the key may write the same time in another notation,
+// and the row shows it as the value does. The cells of CSV are all strings, and are converted to
+// the kind of their column.
 func (d *decoder) column(i int, key []json.RawMessage) []byte {
 	switch value, kind := d.found[i], d.Columns[i].Kind; {
 	case d.partOf[i] >= 0 && (value == nil || kind != viewdef.Timestamp):

@@ -16,7 +16,8 @@ const null = "null"
 
 var errNotText = errors.New("it is not UTF-8 text")
 
-// toJSON returns data in a format without schemas as one line of JSON. The result may share its memory.
+// toJSON converts data to one line of JSON. format is the format of data, and must be one without
+// schemas. The result may share memory with data.
 func toJSON(data []byte, format string, kind viewdef.Kind) ([]byte, error) {
 	switch {
 	case format == Bytes:
@@ -31,7 +32,8 @@ func toJSON(data []byte, format string, kind viewdef.Kind) ([]byte, error) {
 	return ofText(data, kind), nil
 }
 
-// oneLine validates a JSON value, and removes the line breaks that a copied record may have.
+// oneLine validates a JSON value, and removes its line breaks. A record may have some if the
+// pipeline has passed it on unchanged from its input.
 func oneLine(data []byte) ([]byte, error) {
 	value, err := lazyjson.Value(data)
 	if err != nil || bytes.IndexByte(value, '\n') < 0 && bytes.IndexByte(value, '\r') < 0 {

@@ -17,7 +17,8 @@ import (
 // stream's shape. This file checks the edits of an operator against it, for example to catch a
 // misspelled field, and derives the shape of the results.
 
-// members returns the known members of the object at a path. Without any, it may have any member.
+// members returns the known members of the object at a path. An empty result means that nothing is
+// known about the object, so it may have any member.
 func members(s *format.Shape, object Path) row.Schema {
 	if len(object) == 0 {
 		return s.Fields
@@ -79,8 +80,10 @@ func Shape(in *format.Shape, edits []verb.Edit) (row.Schema, map[string]row.Sche
 			return object == name || strings.HasPrefix(object, name+".")
 		})
 		for depth := range e.Path {
+			// An object without known members may have any. If this one member were declared, it
+			// would count as the only one.
 			if len(members(in, e.Path[:depth]).Columns) == 0 {
-				break // a declaration would rule out the other members
+				break
 			}
 			declare(out, e, depth)
 		}

@@ -12,9 +12,9 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
-// digest returns the body of a hash function, which passes the bytes of argument i to of. These are
-// the bytes that the argument would have as a record's key: a string's own, and otherwise canonical
-// JSON.
+// digest returns the body of a hash function. That body converts argument i to bytes, and hashes them
+// by calling the parameter named "of". The bytes are those that the argument would have as a record's
+// key: the text of a string without quotes, and canonical JSON for any other value.
 func digest(i int, of func(message []byte, args []Arg) row.Value) func([]Arg) (row.Value, error) {
 	return func(args []Arg) (row.Value, error) {
 		if args[i].Kind() == row.IsString {

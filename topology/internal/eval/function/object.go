@@ -8,9 +8,10 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
-// This file has the functions on JSON objects. An object reaches a function either as the text in the
-// record, or as the text of a Go map, if the virtual machine of the library expr has evaluated it.
-// The results are in compact form (see appendCompact), so they do not depend on which it was.
+// This file has the functions on JSON objects. An object always reaches them as JSON text, but its
+// spelling varies. It may be the original text from the record. Or the interpreter of the expression
+// library (expr) may have decoded it into a Go map, which was then encoded again. The results are in
+// compact form (see appendCompact), so they are the same in both cases.
 
 func objectParam() param {
 	return param{name: "object", kinds: []row.Kind{row.IsJSON}, want: "an object",
@@ -34,9 +35,9 @@ func membersOf(object row.Value) (members, error) {
 	})
 }
 
-// composed returns the value of the text of an object or a list.
+// composed wraps the JSON text of an object or a list in a row.Value.
 func composed(text []byte) row.Value {
-	v, _ := row.FromJSON(text) // only a scalar can fail
+	v, _ := row.FromJSON(text) // FromJSON can fail only for a scalar
 	return v
 }
 
@@ -115,7 +116,9 @@ func merge(args []Arg) (row.Value, error) {
 // omit(object, name...).
 func selectMembers(listed bool) func([]Arg) (row.Value, error) {
 	return func(args []Arg) (row.Value, error) {
-		m := args[0].prepared.(members) // an object is never a constant, so this call owns the map
+		// Only a constant argument is prepared once and shared by all calls. An object never counts as
+		// a constant, so this call has its own map, and may delete from it.
+		m := args[0].prepared.(members)
 		maps.DeleteFunc(m, func(name string, _ []byte) bool {
 			return slices.ContainsFunc(args[1:], func(a Arg) bool { return string(a.Text()) == name }) != listed
 		})

@@ -57,7 +57,8 @@ func groupIndex(re *pattern, name string) int {
 	return re.SubexpIndex(name)
 }
 
-// groupOf returns the group that a call extracts. The default is the first, or else the whole match.
+// groupOf returns the group that a call extracts. The default is group 1, or the whole match (group
+// 0) if the pattern has no groups.
 func groupOf(args []Arg) (int, error) {
 	re := args[1].prepared.(*pattern)
 	if len(args) < 3 {
@@ -73,7 +74,9 @@ func groupOf(args []Arg) (int, error) {
 	return 0, inArgument(2, fmt.Errorf("the pattern has no group %s", quote(name)))
 }
 
-// withConstants returns a Function.check that runs if the pattern and the third argument are constants.
+// withConstants returns a Function.check, which validates a call at compile time. Such a check gets
+// null for each argument that is not a constant. The result calls check only if both the pattern and
+// the third argument are constants.
 func withConstants(check func(args []Arg) error) func([]Arg) error {
 	return func(args []Arg) error {
 		if len(args) < 3 || args[1].IsNull() || args[2].IsNull() {
@@ -94,6 +97,7 @@ func regexExtract(args []Arg) (row.Value, error) {
 		return row.Value{}, err
 	}
 	re := args[1].prepared.(*pattern)
+	// Skip the start of the text in which no match can begin. Without ok, there is no match at all.
 	text, ok := re.searched(args[0].Text())
 	if !ok {
 		return row.Value{}, nil
@@ -101,8 +105,8 @@ func regexExtract(args []Arg) (row.Value, error) {
 	return submatch(text, re.FindSubmatchIndex(text), group), nil
 }
 
-// submatch returns the text of a group, and null if the group has no part in a match. match has the
-// start and the end of each group, as package regexp returns them.
+// submatch returns the text of a group, and null if nothing matched or the group did not take part
+// in the match. match has the start and the end of each group, as package regexp returns them.
 func submatch(text []byte, match []int, group int) row.Value {
 	if match == nil || match[2*group] < 0 {
 		return row.Value{}

@@ -28,7 +28,7 @@ var (
 	ErrMisplacedSecret = errors.New("a secret can only be the key of hmacSHA256")
 )
 
-// Secret tells where a key is.
+// Secret tells where to read the secret key of hmacSHA256.
 type Secret struct {
 	// From is SecretEnv or SecretFile, and Name is the variable or the file.
 	From, Name string
@@ -36,11 +36,12 @@ type Secret struct {
 	Skip bool
 }
 
-// signer returns the HMAC of a message. It keeps its key where no formatting verb can reach it.
+// signer returns the HMAC of a message. It is a closure, so that printing it with package fmt, as in
+// a log or an error, cannot reveal its key.
 type signer func(message []byte) []byte
 
-// load reads the key. Its errors do not quote the name, which is the key itself after a mistake
-// such as secretEnv("${NAME}").
+// load reads the key. Its errors do not quote s.Name. If a user writes secretEnv("${NAME}") by
+// mistake, the variable is expanded when the pipeline file is read, and s.Name is the secret itself.
 func (s *Secret) load() (signer, error) {
 	if s.Skip {
 		return func([]byte) []byte { panic("hmacSHA256 was compiled without its secret") }, nil
@@ -61,8 +62,8 @@ func (s *Secret) load() (signer, error) {
 	}, nil
 }
 
-// read returns the key from the variable or the file. A file loses one line end at its end. The
-// error for a file keeps only its cause, and not the path; see load.
+// read returns the key from the variable or the file. It strips one trailing line break from the
+// content of a file. The error for a file keeps only its cause, and not the path; see load.
 func (s *Secret) read() ([]byte, error) {
 	if s.From == SecretEnv {
 		key, set := os.LookupEnv(s.Name)

@@ -10,7 +10,8 @@ import (
 
 // AND, OR, CASE and COALESCE must not compute an argument that they do not need, because it might
 // fail. On the fast path, each such argument therefore has a block of instructions of its own,
-// which runs only on demand. The file instructions.go introduces the fast path.
+// which runs only on demand. An instruction computes a value into a register, and returns false if
+// the record must take the general path instead; see instructions.go.
 
 // branches are the arguments of a call. An element of values is valid once its block has run.
 type branches struct {
@@ -19,8 +20,8 @@ type branches struct {
 }
 
 // lazy compiles a call that always needs its first argument, and the others only for some records.
-// The first argument joins the enclosing block, so its own block is nil. It returns nil if an
-// argument has no instructions.
+// The instructions of the first argument go into the enclosing block, so its element of
+// branches.blocks is nil. lazy returns nil if an argument cannot be compiled for the fast path.
 func (m Emitter) lazy(e *expr.Expr) *fast.Register {
 	head := e.Args[0]
 	if isCall(e, "CASE", "IF") && isCall(head, "IS TRUE") { // a null condition is not true anyway
@@ -33,6 +34,7 @@ func (m Emitter) lazy(e *expr.Expr) *fast.Register {
 			block, x := m.Builder.Branch(func() *fast.Register { return m.Emit(arg) })
 			b.blocks, b.values, args = append(b.blocks, block), append(b.values, x), append(args, valueOf(block, x))
 		}
+		// Declare the type of the result only if a value of that storage type needs no conversion.
 		if KeepsValues(e.Type) {
 			out.Type = Storage(e.Type)
 		}
@@ -44,7 +46,8 @@ func (m Emitter) lazy(e *expr.Expr) *fast.Register {
 		// For COALESCE and a CASE with an operand, the general evaluator runs each block on demand.
 		case !isCall(e, "CASE", "IF"):
 			return generalCall(e, args, out)
-		// With one condition, and two results that need no instruction, the call only selects one.
+		// There is one condition, and both results are ready in registers, as constants are. The call
+		// then only has to select one of them.
 		case len(args) == 3 && len(b.blocks[1])+len(b.blocks[2]) == 0:
 			return fast.Choose(out, first, b.values[1], b.values[2], b.choose(out))
 		}
@@ -89,8 +92,9 @@ func (b branches) choose(out *fast.Register) fast.Instruction {
 
 // countedIf recognizes the expression CASE WHEN c IS TRUE THEN 1 ELSE NULL END IS NULL, with any
 // constant that is not null in place of 1. It returns c IS TRUE, and nil for another expression.
-// COUNT(*) FILTER (WHERE c) counts the negation of that form, which equals c IS TRUE and so needs
-// no CASE.
+//
+// COUNT(*) FILTER (WHERE c) counts the rows for which that CASE is not null, so its plan has NOT
+// around this expression. The whole NOT equals c IS TRUE, which Emit compiles in its place.
 func (m Emitter) countedIf(e *expr.Expr) *expr.Expr {
 	if !isCall(e, "IS NULL") || !isCall(e.Args[0], "CASE") {
 		return nil

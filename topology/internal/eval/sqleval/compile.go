@@ -1,6 +1,6 @@
 // Package sqleval computes checked SQL expressions. Each value is null or has the row kind that
 // Storage gives for its type, and a decimal has exactly the scale of its type. Results become keys
-// and stored state, so they must never change.
+// and stored state, so a later release must compute the same result for the same input.
 //
 // Tables such as texts and times map the name of each function to its builder, which returns the
 // evaluator of a call. Those evaluators are the general path: they handle every value, and report
@@ -34,7 +34,8 @@ import (
 
 // Frame is the memory of an evaluation. It belongs to one goroutine.
 type Frame struct {
-	// Record is for the evaluators that Inputs returns.
+	// Record is the current record, in a form that the caller chooses. The evaluators that the
+	// caller's Inputs function returns read their values from it.
 	Record any
 
 	// stack holds the arguments of the calls in progress. shared does the same for the calls that
@@ -101,10 +102,12 @@ func (c Compiler) Compile(e *expr.Expr) (Eval, *syntax.Error) {
 		return read(e, c.Inputs(e)), nil
 	case isCall(e, keyedHash):
 		return c.keyedHash(e)
-	// In a condition such as that of WHERE, a null on the left of AND must skip the right side.
+	// In a condition such as that of WHERE, "a AND b" cannot be true once a is null. b is then not
+	// evaluated, so that a null in a protects b from an error, just as false does.
 	case isCall(e, "IS TRUE") && isCall(e.Args[0], "AND") && !e.Constant():
 		return c.Compile(bothTrue(e))
-	// keyedHash compiles its key itself, so a secret that arrives here is in another place.
+	// A secret (secretEnv or secretFile) is allowed only as the key of hmacSHA256. c.keyedHash reads
+	// that argument without calling Compile, so any secret that gets here is misplaced.
 	case isSecret(e):
 		return nil, syntax.Errorf(e.Pos, "%v", function.ErrMisplacedSecret)
 	}
@@ -140,7 +143,9 @@ func builderOf(e *expr.Expr) builder {
 	if e.ComparesTextWithNumber() {
 		return compareAsNumbers
 	}
-	if e.Name == "SELECTED_VALUES" { // it compiles expressions, so a table with it would depend on itself
+	// selectedValues calls Compile, which reads the tables below. Listing it in one of them would be
+	// an initialization cycle in Go.
+	if e.Name == "SELECTED_VALUES" {
 		return selectedValues
 	}
 
@@ -192,7 +197,8 @@ func call(args []Eval, strict bool, b body) Eval {
 // plain builds a function that gives null for a null argument.
 func plain(b body) builder { return typed(func(*expr.Expr) body { return b }) }
 
-// typed is plain for a function that depends on the types or the literals of its call.
+// typed builds a function whose body depends on the types or the literals of the call. The parameter
+// makes that body once for each call in the query. As with plain, a null argument gives null.
 func typed(of func(*expr.Expr) body) builder {
 	return func(e *expr.Expr, args []Eval) (Eval, error) { return call(args, true, of(e)), nil }
 }

@@ -13,7 +13,8 @@ import (
 )
 
 // This file has the functions that select a part of a JSON text by a path, such as
-// JSON_VALUE(payload, '$.items[0].price'). It also builds the lists and objects of keys.
+// JSON_VALUE(payload, '$.items[0].price'). It also has ROW and KEY_OBJECT, which build the JSON
+// array or object that serves as a record key with several columns.
 
 var documents = map[string]builder{
 	"JSON_VALUE": atPath, "JSON_QUERY": atPath, "JSON_EXISTS": atPath, "->>": typed(member),
@@ -108,9 +109,11 @@ func resultOfPart(e *expr.Expr, part []byte) (row.Value, error) {
 	}
 }
 
-// keyPart returns a function that selects a part of a key. A key without that part is an error: as
-// a null, it would merge the rows of different keys. The selector is a literal with the name of a
-// member, or with the position of an element from 1.
+// keyPart returns a function that selects a part of a record key. A key without that part is an
+// error. If the part were null instead, different keys would look equal, and their rows would merge.
+//
+// The selector is a literal with the name of a member, or with the position of an element from 1.
+// Its Text is its spelling in SQL, where a name has quotes, so only a position parses as a number.
 func keyPart(selector *expr.Expr) func(key row.Value) (row.Value, error) {
 	s := step{name: []string{selector.Name}}
 	if n, err := strconv.Atoi(selector.Text); err == nil {
@@ -125,8 +128,8 @@ func keyPart(selector *expr.Expr) func(key row.Value) (row.Value, error) {
 	}
 }
 
-// appendAll appends values as JSON, and takes the separators between them in turn. For example,
-// ":," joins alternating names and values to the members of an object.
+// appendAll appends values as JSON, with one byte of separators between each two. It cycles through
+// those bytes, so ":," turns the values a, 1, b, 2 into "a":1,"b":2.
 func appendAll(text []byte, values []row.Value, separators string) (_ []byte, err error) {
 	for i := 0; i < len(values) && err == nil; i++ {
 		if i > 0 {

@@ -10,8 +10,8 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
-// This file has the SQL functions that search with a regular expression. shared.go has those that
-// package function computes.
+// This file has the SQL functions that search with a regular expression. Some of them, such as
+// REGEXP_EXTRACT, share their implementation with pipeline files (package function); see shared.go.
 
 var regexps = map[string]builder{
 	"REGEXP": regexpMatches, "REGEXP_EXTRACT": regexpExtract, "REGEXP_SUBSTR": regexpExtract,
@@ -23,8 +23,8 @@ var regexps = map[string]builder{
 type patternArgument func(v []row.Value) (*regexp.Regexp, error)
 
 // patternAt returns the pattern in argument i of the call e. It compiles a literal once, and any
-// other argument for each record. The last parameter is the default for a call without that
-// argument.
+// other argument for each record. If the call has no argument i, the pattern is the text in the
+// parameter named otherwise.
 func patternAt(e *expr.Expr, i int, otherwise string) (patternArgument, error) {
 	compile := func(source string) (*regexp.Regexp, error) {
 		if len(source) > maxPattern {
@@ -62,7 +62,8 @@ func searching(search func(*regexp.Regexp, []row.Value) (row.Value, error)) buil
 	}
 }
 
-// submatch returns null for a group that has no part in the match.
+// submatch returns the text that a capture group has matched. It returns null if the group did not
+// take part in the match, as an optional group may not.
 func submatch(text []byte, match []int, group int) row.Value {
 	if start, end := match[2*group], match[2*group+1]; start >= 0 {
 		return row.OfText(text[start:end])

@@ -28,7 +28,8 @@ type rewriter struct {
 // entry is a member of a MAP: its unquoted name, and the JSON of its value.
 type entry struct{ key, text []byte }
 
-// read returns a value of any kind but null as the nested type l. It does not copy a normal value.
+// read converts v, which must not be null, to the normal form of the nested type l. If v is already
+// in that form, it returns v without a copy.
 func (w *rewriter) read(v row.Value, l *layout) (row.Value, error) {
 	if v.Kind() == row.IsJSON && l.isNormal(v.Text()) {
 		return v, nil
@@ -36,7 +37,8 @@ func (w *rewriter) read(v row.Value, l *layout) (row.Value, error) {
 	return w.rewrite(v, l, l)
 }
 
-// rewrite reads the members of v as those of from, and writes them as those of to.
+// rewrite reads v as a value of the type from, and writes it as a value of the type to. The result
+// is valid until the next call. The size limit maxNested does not count the closing bracket.
 func (w *rewriter) rewrite(v row.Value, from, to *layout) (row.Value, error) {
 	w.text, w.fields, w.entries = slices.Grow(w.text[:0], len(v.Text())), w.fields[:0], w.entries[:0]
 	if err := w.nested(v, from, to); err != nil {
@@ -94,7 +96,7 @@ func (w *rewriter) member(text []byte, from, to *layout) error {
 	return err
 }
 
-// scalar reads v as the first layout, and casts it to the second if w has a cast.
+// scalar reads v as a value of the type from. If w has a cast, it then casts v to the type to.
 func (w *rewriter) scalar(v row.Value, from, to *layout) (row.Value, error) {
 	v, err := from.convert(v)
 	if err != nil || w.change == nil {
@@ -119,7 +121,9 @@ func (w *rewriter) closeWith(bracket byte) {
 	w.text = append(bytes.TrimSuffix(w.text, []byte(",")), bracket)
 }
 
-// mapping appends the last value of each key, in the order of the keys.
+// mapping appends a MAP, sorted by key. If a key occurs several times, its last value wins. JSON
+// holds each key as a member name, so a key that is not a string, such as a number, is parsed, cast
+// and spelled in its normal form first.
 func (w *rewriter) mapping(text []byte, from, to *layout) error {
 	base := len(w.entries)
 	renames := from.HasTypedKeys() || to.HasTypedKeys()
@@ -147,8 +151,8 @@ func (w *rewriter) mapping(text []byte, from, to *layout) error {
 }
 
 // row appends a ROW with all the fields of its type, in their order. It finds each field by its
-// name in the first layout, and writes it with the name at the same position in the second. Other
-// members of the object are dropped.
+// name in from.names, and writes it with the name at the same position in to.names. Other members
+// of the object are dropped.
 func (w *rewriter) row(text []byte, from, to *layout) error {
 	base := len(w.fields)
 	w.fields = append(w.fields, make([][]byte, len(from.names))...)
@@ -156,7 +160,8 @@ func (w *rewriter) row(text []byte, from, to *layout) error {
 		return err
 	}
 
-	// The opening brace is part of the first lead, which a ROW without fields lacks.
+	// to.leads has the text before the value of each field, such as {"a": and ,"b":. A ROW without
+	// fields has no such text, so its opening brace must be written here.
 	if len(from.names) == 0 {
 		w.text = append(w.text, '{')
 	}

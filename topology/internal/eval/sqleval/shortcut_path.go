@@ -12,9 +12,11 @@ import (
 
 // A query often reads several parts of one JSON text, as with JSON_VALUE(payload, '$.a.x') and
 // JSON_VALUE(payload, '$.a.y'). This file compiles such calls for the fast path (see
-// instructions.go). Each step of a path gets a register, which calls with the same start share.
+// instructions.go). Each step of a path gets a register for the JSON that it selects. Calls whose
+// paths begin alike share those registers, so $.a is looked up only once in the example.
 
-// atPath compiles a call with a JSON path.
+// atPath compiles a call with a JSON path. If the path is invalid, or is just $, there are no steps
+// to share, and it is compiled like any other call.
 func (m Emitter) atPath(e *expr.Expr) *fast.Register {
 	path, err := parsePath(e.Args[1].Name)
 	if err != nil || len(path) == 0 {
@@ -54,6 +56,7 @@ func (m Emitter) part(x *fast.Register, s step) *fast.Register {
 	return m.Builder.Pure(fmt.Sprintf("sql part %q %d", s.name, s.index), func(out *fast.Register) fast.Instruction {
 		if s.name == nil {
 			return func() bool {
+				// listPart is quick, but reads only a list without spaces. follow reads any JSON.
 				part := listPart(x.Value.Text(), s.index)
 				if part == nil {
 					part = follow(x.Value, s)

@@ -20,6 +20,10 @@ import (
 // computes the usual case directly on registers, such as the sum of two integers. For a null, an
 // overflow or any other case, it calls the general evaluator of the same call. Many shortcuts store
 // a result first and check the arguments afterwards, because that evaluator overwrites the result.
+//
+// A register holds one value, and has a reusable buffer for a computed text. An instruction returns
+// true if it has computed its result. With false, the record leaves the fast path, and the whole
+// expression is evaluated on the general path.
 
 // site is one call that is being compiled. args are the registers of its arguments, and out is that
 // of its result. general is the instruction that computes out for any arguments.
@@ -163,7 +167,7 @@ func calculateAs(
 			return s.general
 		}
 		x, y := s.args[0], s.args[len(s.args)-1]
-		if len(s.args) == 1 { // a sign
+		if len(s.args) == 1 { // unary -y or +y is computed as 0-y or 0+y
 			x = &fast.Register{Value: zero}
 		}
 		if t.IsInteger() {
@@ -308,7 +312,8 @@ func (s site) specialize(name string, operands []operand) fast.Instruction {
 	}
 }
 
-// compose writes ROW or NAMED_ROW into the memory of its register.
+// compose handles ROW, which gives a JSON array, and NAMED_ROW, which gives a JSON object. The
+// arguments of NAMED_ROW are names and values in turn. The text goes into the buffer of s.out.
 func (s site) compose() fast.Instruction {
 	brackets, separators, buf := "[]", ",,", s.out.Buffer()
 	if s.e.Name == "NAMED_ROW" {
@@ -333,8 +338,10 @@ func (s site) compose() fast.Instruction {
 	return write
 }
 
-// renamedRow returns the NAMED_ROW that equals e, or nil unless e is a cast of such a call that
-// changes only the names of its fields. The cast then needs no instruction of its own.
+// renamedRow simplifies a CAST of a NAMED_ROW call that changes only the names of the fields. It
+// returns a NAMED_ROW call with the new names, so that the cast needs no instruction. It returns nil
+// for any other expression. Each field must keep its type, and be of one of the few kinds for which
+// a cast to the same type is known to leave the value unchanged.
 func renamedRow(e *expr.Expr) *expr.Expr {
 	if e.Op != expr.Cast || e.Name != "CAST" || e.Type.Kind != types.Struct || !isCall(e.Args[0], "NAMED_ROW") {
 		return nil
@@ -353,7 +360,7 @@ func renamedRow(e *expr.Expr) *expr.Expr {
 	return &renamed
 }
 
-// concat writes its result into the memory of its register.
+// concat handles CONCAT for arguments that are not null, and a result of up to maxSplit bytes.
 func (s site) concat() fast.Instruction {
 	buf := s.out.Buffer()
 	return func() bool {
@@ -397,7 +404,8 @@ func (s site) splitIndex() fast.Instruction {
 // the array of its parts, with quotes and escape sequences, stays below that limit.
 const maxSplit = maxNested / 16
 
-// split writes the parts of a text that needs no escape sequence into the memory of its register.
+// split handles SPLIT for a text that needs no escape sequence in JSON. It writes the array of the
+// parts into the buffer of s.out.
 func (s site) split() fast.Instruction {
 	x, by, buf := s.args[0], s.args[1], s.out.Buffer()
 	return func() bool {

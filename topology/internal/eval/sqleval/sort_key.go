@@ -8,15 +8,18 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
-// The first byte of each part of a sort key. Rankings store these keys.
+// The marks in a sort key. Each value begins with nullMark or valueMark, and endMark ends a string,
+// an array or a row. The state of a ranking, such as ROW_NUMBER, contains sort keys, so these numbers
+// must never change.
 const (
 	endMark = iota
 	nullMark
 	valueMark
 )
 
-// sortKey returns hexadecimal digits that sort as values of one type do. Arrays and rows sort member
-// by member, with null first. An array precedes the longer ones that start with it.
+// sortKey implements SORT_KEY. It encodes a value as a string of hexadecimal digits. For two values
+// of the same type, those strings compare as the values do. Arrays and rows sort member by member,
+// with null first. An array precedes the longer ones that start with it.
 func sortKey(v []row.Value) (row.Value, error) {
 	text, err := v[0].AppendJSON(nil)
 	if err != nil {

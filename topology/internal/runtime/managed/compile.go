@@ -8,8 +8,8 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// Options returns the options of a verb that runs a function. aggregate is the verb of that name,
-// from which the definitions of ttl and ttl_time are copied.
+// Options returns the options of a verb that runs a function. It copies the definitions of ttl and
+// ttl_time from the verb "aggregate", which the caller passes.
 func Options(aggregate *verb.Verb) []verb.Property {
 	branches := verb.Property{
 		Name: "branches", Form: verb.Strings, Changeable: true,
@@ -23,8 +23,9 @@ func Options(aggregate *verb.Verb) []verb.Property {
 // Compile reads Options and describes the operator. The caller must still set verb.Compiled.New. An
 // operator without key has no state, so the returned State is then not part of the description.
 //
-// function names the function. Checkpoints store that name as the source of the results, so it must
-// never change.
+// The parameter function becomes part of the texts that describe the results, such as "key of
+// NAME". Checkpoints store those texts and compare them, so a new release must pass the same name
+// for the same function.
 func Compile(c *verb.Compiler, function string) (verb.Compiled, *State) {
 	origin := &verb.Origin{Means: "value of " + function, Recipe: recipe.Call("value of "+function, nil)}
 	compiled := verb.Compiled{

@@ -8,7 +8,7 @@ import (
 	"github.com/weirstream/weir/topology/step"
 )
 
-// entry is everything that is stored for a key. In form 1 its bytes are:
+// entry is everything that is stored for a key. Its bytes are:
 //
 //	ttl clock (1 byte), and unless that is noTTL the time of the last use
 //	number of wake-ups (1 byte), and the time of each
@@ -32,7 +32,8 @@ type timer struct {
 	name string
 	at   int64
 	// chained is true if the function has set this timer while it handled another timer. The end of
-	// the input drops some chained timers; see takeTimer.
+	// the input makes all timers due, so a timer that sets itself again would fire forever.
+	// takeTimer therefore drops a chained timer then, if it is later than all the input.
 	chained bool
 }
 

@@ -13,7 +13,9 @@ import (
 
 // An event is a record as the user's function sees it: with its value as JSON, and with an ID that
 // is the same after a restart. The ID is the topic, partition and offset of the input record. Each
-// flat_map on the way adds the index of its result, because it makes several records from one.
+// flat_map on the way adds the index of its result, because it makes several records from one. A
+// record carries those indexes at the end of its origin (Stamp.Origin), the bytes that tell which
+// input record it came from.
 
 // Events turns the records of an operator into events. It belongs to one goroutine.
 type Events struct {
@@ -55,7 +57,8 @@ func NewEvents(ctx *verb.Context, in Input) (_ *Events, err error) {
 	return e, err
 }
 
-// Read sets event to r, without state. Raw bytes become a JSON string in base64.
+// Read fills event with the content of r, and leaves event.State empty. Raw bytes become a JSON
+// string in base64.
 func (e *Events) Read(event *invoke.Event, b *record.Batch, r *record.Record) (err error) {
 	*event = invoke.Event{
 		Key: r.Key, Headers: record.PublicHeaders(r.Headers), Time: r.Timestamp, Partition: r.Partition, Offset: r.Offset,
@@ -70,7 +73,7 @@ func (e *Events) Read(event *invoke.Event, b *record.Batch, r *record.Record) (e
 	return err
 }
 
-// Converts reports whether Value differs from the value of the record.
+// Converts reports whether the method Value has to convert the values of the records to JSON.
 func (e *Events) Converts() bool { return e.encoder != nil }
 
 // Value returns the value of r as JSON, in the memory of r or b. It returns raw bytes unchanged.

@@ -9,7 +9,8 @@ import (
 )
 
 // With ttl, the state of a key is removed if the key has had no record for that long. The time is
-// that of the records, or the wall clock. This file tracks the last use and removes the state.
+// that of the records, or the wall clock. This file tracks the last use and removes the state. The
+// loaded key is the one that Store.Load has read last.
 
 // ttlClock is the time that a TTL is measured in. It is also the tag of the queue item that removes
 // expired state. A key has one such item, which is queued again if the key was used meanwhile.
@@ -40,7 +41,9 @@ func (s *State) eventTTL() expiry.TTL {
 }
 
 // ttlTime returns the time of an event on the clock of the TTL, and reports whether it has one.
-// Without event time, only records with a Kafka timestamp have a time on the clock eventTTL.
+// With event time, the clock eventTTL shows the due time of the call (s.now). Without event time,
+// it goes by Kafka timestamps, so a timer, or a record without a valid timestamp, has no time on
+// it.
 func (s *Store) ttlTime(e *invoke.Event) (int64, bool) {
 	switch {
 	case s.spec.TTL == 0:
@@ -60,9 +63,9 @@ func (s *Store) expired(e *invoke.Event) bool {
 	return ok && s.entry.clock == s.spec.ttlClock() && now-s.entry.used >= s.spec.TTL
 }
 
-// renew restarts the TTL of the loaded key after the event e. A record always does so if it has a
-// time. A timer does so only if it has created the state. If the key has no queue item for its
-// expiry on the current clock, renew adds one.
+// renew restarts the TTL of the loaded key after the event e. Every record that has a time restarts
+// it. A timer restarts it only if the key had no state before that timer. If the key has no queue
+// item for its expiry on the current clock, renew adds one.
 func (s *Store) renew(e *invoke.Event) error {
 	clock, created := s.spec.ttlClock(), e.State == nil
 	if clock == noTTL || s.entry.state == nil || e.Timer != "" && !created {
@@ -77,7 +80,8 @@ func (s *Store) renew(e *invoke.Event) error {
 	case !ok:
 		now = s.now
 	}
-	// The key already has its queue item, which will find the later use when it fires.
+	// The key already has its queue item, which will find the later use when it fires. Renew keeps
+	// the key from expiring early if this record is far behind the estimated watermark.
 	if s.entry.clock == clock {
 		s.entry.used = max(s.entry.used, now)
 		return s.expiry.Renew(s.call, s.entry.used)

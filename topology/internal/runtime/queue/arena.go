@@ -22,7 +22,7 @@ type place struct {
 }
 
 // arena holds the bytes of items in chunks, so that the garbage collector sees one pointer for many
-// items. The bytes of a released item stay valid until its chunk is taken from retired.
+// items. The bytes of a released item stay valid until Queue.Recycle hands its chunk on for reuse.
 type arena struct {
 	chunks []chunk
 	// unused lists the free indexes of chunks. open is the index of the chunk that takes new items.
@@ -30,7 +30,8 @@ type arena struct {
 	open   int32
 	// retired holds up to maxRetired chunks whose items have all left.
 	retired [][]byte
-	// live is the size of the items, and held that of the chunks.
+	// live counts the bytes of the items that are not released. held counts the bytes of all chunks
+	// in use.
 	live, held int64
 }
 
@@ -40,7 +41,7 @@ type chunk struct {
 	items int
 }
 
-// add stores copies of sort and value.
+// add stores a copy of an item, given its sort key and its value.
 func (a *arena) add(sort, value []byte) place {
 	at, b := a.reserve(len(sort), len(value))
 	copy(b[copy(b, sort):], value)

@@ -5,8 +5,12 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// extractor copies selected items of a stored queue into a new one during a restore. It leaves out
-// the clocks. Like the regrouper of table.go, it writes the items to inboxes.
+// extractor copies selected items of a stored queue into a new one during a restore. That is needed
+// if an edit replaces a step that sorts: the new step gets the waiting records, but not the timers.
+// The Clock of each key group serves only those timers, so it is not copied either.
+//
+// The embedded regrouper (table.go) assigns the items to their new key groups, and writes them to
+// the inboxes of those groups.
 type extractor struct {
 	regrouper
 	pick func(Item) ([]byte, error)
@@ -44,7 +48,8 @@ func (x *extractor) Add(e verb.Entry, emit func(verb.Entry) error) error {
 	return x.divide(picked, emit)
 }
 
-// Finish implements verb.Regrouper.
+// Finish implements verb.Regrouper. It emits the summaries of the new key groups, without the clock
+// that the regrouper has collected from the stored summaries.
 func (x *extractor) Finish(emit func(verb.Entry) error) error {
 	x.clock = Clock{}
 	return x.regrouper.Finish(emit)

@@ -1,6 +1,7 @@
 package queue
 
-// heap is a binary min-heap of the slots of one arena.
+// heap is a binary min-heap of slots. A slot is the small handle of one queued item, whose bytes are
+// in an arena. Comparing two slots may need those bytes, so each method takes that arena.
 type heap struct{ slots []slot }
 
 func (h *heap) push(a *arena, s slot) {
@@ -8,7 +9,7 @@ func (h *heap) push(a *arena, s slot) {
 	h.rise(a, len(h.slots)-1, s)
 }
 
-// rise puts s at the place i or above it.
+// rise stores s at the free index i, and sifts it up until its parent is not greater.
 func (h *heap) rise(a *arena, i int, s slot) {
 	for parent := (i - 1) / 2; i > 0 && a.compare(s, h.slots[parent]) < 0; i, parent = parent, (parent-1)/2 {
 		h.slots[i] = h.slots[parent]
@@ -16,8 +17,9 @@ func (h *heap) rise(a *arena, i int, s slot) {
 	h.slots[i] = s
 }
 
-// pop moves the gap down to a leaf and lets the last slot rise from there. That slot usually belongs
-// near the bottom, so this takes half the comparisons of sifting it down.
+// pop removes and returns the least slot. That leaves a gap at the root, which pop moves down to a
+// leaf by promoting the smaller child at each level. It then sifts the last slot up from that leaf.
+// That slot usually belongs near the bottom, so this takes half the comparisons of sifting it down.
 func (h *heap) pop(a *arena) slot {
 	top, n := h.slots[0], len(h.slots)-1
 	last, gap := h.slots[n], 0

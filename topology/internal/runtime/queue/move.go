@@ -12,16 +12,19 @@ import (
 
 // This file gives stored items the earliest possible time, so that they leave the queue before all
 // others. It works in parts, because a queue may be much larger than memory.
+//
+// An item's "order" is the bytes that the caller of Push gave it to sort it among the items with
+// the same time and key.
 
 // moveBytes bounds the items that one call of MoveToFront moves, apart from one for each key group.
 const moveBytes = 4 << 20
 
 // MoveToFront gives the time record.Beginning to the items whose time is in [from, to), and for
-// whose order selects reports true. reorder returns the new order of each, and receives the items
-// of a key in their former order.
+// which selects(order) is true. Each gets reorder(order) as its new order. The items of one key are
+// passed to reorder in the sequence that they had before.
 //
-// One call moves only about moveBytes. It returns the value of from for the next call, which equals
-// to once no such item is left.
+// One call moves only about moveBytes. The result rest is the time at which the next call must
+// begin. If rest == to, no such item is left.
 func (q *Queue) MoveToFront(
 	from, to int64, selects func(order []byte) bool, reorder func(order []byte) []byte,
 ) (rest int64, err error) {
@@ -54,9 +57,9 @@ func (q *Queue) MoveToFront(
 	return rest, q.readHeads()
 }
 
-// Visit calls visit for each item whose time is after record.Beginning, and for whose order selects
-// reports true. The items of a key come in the order in which they would leave. Visit reads the
-// whole queue, and removes nothing.
+// Visit calls visit for each item whose time is after record.Beginning, and for which
+// selects(order) is true. The items of a key come in the sequence in which they would leave. Visit
+// reads the whole queue, and removes nothing.
 func (q *Queue) Visit(selects func(order []byte) bool, visit func(Item) error) error {
 	groups, err := q.storeAll()
 	for i := 0; i < len(groups) && err == nil; i++ {
@@ -117,10 +120,12 @@ func (q *Queue) readHeads() error {
 	return nil
 }
 
-// Sequenced reports whether an item may contain a number from Sequence.
+// Sequenced reports whether the order of an item may contain a number from the counter
+// Queue.Sequence.
 func (q *Queue) Sequenced() bool { return q.sequence > 0 }
 
-// ResetSequence declares that no item contains a number from Sequence. The next Flush stores that.
+// ResetSequence sets that counter back to zero. The caller must know that no item contains such a
+// number any more. The next Flush stores the reset.
 func (q *Queue) ResetSequence() {
 	q.sequence = 0
 	for group := range q.summaries {

@@ -15,8 +15,9 @@ type rescheduler struct {
 	edit func(*Item) error
 }
 
-// NewRescheduler returns a Regrouper in which edit may replace the Time, the order and the Value of each
-// item. The items of a key that get the same time must have different orders.
+// NewRescheduler returns a Regrouper that passes each item to the function edit. That function may
+// replace the item's Time, its Value, and its order: the bytes that sort it among the items with
+// the same time and key. Items of one key that get the same time must have different orders.
 func NewRescheduler(table string, groups int, edit func(*Item) error) verb.Regrouper {
 	return &rescheduler{regrouper{table: table, groups: groups, summaries: map[record.KeyGroup]summary{}}, edit}
 }

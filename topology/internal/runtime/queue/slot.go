@@ -25,8 +25,10 @@ type slot struct {
 
 const slotBytes = 32
 
-// leadOf returns a number that ascends with the stored form of a record key: its length and its first
-// seven bytes. All keys whose length takes several bytes have the same number.
+// leadOf returns a number that sorts like the stored form of a record key, which is its length as a
+// uvarint and then its bytes. The number holds the length and the first seven bytes. From 128 bytes
+// on, the length takes several bytes, so all those keys get the greatest number, and compare must
+// look at the items.
 func leadOf(key []byte) uint64 {
 	if len(key) >= 0x80 {
 		return math.MaxUint64

@@ -8,7 +8,8 @@ import (
 )
 
 const (
-	// digitBits is the part of a time that chooses a bucket within a level.
+	// The wheel reads a time as a number in base 64, with one level for each digit. digitBits is the
+	// size of a digit.
 	digitBits = 6
 	levels    = (64 + digitBits - 1) / digitBits
 	// blockSlots makes a block fit into 512 bytes.
@@ -16,6 +17,8 @@ const (
 )
 
 // wheel is a hierarchical timing wheel: it sorts slots by time without comparing them to each other.
+// A slot is not a part of the wheel, but the small handle of one queued item: it has the item's time
+// and the location of its bytes.
 //
 // The level of a slot is the highest digit in which its time differs from the wheel's position, and
 // that digit chooses its bucket. A bucket thus spans 1 ms in level 0, 64 ms in level 1, and so on.
@@ -39,7 +42,8 @@ type bucket struct {
 	head, tail *block
 	// first is the least time in the bucket.
 	first int64
-	// used repeats tail.used, so that adding a slot does not wait for the memory of the block.
+	// used is a copy of tail.used. With it, adding a slot only writes to the block, and does not have
+	// to read it first, which would often be a CPU cache miss.
 	used int
 }
 
@@ -50,9 +54,11 @@ type block struct {
 	slots [blockSlots]slot
 }
 
-// prefetch has the processor load the block.
+// prefetch asks the processor to load the block into its cache. Slots have 32 bytes and begin at
+// offset 16, so every fourth one from index 1 on straddles a new pair of 64-byte cache lines.
+// Touching those slots covers the whole block.
 func (b *block) prefetch() {
-	for i := 1; i < blockSlots; i += 4 { // each of these slots lies in two cache lines
+	for i := 1; i < blockSlots; i += 4 {
 		prefetch.At(&b.slots[i])
 	}
 }
@@ -107,7 +113,8 @@ func (w *wheel) newBlock() *block {
 	return b
 }
 
-// firstBucket returns the place of the earliest bucket of a wheel that is not empty.
+// firstBucket returns the level and the digit of the earliest bucket with slots. The wheel must not
+// be empty.
 func (w *wheel) firstBucket() (level, digit int) {
 	for w.occupied[level] == 0 {
 		level++
@@ -144,7 +151,7 @@ func (w *wheel) advance(dst []slot) []slot {
 	return dst
 }
 
-// each passes all slots to f, in parts. f must not change their times.
+// each passes all slots to f, one block at a time. f must not change their times.
 func (w *wheel) each(f func([]slot)) {
 	for level, occupied := range w.occupied {
 		for ; occupied != 0; occupied &= occupied - 1 {

@@ -1,5 +1,5 @@
-// Package retry holds the events of keys that wait for a retry. It does not invoke a function, so
-// it serves both call and process.
+// Package retry holds the events of keys that wait for a retry. It does not run the user's code
+// itself, so the two verbs "call" and "process" can share it.
 //
 // A key is held from its first failed try until it has no event left. Meanwhile the operator appends
 // all records and wake-ups of the key to the key's list, in the order in which it would have handled
@@ -130,7 +130,8 @@ func (ks *Keys) add(group record.KeyGroup, name []byte, h head) *Key {
 }
 
 // count adds to the monitor's totals of waiting events and bytes, and marks the operator as full
-// once a total reaches its limit. A run that cannot wait, such as a test, has no limit.
+// once a total reaches its limit. There is no limit with ctx.NoRetries, which is set for a run that
+// must not block, such as a test or a bounded run.
 func (ks *Keys) count(events, size int64) {
 	m := ks.monitor
 	events, size = m.Events.Add(events), m.Bytes.Add(size)
@@ -258,7 +259,9 @@ func (ks *Keys) Next() (*Key, error) { return ks.schedule.next(ks.Find) }
 // Continue gives back a key from Next. It has no effect if the key is postponed or no longer held.
 func (ks *Keys) Continue(k *Key) { ks.schedule.resume(k) }
 
-// HoldBack returns w, or less if a waiting event may have a result before w. ks may be nil.
+// HoldBack returns w, lowered to the earliest time for which a waiting event may still have a
+// result. That result would otherwise be late. It lowers w.Front too, which tells the TTLs
+// downstream how far time has got. ks may be nil.
 func (ks *Keys) HoldBack(w record.Watermark) record.Watermark {
 	if ks != nil && len(ks.byHold) > 0 {
 		w.Time = min(w.Time, ks.byHold[0].hold)
@@ -267,7 +270,8 @@ func (ks *Keys) HoldBack(w record.Watermark) record.Watermark {
 	return w
 }
 
-// Flush must be called before the state is frozen. ks may be nil.
+// Flush writes the changed heads and the schedule to the state. It must be called before a
+// checkpoint takes its snapshot, which would otherwise lack them. ks may be nil.
 func (ks *Keys) Flush() error {
 	if ks == nil {
 		return nil

@@ -13,8 +13,8 @@ import (
 // A function can ask to get an event again later. Its key is then held: all its events wait until
 // the pause is over. This file tells which held key is next, and wakes the subtask at that time.
 
-// maxSleep is the longest time in milliseconds for which a schedule does not look at the clock. It
-// also bounds how long the timer of an attempt outlives that attempt.
+// maxSleep is the longest time in milliseconds for which the timer is set. Nothing stops the timer
+// when an attempt ends, so this also limits how long it then stays pending.
 const maxSleep = 10_000
 
 // schedule orders the held keys by their next try. A table cannot be scanned, so the queue also
@@ -23,13 +23,15 @@ const maxSleep = 10_000
 type schedule struct {
 	queue   *queue.Queue
 	monitor *keyretry.Monitor
-	// released has the keys whose pause is over, and which have left the queue. ready lists those of
-	// them that the operator has given back.
+	// released has the keys whose pause is over, and which have left the queue. The method next
+	// hands such a key to the operator. If the operator gives it back with Keys.Continue, the key
+	// also joins the list ready, from which it is handed out again.
 	released map[*Key]bool
 	ready    []*Key
 
-	// timer wakes the subtask. verb.Progress.Alarm cannot do that, because the subtask does not advance
-	// an operator that is full.
+	// timer wakes the subtask. The usual way, verb.Progress.Alarm, depends on calls of the
+	// operator's Advance. The subtask makes no such calls while the operator is full (Keys.Full),
+	// so the retries that would make room would never run.
 	timer *time.Timer
 	// armed is true while the timer runs. The timer's goroutine clears it.
 	armed atomic.Bool
@@ -110,7 +112,8 @@ func (s *schedule) next(find func([]byte) *Key) (*Key, error) {
 	return k, nil
 }
 
-// resume lets next return k again, unless k has been postponed or removed since next returned it.
+// resume puts k, which the method next has handed out, on the list s.ready. It does nothing if k
+// has been postponed or removed since then.
 func (s *schedule) resume(k *Key) {
 	if s.released[k] {
 		s.ready = append(s.ready, k)

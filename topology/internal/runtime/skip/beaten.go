@@ -41,9 +41,9 @@ type Windows struct {
 	Upper int64 `json:"upper"`
 }
 
-// of returns the event time of the result of a row's window, given the row's event time. alone is
-// true if the bounds of the join reach the result of no other window. Only then may a beaten row be
-// dropped.
+// of takes the event time of a row, and returns the event time of the result of the row's window.
+// alone is true if the bounds of the join reach the result of no other window. Only then may a
+// beaten row be dropped, because it could otherwise still match the best value of another window.
 func (w Windows) of(at int64) (result int64, alone bool) {
 	elapsed := (at - w.Offset) % w.Size
 	if elapsed < 0 {

@@ -19,23 +19,25 @@ type Rows struct {
 	Version int `json:"version"`
 	// Side is left or right.
 	Side string `json:"side"`
-	// Unless is the condition that the rows fail, in the canonical form that sql("...") stores.
+	// Unless is a condition, and the join skips the rows that do not meet it. The text is in the
+	// canonical form that checkpoints store for a sql("...") expression.
 	Unless string `json:"unless,omitempty"`
-	// Best describes the rows that the test Beaten drops.
+	// Best describes rows that are skipped because they cannot have the best value of their window;
+	// see Beaten.
 	Best *Best `json:"best,omitempty"`
-	// Copies describes a lookup that would otherwise copy its whole table to each subtask. It lists the
-	// equalities of the condition by which the lookup stores each row under a key instead. It is a
-	// pointer, so that Rows stays comparable.
+	// Copies is set for a lookup that would otherwise copy its whole table to each subtask. Such a
+	// lookup stores each row under a key instead, and Copies lists the equalities of its condition
+	// that give this key. It is a pointer, so that Rows stays comparable.
 	Copies *[]string `json:"copies,omitempty"`
 	// InLanes is set only together with Copies. It is true if the rows are still copied to several
 	// subtasks. Each copy is stored under a lane, which is a fixed key that belongs to one subtask.
 	InLanes bool `json:"in_lanes,omitempty"`
-	// Pairs is a later condition that the join applies itself. Its stored results then lack the pairs
-	// that fail the condition.
+	// Pairs is the condition of a filter after the join, which the join applies itself. Its stored
+	// results then lack the pairs that fail the condition.
 	Pairs string `json:"pairs,omitempty"`
-	// Updates is a condition such as price > average, if nothing else reads the right row. When that
-	// row changes, the join emits only the pairs that begin or cease to meet the condition. The other
-	// pairs keep an earlier version of their right row.
+	// Updates is a condition such as price > average, where average is from the right row and is
+	// read nowhere else. When that row changes, the join emits only the pairs that begin or cease
+	// to meet the condition. The other pairs keep an earlier version of their right row.
 	Updates string `json:"updates,omitempty"`
 }
 
@@ -52,7 +54,7 @@ type Best struct {
 	Windows  Windows  `json:"windows"`
 }
 
-// SameTime returns the windows in which only rows with one event time compete.
+// SameTime returns windows of one millisecond, in which only rows with the same event time compete.
 func SameTime() Windows { return Windows{Size: 1} }
 
 // ID returns the stored form of r.

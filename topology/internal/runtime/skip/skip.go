@@ -12,12 +12,14 @@ import (
 
 // Test tells which rows a join needs.
 type Test interface {
-	// New returns the test for one subtask. f runs its expressions.
+	// New returns the test for one subtask, as a function that reports whether to keep a record.
+	// The test evaluates its expressions in the frame f.
 	New(f *expression.Frame) step.Func
 }
 
-// mustPass reports whether r must not be dropped, because it is a tombstone or may have to be
-// reported as late. A record that was behind the watermark is due after its event time.
+// mustPass reports whether r must not be dropped, because it is a tombstone, or because the join
+// may have to report it as late. Only a record that arrived behind the watermark can be late. Such
+// a record has a due time, by which operators sort it, that is later than its event time.
 func mustPass(r *record.Record) bool { return r.Value == nil || r.Due() > r.Timestamp }
 
 // Unless drops the rows for which a condition is false or null.

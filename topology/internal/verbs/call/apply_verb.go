@@ -66,10 +66,10 @@ type application struct {
 	result verb.Edit
 	// list is true if the field gets a list of any number of results.
 	list bool
-	// returns checks the type of a result. It is nil without the key type.
+	// returns checks the type of a result. It is nil if apply.type is not set.
 	returns *sqleval.Repairer
-	// builtin is nil for a function of the user, and for a function that a test has registered in
-	// the place of the real one (invoke.StandIn).
+	// builtin is set for a function that Weir computes itself, such as weir-uuid. It is nil for a
+	// user's function, and if a test has registered a replacement (invoke.StandIn).
 	builtin *builtin
 }
 
@@ -89,7 +89,8 @@ func compileApply(c *verb.Compiler, functions []invoke.Function) verb.Compiled {
 	a.returns = resultType(c, section.Get("type"))
 	s := functionSettings(c, section, functions)
 
-	// Instances that reach the function in different ways run the same pipeline.
+	// Instances compare Does to find out whether they run the same pipeline. It therefore lists only
+	// the keys that determine the results, so that the address of the service may differ among them.
 	described := slices.DeleteFunc(slices.Clone(section.Items), func(a verb.Arg) bool {
 		return args.Property(functionKeys(), a.Name) == nil
 	})
@@ -107,6 +108,7 @@ func compileApply(c *verb.Compiler, functions []invoke.Function) verb.Compiled {
 		},
 		New: func(ctx *verb.Context) (verb.Operator, error) { return newApplier(ctx, s, &a) },
 	}
+	// s.local is the Go function to call. It is nil for a service, and &neverCalled for a builtin.
 	if s.local == &neverCalled {
 		a.builtin = builtins[a.result.Through]
 		compiled.Traits.Nondeterminism.Kind = a.builtin.kind

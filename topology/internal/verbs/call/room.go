@@ -9,7 +9,7 @@ import (
 // call how many records the service would finish soon.
 
 const (
-	// queueTime is how much work may wait for a service whose calls are quick.
+	// queueTime sizes the queue of a fast service: as many items may wait as it finishes in this time.
 	queueTime = 2 * time.Second
 	// leastQueue is the number of items that may always wait.
 	leastQueue = 32
@@ -19,8 +19,10 @@ const (
 // one call, which had the given number of events and lasted for the duration took. size is the most
 // events that the throttle allows in a call.
 //
-// Each lane needs a full call in reserve, or calls would never grow. The throttle keeps a call
-// within half of the timeout, so the queue of a slow service drains within the timeout.
+// Even with a slow service, each lane may hold the items for two calls of that size: the one in
+// flight and the next. With fewer, a lane would lack the items to fill a call, and the size of calls
+// could never grow. The throttle keeps a call within half of the timeout, so those two calls still
+// finish within the timeout.
 func queueLimit(lanes, size, events int, took time.Duration) int {
 	quick := events * int(queueTime/max(took, time.Millisecond))
 	return max(leastQueue, lanes*max(2*size, quick))

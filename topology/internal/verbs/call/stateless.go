@@ -13,8 +13,8 @@ import (
 // A call without a key has neither state nor timers. This operator only queues each record for the
 // dispatcher, which sends the requests, and turns the replies into results.
 
-// stateless is the operator without key. A request groups its records by key, so here each record
-// forms a group of its own.
+// stateless is the operator for a call without the option key. Each record gets an entry of its own
+// in a request, since there is no key by which to group records.
 type stateless struct {
 	*dispatcher
 	*step.Each
@@ -30,13 +30,15 @@ func newStateless(ctx *verb.Context, s *settings) (_ verb.Async, err error) {
 	o := new(stateless)
 	o.Each = ctx.Each(verb.Func(func(b *record.Batch, r *record.Record) (bool, error) {
 		r.Group = ctx.Group(r)
+		// Remove the record from the batch. Poll emits its results once the reply has arrived.
 		return false, o.accept(b, r, o.watermark.Time)
 	}))
 	o.dispatcher, err = newDispatcher(ctx, s, o, false)
 	return o, err
 }
 
-// Advance implements verb.Timed.
+// Advance implements verb.Timed. It holds the watermark back for the records that still wait for a
+// reply, so that their results are not late downstream.
 func (o *stateless) Advance(w record.Watermark, _ *record.Batch) (verb.Progress, error) {
 	o.watermark = w
 	return verb.Progress{Watermark: o.holdBack(w)}, nil
@@ -48,6 +50,7 @@ func (o *stateless) Poll(b *record.Batch) (worked bool, err error) {
 	return o.poll()
 }
 
+// open implements handler. There is no state to load into the entry.
 func (*stateless) open(*entry) error { return nil }
 
 // apply implements handler. It emits the results of the entry's record, or applies on_error to it.

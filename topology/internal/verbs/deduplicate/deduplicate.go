@@ -71,7 +71,10 @@ func (s *State) Waiting() ordering.Waiting { return ordering.UnlessArrival.If(s.
 // passes with its own key and due time, so the results are sorted too.
 func (s *State) Sorting() (sorts, inStep bool) { return s.Timed, true }
 
-// OnlyQueuesRecords declares that no other table than the queue has input records.
+// OnlyQueuesRecords declares that only the queue holds input records. diff.Pair.QueuesOnlyBacklog
+// tests for this method. If the operator takes records on arrival, its queue is nearly always
+// empty, so an edit of the input is checked only against the records that are actually queued.
+// Without the method, such an edit could be refused outright.
 func (*State) OnlyQueuesRecords() {}
 
 // Tables implements verb.State.
@@ -82,7 +85,8 @@ func (*State) Tables() []verb.TableSpec {
 	}
 }
 
-// Reshaped implements keyed.Reshaper. The state does not describe the input.
+// Reshaped implements keyed.Reshaper. State has no field that describes the columns of the input,
+// so it stays the same when they change.
 func (s *State) Reshaped([]*keyed.Reshaping) verb.State { return s }
 
 // Reshape implements keyed.Reshaper.
@@ -117,7 +121,8 @@ func compile(c *verb.Compiler) verb.Compiled {
 		c.Errorf(order, "needs the order of event time; set time on the sources, and remove order: arrival")
 	}
 
-	// Only an operator that buffers records stores their values.
+	// With event time, records may wait in the queue with their whole values, so OnlyExpressions
+	// holds only without it.
 	return verb.Compiled{
 		PassesValues: true, OnlyExpressions: !timed, State: &State{Form: 1, Timed: timed}, Time: verb.OnArrivalWithExpiry,
 		Arrival: arrival,
@@ -178,6 +183,7 @@ func (h *handler) passed(c *keyed.Call) (last passage, found bool, err error) {
 // Ahead implements step.Ahead.
 func (h *handler) Ahead(records []record.Record) int {
 	n := h.table.Warm(records, h.ctx.Group)
+	// Prefetching the trees of earlier passages pays off only if the state often misses the cache.
 	if h.arrival && tables.Fetching(h.table) {
 		h.earlier.WarmRoots(records[:n], h.ctx.Group, nil)
 	}
@@ -213,6 +219,8 @@ func (h *handler) Record(c *keyed.Call, r *record.Record) error {
 // passages is stored. The other is kept too if a record that is out of order may still repeat it.
 func (h *handler) furtherRecord(c *keyed.Call, r *record.Record, last, next passage) error {
 	if h.repeatsInKafka(c, last, next) {
+		// A record that is also close to last by its own time is an ordinary duplicate, and needs
+		// no notice.
 		if distance(last.at, r.Timestamp) >= h.within {
 			h.watchDelay(notice.DelayedDropped, r, max(c.Time, last.at))
 		}
@@ -262,6 +270,8 @@ func (h *handler) store(c *keyed.Call, last passage, found bool) error {
 	if found {
 		return h.timers.Renew(c, c.Time)
 	}
+	// FirstCheck returns when the timer should fire, but StartAt takes the time at which the period
+	// begins.
 	return h.timers.StartAt(c, c.FirstCheck(last.arrival, last.at, h.within)-h.within)
 }
 

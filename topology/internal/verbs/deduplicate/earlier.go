@@ -8,11 +8,14 @@ import (
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
 )
 
-// earlierTable serves order: arrival. One partition may be far ahead of another, so a key can pass
-// with a time long before that in the table "passed". Such a record is no duplicate, but it has
-// duplicates of its own. The table has a tree for each key, with the other times at which the key
-// has passed as entry keys. The value of an entry has the record's other times; see passage.go.
-// Each entry has a timer that removes it, whose tag is the whole passage.
+// earlierTable holds the passages of a key other than its last one. It is needed if records are
+// handled out of order, as with order: arrival. One partition may then be far ahead of another, so
+// a key can pass with a time long before that in the table "passed". Such a record is no duplicate,
+// but it has duplicates of its own.
+//
+// The table has a tree for each key. The key of an entry is passage.at, and its value is the rest
+// of the encoded passage; see passage.go. Each entry has a timer that removes it, whose tag is the
+// whole passage.
 const earlierTable = "earlier"
 
 // repeatsEarlier reports whether next is a duplicate of a record that has passed before the last one.
@@ -24,8 +27,8 @@ func (h *handler) repeatsEarlier(c *keyed.Call, last, next passage) (repeats boo
 	}
 
 	// The tree is sorted by the field at, so a search by Kafka timestamp must read all entries. If
-	// neither last nor next notes a Kafka timestamp, one entry decides: the first that is less than
-	// a period before next, or later.
+	// neither last nor next has a Kafka timestamp stored apart from that field, one entry decides:
+	// the first whose time is later than a period before next.
 	var from []byte
 	if last.arrival.Timestamp == 0 && last.newest == 0 && next.arrival.Timestamp == 0 {
 		from = record.AppendTime(nil, next.at-h.within+1)
@@ -50,7 +53,8 @@ func (h *handler) remember(c *keyed.Call, p passage) error {
 }
 
 // forget handles the timer of an entry in earlierTable. It deletes the entry, or sets a later timer
-// if duplicates can still come, as after an edit has raised the option within.
+// if duplicates can still come. That is so after an edit has raised the option within, and while a
+// duplicate may wait in the operator's queue (c.Outlast) or unread in Kafka (c.Stays).
 func (h *handler) forget(c *keyed.Call, tag []byte) error {
 	p, err := readPassage(tag)
 	if err != nil {

@@ -13,8 +13,8 @@ import (
 // that it lets through, and calls them the record's passage.
 
 // passage has the times of a record. Its stored form is the field at, as record.AppendTime writes
-// it. The field arrival follows if it tells more than that time, and then newest as a uvarint if it
-// is set. Plan version 1 stores only the first field.
+// it. The field arrival follows unless it is zero, which means that its times agree with at. Then
+// newest follows as a uvarint if it is set. Old releases (plan version 1) stored only at.
 type passage struct {
 	// at is the time by which the operator has judged the record: its due time, or its Kafka
 	// timestamp in a stream without event time. arrival tells when it reached Kafka.
@@ -71,22 +71,25 @@ func (p passage) outlasting(earlier passage) passage {
 	return p
 }
 
-// passageOf returns the times of the call's record. It leaves out when the record reached Kafka if
-// keys never expire, or if the plan neither shows Kafka timestamps in the results nor asks to
-// expire by both times.
+// passageOf returns the times of the call's record. The field arrival stays zero if keys never
+// expire. It also stays zero unless the record's Kafka timestamp matters: either sinks and
+// expressions see that timestamp instead of the event time (c.ShowsKafkaTime), or keys must expire
+// by both times (Pace.BothTimes).
 func (h *handler) passageOf(c *keyed.Call) passage {
 	if h.within == forever || !c.ShowsKafkaTime() && !h.ctx.Pace.BothTimes {
 		return passage{at: c.Time}
 	}
+	// The operator tracks which partition's event times lag furthest behind its Kafka timestamps.
 	c.NoteUse()
 	return passage{at: c.Time, arrival: c.Arrival(c.Time)}
 }
 
-// repeatsInKafka reports whether two records are less than within apart by their Kafka timestamps. It is
-// false if those tell no more than their event times.
+// repeatsInKafka reports whether two records are less than within apart by their Kafka timestamps.
+// It is false if neither has a Kafka timestamp that differs from its event time.
 //
-// A time that an old release has stored may be off by keyed.Call.FormerSkew. Records that are close
-// apart from that skew count as duplicates too.
+// Old releases stored no Kafka timestamps, but only how far apart the clocks of the sources were
+// (keyed.Call.FormerSkew). While such a skew applies, two records also count as duplicates if the
+// distance of their times differs from the skew by less than within.
 func (h *handler) repeatsInKafka(c *keyed.Call, last, next passage) bool {
 	if skew := c.FormerSkew(); skew > 0 && distance(distance(last.at, next.at), skew) < h.within {
 		return true

@@ -18,12 +18,16 @@ var sideNames = [2]string{"left", "right"}
 func isLeft(r *record.Record) bool { return r.Side == verb.Left }
 
 // envelope is the value of a record between the step of its side and the keyed operator. Its bytes
-// are a byte of flags, the move if hashFlags are set, the record's own key with its length if
-// ownKeyFlag is set, and the row.
+// are, in this order:
+//
+//   - one byte of flags
+//   - the field move, if both hashFlags are set
+//   - the record's own key with its length, if ownKeyFlag is set
+//   - the row
 type envelope struct {
 	// key is the key that the record had before the step, and may be nil.
 	key []byte
-	// row is nil if a table has lost the row.
+	// row is nil if the record removes a row of a table from this join key.
 	row []byte
 	// nullKey is true if the join key is null. The record's key then only chooses a key group.
 	nullKey bool
@@ -38,7 +42,8 @@ type envelope struct {
 }
 
 const (
-	// ownKeyFlag marks a stored key, and sameKeyFlag one that equals the key of the record.
+	// ownKeyFlag is set if the bytes contain the record's own key. sameKeyFlag is set if they omit it
+	// because it equals the join key.
 	ownKeyFlag = 1 << iota
 	sameKeyFlag
 	// rowFlag is set if row is not nil. The next four flags stand for the fields of envelope.
@@ -52,7 +57,8 @@ const (
 	redatedFlag
 )
 
-// hashFlags mark a move with a hash. The byte has no free bit, and no other envelope has both of these.
+// hashFlags mark an envelope that contains a move with a hash, followed by the record's own key. All
+// eight bits of the flag byte are in use, so this combines two flags that otherwise exclude each other.
 const hashFlags = ownKeyFlag | sameKeyFlag
 
 func flag(set bool, bit byte) byte {
@@ -134,7 +140,7 @@ func wrappedRow(value []byte) ([]byte, error) {
 	return e.row, err
 }
 
-// own returns the key and the row, as select sees them.
+// own returns the key and the row, as the expressions of join.select read them.
 func (e *envelope) own() half { return half{Key: e.key, Value: e.row} }
 
 // half is one side of a result. Its Value is nil if the side is absent.

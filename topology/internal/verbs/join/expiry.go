@@ -12,13 +12,18 @@ import (
 // of a table normally stays for as long as it can change, and expires only after its final change.
 // A timer removes each expired row. A record can arrive before an overdue timer, so it also checks
 // each row that it meets.
+//
+// h.row and h.old are the new and the old version of the row that a call handles, and h.other is
+// the row of the other side that they meet. To forget a result is to declare it final.
 
-// HasTTL reports whether a side has a join.ttl with a duration.
+// HasTTL reports whether a side has a join.ttl with a duration. Rows that expire by the option
+// final_at (HasDeadline) do not count.
 func (s *State) HasTTL() bool { return s.expires() && !s.HasDeadline() }
 
 // pace returns what the join needs of the order and the times of its records; see package pace. A
-// join with final_at, or one that reads the versions of a table, cannot take records of any time. A
-// regular join that only appends pairs gives the same results in any order.
+// record can be too late for a join with final_at, or for one in which the rows of a table read the
+// versions of another. Those joins must follow the watermark strictly, which the zero value stands
+// for. A regular join that only appends pairs gives the same results in any order.
 func (s *State) pace() pace.Needs {
 	if s.HasDeadline() || s.Kind == rowsAsOf {
 		return pace.Needs{}
@@ -45,7 +50,8 @@ func (h *regularJoin) ttlOf(row *storedRow) int64 {
 }
 
 // markFinal notes that h.old will never change. It then stays for the rest of its TTL, as a row of
-// a stream does.
+// a stream does. If that TTL has run out already, the row's time is moved so that it expires now,
+// and not in the past.
 func (h *regularJoin) markFinal(c *keyed.Call) error {
 	if h.old.Value == nil {
 		return nil
@@ -67,7 +73,9 @@ func (h *regularJoin) markFinal(c *keyed.Call) error {
 func (h *regularJoin) replaceFinal(c *keyed.Call, r *record.Record) error {
 	h.row = h.old
 	now := c.Time
-	if h.mayRest(&h.row) { // its timer has begun, and a reader must sort the remaining results before the new ones
+	// A resting row gets here only if its timer has begun to expire it. Its remaining results get
+	// the time of that expiry, so that a later step sorts them before the results of the new row.
+	if h.mayRest(&h.row) {
 		c.Time = min(now, h.row.since+h.ttlOf(&h.row))
 	}
 	done, err := h.expire(c)
@@ -105,14 +113,16 @@ func (h *regularJoin) skipExpired(c *keyed.Call) (bool, error) {
 		if h.meetsInKafka(other) {
 			return false, nil
 		}
+		// Aged normally returns c.Time. It corrects for times from before an edit or an upgrade.
 		ttl, now := h.ttlOf(other), c.Aged(c.Time)
 		// Records come in any order here. One that is ahead of the others must not expire a row
 		// that those can still meet, so the time is limited to the estimated watermark.
 		if (!h.Ordered || h.arrival) && !h.ctx.Pace.Sorts {
 			now = min(now, c.Estimate())
 		}
-		// The stored row is alive, but the new row may be too old for it. That cannot be told for a
-		// record whose time is from a clock that an edit has replaced (Carried).
+		// The stored row has not expired. The new row may still be more than its own TTL older than
+		// the stored one, and then must ignore it. That cannot be told for a record that was queued
+		// before an edit changed the source's clock (Carried), because their times do not compare.
 		if ttl == 0 || other.since+ttl >= now {
 			return !c.Carried() && h.expiredBefore(other, c.FormerSkew()), nil
 		}
@@ -203,8 +213,8 @@ func (h *regularJoin) expire(c *keyed.Call) (done bool, err error) {
 	return true, h.store.save(c, &h.row, true)
 }
 
-// forgetPairs declares all pairs of h.row final, beginning with the stale ones of rest.go. done is
-// false if a later call continues.
+// forgetPairs declares all pairs of h.row final. It begins with the stale pairs: those whose right
+// row has changed while h.row was resting (rest.go). done is false if a later call continues.
 func (h *regularJoin) forgetPairs(c *keyed.Call) (done bool, err error) {
 	if done, err := h.endStale(c, h.forget); err != nil || !done {
 		return false, err

@@ -6,8 +6,9 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// lookupJoin joins a stream with the current row of a table. With at: as_of the operator is ordered
-// and tables come first, so the current row is the one that is valid at the record's event time.
+// lookupJoin joins a stream with the current row of a table. With at: as_of, the operator sorts both
+// inputs by time, and at equal times puts the table's changes first. The current row is then the one
+// that is valid at the record's event time.
 type lookupJoin struct {
 	*output
 	rows verb.Table
@@ -34,8 +35,9 @@ func newLookup(out *output, tables map[string]verb.Table) (keyed.Handler, error)
 func (h *lookupJoin) Ahead(records []record.Record) int { return h.rows.Warm(records, h.ctx.Group) }
 
 // Record implements keyed.Handler. A right record changes the stored table, and a left record is
-// joined with the row of its key. With at: as_of, a left record behind the watermark is late,
-// because the row of its time may have been replaced.
+// joined with the row of its key. With at: as_of, a left record is late if its due time (c.Time)
+// is after its event time, which shows that it was behind the watermark. The row that was valid at
+// its event time may have been replaced by then.
 func (h *lookupJoin) Record(c *keyed.Call, r *record.Record) error {
 	var e envelope
 	err := h.openInto(&e, r)
@@ -54,7 +56,7 @@ func (h *lookupJoin) Record(c *keyed.Call, r *record.Record) error {
 	pair[verb.Left].Key, pair[verb.Left].Value = e.key, e.row
 	result := r
 	// A null join key finds no row. The key of r then served only for routing, and the result has
-	// none.
+	// none. A composite join key with a null part finds no row either, but the result keeps it.
 	if e.nullKey {
 		keyless := *r
 		keyless.Key, result = nil, &keyless
@@ -79,8 +81,9 @@ func (h *lookupJoin) Record(c *keyed.Call, r *record.Record) error {
 	return err
 }
 
-// change stores a row of the table, or deletes it for nil. Where needed, it notes the old row in
-// h.recent, for left records that were written before this change and arrive after it.
+// change stores a row of the table, or deletes it for nil. A left record that was written to Kafka
+// before this change may reach the join after it, and should still find the old row. So change also
+// notes the old row in h.recent, for a deletion and for the updates that needsUpdate selects.
 func (h *lookupJoin) change(c *keyed.Call, r *record.Record, row []byte) error {
 	if h.recent.wants(c) && (row == nil || h.recent.needsUpdate(c.Key, r)) {
 		old, err := load(c, h.rows)
@@ -92,7 +95,10 @@ func (h *lookupJoin) change(c *keyed.Call, r *record.Record, row []byte) error {
 	return store(c, h.rows, row)
 }
 
-// find returns the row that the table had for the key of the call when r was written, or else a later one.
+// find returns the right row for the left record r. If h.recent knows that the row was changed or
+// deleted after r was written to Kafka, find returns the version from before. Otherwise, and also if
+// the row did not exist yet at that time, it returns the current row. The table of a file (h.File)
+// is held in memory instead of in h.rows, and has no changes.
 func (h *lookupJoin) find(c *keyed.Call, r *record.Record) (half, error) {
 	if h.File {
 		return half{Key: c.Key, Value: h.ctx.Lookup(c.Key)}, nil

@@ -15,6 +15,7 @@ import (
 // stored all the same, once, under its own key.
 
 // setAside applies a change of a right row whose lookup key is null.
+// An envelope with the flag final removes the row, although it still carries it; see lanes.go.
 func (h *broadcastLookup) setAside(c *keyed.Call, e envelope, wrapped []byte) error {
 	if e.final {
 		e.row = nil
@@ -24,14 +25,16 @@ func (h *broadcastLookup) setAside(c *keyed.Call, e envelope, wrapped []byte) er
 	return h.store.save(c, &storedRow{half: e.own(), tree: nullTree + verb.Right, id: e.key, wrapped: wrapped}, false)
 }
 
-// Unwrap gives a record that waits in the join the key and the value with which it has reached its side.
+// Unwrap takes a record that waits in the join out of its envelope. r gets back the key and the
+// value that it had before the step of its side.
 func (*State) Unwrap(r *record.Record) error {
 	e, err := open(r)
 	r.Key, r.Value = e.key, e.row
 	return err
 }
 
-// StoredRows returns the records that have written the rows in a stored entry of a lookup. They are views of e.
+// StoredRows returns the rows in a stored entry of a lookup, as the records that have written them.
+// The records share the memory of e.
 func (*State) StoredRows(e verb.Entry) (records []record.Record, _ error) {
 	if e.Table != storedTable {
 		return nil, nil
@@ -50,9 +53,11 @@ func (*State) StoredRows(e verb.Entry) (records []record.Record, _ error) {
 }
 
 // UnwrapRow is Unwrap for a record of the table of a lookup. The value becomes nil if the record
-// removes its row. place identifies the stored row by its join key and its own key, so the last
-// record with that place tells what is stored. place is nil for a copy in a lane other than
-// firstLane; see lanes.go.
+// removes its row.
+//
+// The result place is an ID of the stored row, made of its join key and its own key. Of several
+// records with the same place, the last one tells what is stored. With lanes, only the copy in
+// firstLane counts, so place is nil for the other copies; see lanes.go.
 func (*State) UnwrapRow(r *record.Record, inLanes bool) (place []byte, _ error) {
 	e, err := open(r)
 	if err != nil || inLanes && !e.nullKey && string(r.Key) != firstLane {

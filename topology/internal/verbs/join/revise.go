@@ -15,21 +15,28 @@ import (
 // all its rows, but emits only the pairs that pass. If an edit changes that filter, the stored
 // results are wrong, and the join revises them.
 //
-// The restore sets a timer for each key. It emits the result or the tombstone of every pair, and
-// the stage Rows passes on those that differ from its stored results. The former filter is not
-// needed for that. The timer precedes the records of its key, which rely on exact counts of
-// matches.
+// The restore sets a timer for each key. When it fires, the join emits a result for every pair that
+// passes the new filter, and a tombstone for every other pair. The stage Rows passes on only those
+// that differ from its stored results, so the former filter need not be known.
+//
+// The timer also recounts the matches of each left row, if the results depend on that count, as in
+// a left join. It fires before the key's records are processed, because they would otherwise update
+// a count that is out of date.
 
-// rewoundFlag is added to the count in the cursor of a record that has begun with the former filter.
-// That record starts again, and deletes each pair that does not match.
+// rewoundFlag marks the cursor of a record that a checkpoint interrupted among its matches, while the
+// former filter applied. The cursor of a regular join begins with the number of matches so far, and
+// the flag is the top bit of that number. Such a record starts again from its first pair. It also
+// deletes each pair that does not match, because it may have emitted that pair before the edit.
 const rewoundFlag = 1 << 63
 
-// Revisable reports whether the stored rows determine the results. They do not once a partner can expire.
+// Revisable reports whether the join can compute all its results again from its stored rows. It
+// cannot if rows expire or become final, because such a row leaves the state while its results stay.
 func (s *State) Revisable() bool { return !s.expires() && !s.FinalRows }
 
-// RewindRecords returns the migration that prepares the stored queue for a revision.
+// RewindRecords returns the migration that prepares the stored queue for a revision. It resets the
+// cursor of each record that the checkpoint interrupted, so that the record starts again.
 func (s *State) RewindRecords() verb.Migration {
-	if s.Kind == foreignKey { // its cursor is the next left key
+	if s.Kind == foreignKey { // its cursor is only the next left key, and has no count for the flag
 		return keyed.Rewind(nil)
 	}
 	return keyed.Rewind(binary.AppendUvarint(nil, rewoundFlag))
@@ -51,7 +58,7 @@ func (*State) WakeToRevise(e verb.Entry, timers keyed.TimerWriter) error {
 
 // beginRevision returns the record that counts as the cause of the revised results. Like the rows
 // of a recomputation, they are due at the beginning of time, and have the wall clock as their
-// timestamp.
+// timestamp. That due time is record.Beginning with event time, and record.Initial without.
 func (o *output) beginRevision(c *keyed.Call) record.Record {
 	c.SetDue(record.Initial)
 	if o.ctx.Timed {
@@ -110,8 +117,9 @@ func (h *regularJoin) loadLeftFrom(c *keyed.Call, from []byte) (found bool, err 
 	return found, err
 }
 
-// reviseRow revises the pairs of h.row with the right rows from an identity on. It returns the next
-// identity if the call is full before the last one.
+// reviseRow revises the pairs of h.row with the right rows whose identity is at least from. If the
+// call's output fills up before the last of them, it returns the identity at which to resume. If the
+// results depend on the number of matches of a left row (h.counts), it also recounts them.
 func (h *regularJoin) reviseRow(c *keyed.Call, from []byte) (next []byte, err error) {
 	if len(from) == 0 {
 		h.row.matches = 0
@@ -145,8 +153,8 @@ func (h *regularJoin) reviseRow(c *keyed.Call, from []byte) (next []byte, err er
 }
 
 // emitRevised emits the result of h.row with the row right, or its unmatched result if right is
-// nil. It emits a tombstone instead if exists is false. An expired row gets no result, because that
-// may be final already.
+// nil. It emits a tombstone instead if exists is false. It emits no new result for a pair with an
+// expired row, because the result of that pair may already have been declared final.
 func (h *regularJoin) emitRevised(c *keyed.Call, right *storedRow, exists bool) (err error) {
 	pair, expired := h.row.with(half{}), h.row.expired
 	if right != nil {

@@ -15,9 +15,11 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// The joins in this file look the rows of a table up in another table. Like a foreign-key join, they
-// send each result as a stage.Update to the key of the left row. The results are stored under that
-// key, so a change of the left row takes back exactly the result that was emitted for it.
+// The joins in this file have a table on each side. Each new left row looks up its right row, and
+// later changes of the right table do not revise that result as they would in a foreign-key join.
+// Like a foreign-key join, they send each result as a stage.Update to the key of the left row. The
+// results are stored under that key, so a change of the left row takes back exactly the result that
+// was emitted for it.
 
 // sendUpdate emits an update for the left row e, with the result for the given right row.
 func (o *output) sendUpdate(c *keyed.Call, r *record.Record, e *envelope, right half, u stage.Update) (err error) {
@@ -29,8 +31,8 @@ func (o *output) sendUpdate(c *keyed.Call, r *record.Record, e *envelope, right 
 		}
 	}
 	if !e.nullKey {
-		// The owner identifies the join key, in the form of stage.AppendOwner. That of a null key
-		// is empty.
+		// Owner tells the stage Merge which join key the update comes from. It has the form of
+		// stage.AppendOwner, and stays empty for a null key.
 		u.Owner = append([]byte{1}, c.Key...)
 	}
 
@@ -39,7 +41,9 @@ func (o *output) sendUpdate(c *keyed.Call, r *record.Record, e *envelope, right 
 	return nil
 }
 
-// updateFor returns the update for a change of a left row whose result will not be revised.
+// updateFor returns the stage.Update, still without a result row, for the change e of a left row.
+// If the row is deleted or final, the update says that nothing more will come for it from this join
+// key (Ends).
 func updateFor(e *envelope) stage.Update {
 	return stage.Update{Ends: e.row == nil || e.final, Move: e.move, Final: e.final}
 }
@@ -59,6 +63,7 @@ func (h *latestRowLookup) Record(c *keyed.Call, r *record.Record) error {
 	}
 
 	var right half
+	// A join key that is null, or has a null in it, matches nothing.
 	if !e.nullKey && !e.nullPart {
 		if right, err = h.find(c, r); err != nil {
 			return err
@@ -75,18 +80,22 @@ type versionLookup struct {
 	key, buf []byte
 }
 
-// The first byte of the tag of a timer. The key of the left row follows rowIsDue.
+// The first byte of a timer's tag tells its purpose. rowIsDue repeats the lookup of a left row,
+// whose key is the rest of the tag. versionExpires removes old versions of the right table.
 const rowIsDue, versionExpires = 0, 1
 
-// rowLookup is the entry of a left row in lookupsTable. It is stored as the time, a byte for final,
-// and a change from waiting to found.
+// rowLookup is the entry of a left row in lookupsTable. It is stored as the time, a byte for the
+// field final, and then the fields waiting and found. Those two use the encoding that package
+// change has for the old and the new row of a change.
 type rowLookup struct {
 	// time is the row's value of join.time.
 	time int64
-	// found is the version that the row has found, or nil. The row keeps it beyond join.history.
+	// found is the version that the row has found, or nil. It is a copy, so it stays even after
+	// join.history has removed that version from the right table.
 	found []byte
-	// waiting is the left row while its time is in the future. Until then it has the version that was
-	// current at its change. final is true if it has become final meanwhile.
+	// waiting holds the left row while its join.time is in the future, so that the lookup can be
+	// repeated then. Meanwhile the row is joined with the version that was current when it changed.
+	// final is true if the row has become final while it waits.
 	waiting []byte
 	final   bool
 }
@@ -153,6 +162,8 @@ func (h *versionLookup) leftChange(c *keyed.Call, r *record.Record, e *envelope)
 	}
 
 	switch {
+	// The row is final, but its result may still change when the lookup is repeated. So the update
+	// lacks Ends, and Timer ends the result later.
 	case e.final && old.waiting != nil:
 		old.final = true
 		if err := h.save(c, old); err != nil {

@@ -8,7 +8,8 @@ import "github.com/weirstream/weir/topology/verb"
 // StoresStreams reports whether the rows of a stream stay for later matches.
 func (s *State) StoresStreams() bool { return s.Kind == interval || s.Kind == regular }
 
-// HasInterval reports whether Lower and Upper limit the matches.
+// HasInterval reports whether this is an interval join, whose matches are limited by the bounds of
+// join.between (s.Lower and s.Upper).
 func (s *State) HasInterval() bool { return s.Kind == interval }
 
 // EmitsUnmatched reports whether a row of a side is a result if it has no match.
@@ -17,8 +18,9 @@ func (s *State) EmitsUnmatched(side int) bool { return s.standsAlone(uint8(side)
 // LooksUpAgain reports whether each change of a row of a side reads the other table again.
 func (s *State) LooksUpAgain(side int) bool { return s.looksUpRows() && side == verb.Left }
 
-// TakesIndex reports whether the join can use an index (pairing.Plan.Terms). A join with left_until
-// or right_until cannot, because it removes expired rows without reading them one by one.
+// TakesIndex reports whether the join can use an index (pairing.Plan.Terms). Only a regular join or
+// a broadcast can, and not if its right side is a file. A join with left_until or right_until
+// cannot either, because it removes expired rows without reading them one by one.
 func (s *State) TakesIndex() bool {
 	return (s.Kind == regular || s.Broadcast) && !s.File && s.Until == [2]string{}
 }
@@ -36,12 +38,14 @@ func (s *State) TakesFilter() bool {
 	return s.Type == leftJoin && (s.Kind == foreignKey || s.Kind == regular && s.OfTable[verb.Right])
 }
 
-// PairsTables reports whether the results are only the matches of two tables, of which a row can have many.
+// PairsTables reports whether this is an inner join of two tables in which a row can have many
+// matches.
 func (s *State) PairsTables() bool {
 	return s.Type == innerJoin && s.Kind == regular && s.OfTable == [2]bool{true, true}
 }
 
-// JoinsByRowKey reports whether each row of the left table follows the one right row with its join key.
+// JoinsByRowKey reports whether this is a join of two tables by the right table's primary key. Each
+// left row then has at most one match, and its result changes when that right row does.
 func (s *State) JoinsByRowKey() bool { return s.Kind == primaryKey || s.Kind == foreignKey }
 
 // StreamsPairs reports whether the results are only the matches, and no table stores them.

@@ -8,7 +8,11 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// untilKeys has the key of each side in the section join.
+// The options join.left_until and join.right_until are expressions that give, for a row of that
+// side, the last time at which it can match. The row leaves the state once the watermark has passed
+// that time; see until.go. This file compiles those options, and join.event_time.
+
+// untilKeys has the name of the option for each side.
 var untilKeys = [2]string{"left_until", "right_until"}
 
 // bounded reports whether the join has one of untilKeys.
@@ -60,7 +64,8 @@ func (c *compiler) resultTime(two *verb.TwoInputs) {
 	}
 }
 
-// untilWarnings describes the changes of join.left_until and join.right_until.
+// untilWarnings returns the warnings for an edit that adds, changes or removes join.left_until or
+// join.right_until. was describes the stored state.
 func (s *State) untilWarnings(was *State) (warnings []string) {
 	for side, key := range untilKeys {
 		switch before := was.Until[side]; before {

@@ -9,14 +9,14 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
-// foundRow is one row that the database has returned. decided has the conditions that the database
-// has already checked for it.
+// foundRow is one row that the database has returned. decided has a bit for each condition of the
+// lookup (dblookup.Options.Conditions) that the database has already checked for it.
 type foundRow struct {
 	decided dblookup.Decided
 	// unreadable has, in two bytes each, the columns whose values do not fit their declared types.
 	// They are null in values. They fail a record only if a condition reads them or the row matches.
 	unreadable []byte
-	// values is a row of lookup.found.
+	// values has the columns of the row, encoded with the schema in the field lookup.found.
 	values []byte
 }
 
@@ -49,6 +49,8 @@ func decodeRow(encoded []byte) (r foundRow) {
 func (l *lookup) checkReadable(r foundRow, needed func(field string) bool) error {
 	for rest := r.unreadable; len(rest) > 0; rest = rest[2:] {
 		i := int(binary.BigEndian.Uint16(rest))
+		// needed takes the name that the column has in the result. There, the table's columns
+		// follow the kept fields of the input record.
 		if f := l.table.Columns[i]; needed(l.result.Fields.Columns[len(l.keep)+i].Name) {
 			return fmt.Errorf("the column %s of %s has a value that cannot be read as %s; %s",
 				f.Name, l.table.Name, schemas.DeclaredName(f.Type), l.table.Remedy(f.Type.Kind))

@@ -14,8 +14,13 @@ import (
 )
 
 // evaluator computes the conditions and the results for one subtask, and the cells: the values that
-// a partial match, or run, stores in place of its records. It evaluates an argument only for the
-// records that need it, so order.total may fail for a payment.
+// a partial match, or run, stores in place of its records.
+//
+// It evaluates the argument of a reference only for the records that the reference covers. With the
+// pattern "order payment", order.total is never evaluated for a payment, which may lack that field.
+//
+// A formula's operands are the references that it reads. Its scope runs it on a row with one column
+// for each operand. A condition that reads only the current record has no scope (formula.go).
 type evaluator struct {
 	ctx                *verb.Context
 	conditions, fields []boundFormula
@@ -49,7 +54,8 @@ type boundFormula struct {
 type boundReference struct {
 	*reference
 	codec *cellCodec
-	// A positional reference has program, and an aggregate has arguments.
+	// program computes the argument of a positional reference (first or last), which selects one
+	// record. arguments computes those of an aggregate, such as sum. Only one of the two is set.
 	program   *expression.Program
 	arguments *accumulate.Arguments
 	// element caches the result of program, as a row of one column, and values caches the result of
@@ -94,7 +100,7 @@ func bindFormulas(formulas []*formula, ctx *verb.Context) (bound []boundFormula)
 	return bound
 }
 
-// load makes r the current record. It invalidates the results of take.
+// load makes r the current record. It reuses the memory of the cells that e.take has returned.
 func (e *evaluator) load(r *record.Record) {
 	clear(e.lists)
 	e.record, e.turn, e.bytes, e.lists = r, e.turn+1, e.bytes[:0], e.lists[:0]
@@ -119,9 +125,9 @@ func (e *evaluator) read(r *boundReference) (err error) {
 	return err
 }
 
-// extend returns a cell as it is once variable has taken the current record. The cell stays the
-// same if variable is empty, as it is for a result, if r reads the records of another variable, or
-// if the cell can no longer change.
+// extend returns the cell of r after the pattern variable has taken the current record. It returns
+// the cell unchanged if r reads the records of another variable, or if the cell can no longer change.
+// It also does so if variable is empty, which is how select reads a cell without adding a record.
 func (e *evaluator) extend(r *boundReference, cell []byte, variable string) (_ []byte, err error) {
 	if variable == "" || !r.covers(variable) || r.codec.final(cell) {
 		return cell, nil
@@ -152,7 +158,7 @@ func (e *evaluator) take(cells [][]byte, variable string) ([][]byte, error) {
 }
 
 // operand returns the value of o for a run with the given cells, as if variable had taken the
-// current record.
+// current record. With o.current, the value comes straight from that record, and there is no cell.
 func (e *evaluator) operand(o operand, cells [][]byte, variable string) (row.Value, error) {
 	r := e.references[o.index]
 	if o.current {
@@ -168,7 +174,8 @@ func (e *evaluator) operand(o operand, cells [][]byte, variable string) (row.Val
 	return r.codec.value(cell)
 }
 
-// eval computes f as if variable had taken the current record. variable is empty for a result.
+// eval computes f as if variable had taken the current record. variable is empty if f is a field
+// of select.
 func (e *evaluator) eval(f *boundFormula, cells [][]byte, variable string) (v row.Value, err error) {
 	if f.scope == nil {
 		return f.runnable.Eval(f.frame)
@@ -189,12 +196,14 @@ func (e *evaluator) eval(f *boundFormula, cells [][]byte, variable string) (v ro
 	return f.runnable.Eval(f.frame)
 }
 
-// lacks reports whether f reads a cell that is unknown.
+// lacks reports whether f reads a cell whose value is unknown, because an edit added the cell after
+// the run had started. Such a condition is false, and such a field of select is null.
 func (f *formula) lacks(cells [][]byte) bool {
 	return slices.ContainsFunc(f.operands, func(o operand) bool { return !o.current && string(cells[o.cell]) == unknown })
 }
 
-// fits reports whether the current record meets the condition of a step, after the given cells.
+// fits reports whether the current record meets the condition of step s, for a run that has the
+// given cells.
 func (e *evaluator) fits(s *patternStep, cells [][]byte) (bool, error) {
 	f := &e.conditions[s.condition]
 	if f.scope == nil && f.turn == e.turn {

@@ -2,8 +2,10 @@
 //
 // Each record that fits the beginning of the pattern starts an attempt. An attempt has one run for
 // each way in which its records fit so far. A run stores no records: it has a cell for each value
-// that a later condition or the result reads. The first run to complete decides its attempt.
-// Attempts leave in the order of their starts, because a match discards those that it overlaps.
+// that a later condition or the result reads. The first run to complete the pattern becomes the
+// match of its attempt, and the other runs of that attempt end. Matches are emitted in the order of
+// their first records. A later one has to wait, because an earlier match may discard the attempts
+// that it overlaps (the option skip).
 //
 // An attempt here is unrelated to an attempt of the job. A step is one variable of the pattern with
 // its quantifier (steps.go). A formula is a condition or a field of select (formula.go), and a
@@ -93,7 +95,8 @@ type plan struct {
 	variables []string
 	// conditions has an element for each variable, and fields one for each column of the results.
 	conditions, fields []*formula
-	// references are all that the formulas read. cells are those that runs store.
+	// references lists every reference in the formulas. cells lists those for which a run stores a
+	// cell. The others read only the current record.
 	references, cells []*reference
 	skip              skip
 	// thenBy orders the records of one millisecond, and may be nil.
@@ -123,6 +126,8 @@ func compile(c *verb.Compiler) verb.Compiled {
 	p.compileOptions(c, section)
 	formulas := newFormulaCompiler(c, p, section.Get("values"))
 	p.compileConditions(formulas, section.Get("define"))
+	// Time is OnArrival even in event-time order, because the operator sorts its records itself
+	// (keyed.Options.Ordered), and needs no sorting stage in front of it.
 	compiled := verb.Compiled{
 		Output: p.compileFields(formulas, section.Get("select")), New: p.operator,
 		Time: verb.OnArrival, Arrival: p.arrival, ReportsLate: !p.arrival, Traits: verb.Traits{OpaqueValues: true},

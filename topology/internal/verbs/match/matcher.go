@@ -22,10 +22,11 @@ type matcher struct {
 	parking *parking
 	// empty has the cells of a run without records.
 	empty [][]byte
-	// number is that of the current record, and taken is true once a run has taken it.
+	// number is the number of the current record in its key, and taken is true once a run has taken
+	// that record.
 	number int64
 	taken  bool
-	// next has the runs after the record so far, and bytes is their size.
+	// next collects the runs that exist after the current record, and bytes is their size.
 	next  []run
 	bytes int
 	// parkedRuns is the number of parked runs, whose size is part of bytes.
@@ -37,8 +38,9 @@ type matcher struct {
 }
 
 // advance gives r to the runs of e and to a new attempt that starts with r. now is the event time
-// at which r counts. advance returns the number of attempts that it has discarded because the key
-// has too many runs or bytes. Older attempts take precedence.
+// of r, or that of the last taken record if r has arrived out of order. advance returns the number
+// of attempts that it has discarded because the key has too many runs or bytes. Older attempts take
+// precedence.
 func (m *matcher) advance(e *entry, r *record.Record, now int64) (discarded int64, err error) {
 	m.eval.load(r)
 	m.number, m.taken, m.next, m.bytes = e.taken+1, false, m.next[:0], 0
@@ -99,7 +101,9 @@ func (m *matcher) advanceParked(e *entry) (rest []run, err error) {
 
 func (m *matcher) exceeded() bool { return m.parkedRuns+len(m.next) > m.limit || m.bytes > maxKeyBytes }
 
-// advanceAttempt adds the successors of an attempt to m.next, or only the first that is complete.
+// advanceAttempt advances each run of an attempt, and adds the resulting runs to m.next. If one of
+// them completes the pattern, that run is the match of the attempt, and it alone is added. The
+// successors of a single run all have different steps, so they need no check for duplicates.
 func (m *matcher) advanceAttempt(attempt []run) error {
 	runs, bytes := len(m.next), m.bytes
 	clear(m.seen)
@@ -120,7 +124,9 @@ func (m *matcher) advanceAttempt(attempt []run) error {
 	return nil
 }
 
-// isNew reports whether no preferred run of the attempt will accept the same records as r. Without
+// isNew reports whether r differs from the runs that the attempt has already added to m.next, in
+// its step, its count or a cell that a condition reads. If it equals one, both accept the same
+// records, and the quantifiers prefer the earlier run, so r can never become the match. Without
 // this check, a pattern such as a*? b*? c*? d would keep a run for each way to divide the records.
 func (m *matcher) isNew(r *run) bool {
 	m.identity = appendVarints(m.identity[:0], int64(r.step), int64(r.count))
@@ -164,8 +170,9 @@ func (p *plan) mayEnd(r run) bool { return r.step == complete || p.steps[r.step]
 // later step. The preferred way comes first.
 //
 // A run may leave a step once that has its least number of records. A reluctant step prefers to
-// leave, so the later steps are tried before it. Any other step is tried first. If it is greedy and
-// has taken the record, the later steps are not tried at all.
+// leave, so the later steps are tried before it. Any other step is tried first. If that step has a
+// greedy quantifier, such as * or +, and has taken the record, the later steps are not tried at
+// all. The quantifier ? is not greedy, and tries both ways.
 func (m *matcher) offer(r *run, index, count int) error {
 	s := &m.steps[index]
 	mayLeave := count >= s.Min && index+1 < len(m.steps)

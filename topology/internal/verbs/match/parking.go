@@ -13,19 +13,23 @@ import (
 
 // Take the pattern high+ low, and a long series of high records. Each of them starts a partial
 // match, an attempt, and all those attempts accept the same further records. Only the newest, the
-// proxy, then stays in the entry of the key. The older ones are parked in parkedTable, where a
-// record costs them nothing.
+// proxy, then stays in the key's state entry, which each record reads and rewrites. The older ones
+// are parked in parkedTable, and are not touched while the proxy advances.
 //
 // The cells of a parked run thus fall behind. To make up for that, the key also keeps deltas. A
 // delta has the cells, such as a sum, of only those records that the proxy has taken between the
-// parking of one run and the next. It also has run.resume for those records. A parked run catches
-// up by merging all later deltas.
+// parking of one run and the next. Its field resume tracks where, among those records, the search
+// would continue after a match (the option skip). A parked run catches up by merging all later
+// deltas.
+//
+// Two kinds of cells are special. A "first" cell holds the value of a call such as first(price). A
+// final cell is one that no further record changes, such as a "first" cell that has its value.
 
 const (
-	// minParked is the number of alike attempts at which a key starts to park.
+	// minParked is the number of attempts that must behave alike before a key starts to park.
 	minParked = 8
-	// parkEvery is the number of records between two tries to start. It bounds the wasted work
-	// for a pattern that needs its parked runs again at once.
+	// parkEvery is the number of records between two checks whether a key should start to park. It
+	// bounds the wasted work for a pattern that has to unpark its runs again at once.
 	parkEvery = 16
 )
 
@@ -98,7 +102,8 @@ func (k *parking) keyOf(number int64) []byte {
 	return k.key
 }
 
-// read returns a parked run and the delta before it. Their cells are valid until the next call of k.
+// read returns a parked run and the delta before it. Their cells are valid until k reads or
+// writes again.
 func (k *parking) read(number int64) (r, before run, err error) {
 	stored, _, err := k.table.Get(k.call.Group, k.keyOf(number))
 	if err != nil {
@@ -123,8 +128,8 @@ func (k *parking) oldest(e *entry) (run, error) {
 func (k *parking) follow(delta, proxy *run, number int64, variable string) (err error) {
 	delta.resume = k.skip.resume(delta.resume, number, variable)
 	for i, r := range k.eval.cells {
-		// The delta does not need these cells: merged takes a cell of the function first from the
-		// proxy, and keeps a final one.
+		// The delta does not need these cells: k.merged copies a "first" cell from the proxy, and
+		// leaves a final cell unchanged.
 		if r.codec.isFirst() || r.codec.final(proxy.cells[i]) {
 			continue
 		}
@@ -169,8 +174,8 @@ func (k *parking) unpark(e *entry) error {
 func (p *parked) discard() { *p = parked{head: p.tail, tail: p.tail} }
 
 // merged returns a copy of r as it is after the records of delta. proxy was alike to r, and has
-// taken those records, so it supplies the step, the count and the cells of the function first that
-// r has not filled yet.
+// taken those records, so it supplies the step, the count and the "first" cells that r has not
+// filled yet.
 func (k *parking) merged(r, delta, proxy run) (_ run, err error) {
 	cells := make([][]byte, len(r.cells))
 	for i, cell := range r.cells {
@@ -197,9 +202,9 @@ func (k *parking) merged(r, delta, proxy run) (_ run, err error) {
 
 // alike reports whether two runs accept the same records, and evaluate the same arguments for them.
 // They must be at the same point of the pattern, and not complete. The cells that a condition reads
-// must be equal. So must the unfilled cells of the function first, because merged copies those from
-// the proxy. A cell must be final in both runs or in neither, because the argument of a final cell
-// is not evaluated.
+// must be equal. So must the unfilled "first" cells, because k.merged copies those from the proxy.
+// A cell must be final in both runs or in neither, because the argument of a final cell is not
+// evaluated.
 func (k *parking) alike(a, b *run) bool {
 	if a.step == complete || a.step != b.step || a.count != b.count {
 		return false

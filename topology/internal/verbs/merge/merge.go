@@ -98,7 +98,8 @@ func (s *State) InputStep(i int, table bool) (does string, build func() step.Fun
 	return "tag the keys with " + s.Tags[i], func() step.Func { return &Tagger{Tag: s.Tags[i], Table: table} }
 }
 
-// KeyMeans implements dag.Merger. Checkpoints store the wording.
+// KeyMeans implements dag.Merger. It describes the new keys, given the description of the former
+// ones. Checkpoints store that text to detect a change of the key, so it must not be reworded.
 func (*State) KeyMeans(former string) string { return "a tag and " + former }
 
 // Waiting tells whether records wait for the watermark.
@@ -172,10 +173,12 @@ func (n *numberer) numbered(c *keyed.Call, r record.Record, number uint64) recor
 	return r
 }
 
-// Timer implements keyed.Handler. It makes the rows of an origin final, the last one first.
+// Timer implements keyed.Handler. It makes the rows of an origin final once their TTL has ended. It
+// begins with the last row, so that the stored count is always that of the rows still to do. If
+// there are too many for one call (c.Full), c.Resume asks for another call.
 func (n *numberer) Timer(c *keyed.Call, _ []byte) error {
 	rows, err := n.count(c)
-	// Without a TTL, the timer is left from before an edit.
+	// If an edit has removed the TTL since the timer was set, the rows must not become final.
 	if err != nil || !n.ttl.Expires() {
 		return step.Fatal(err)
 	}

@@ -15,7 +15,8 @@ import (
 // inputs may have equal keys, and the records of a stream have no identity at all. So a step after
 // each input gives its rows keys that begin with the input's tag.
 
-// Tagger is the step.Func for one input. It gives the verb new rows and tombstones with these keys:
+// Tagger is the step.Func for one input. It turns the input's records into plain rows and tombstones,
+// and gives them these keys:
 //
 //	[tag, key]                    a row of a table
 //	[tag, partition, offset, 1]   a record of a stream
@@ -28,7 +29,8 @@ type Tagger struct {
 	key []byte
 }
 
-// firstNumber ends the key of a record of a stream. No result of change.AppendKey ends with a digit.
+// firstNumber ends the key of a record of a stream. The key of a table's row never ends like that,
+// because no result of change.AppendKey ends with a digit. So the ending tells the two apart.
 const firstNumber = "1]"
 
 // cutNumber returns a key of the Tagger without its ending firstNumber. found is false for the key

@@ -12,17 +12,20 @@ import (
 	"github.com/weirstream/weir/topology/step"
 )
 
-// A row is final if it can no longer change, as after its TTL. A top over a table can then drop the
-// final rows that other final rows keep out of the list for good. It removes a whole key once its
-// TTL has passed and all its rows are final.
+// A top over a table stores the rows below its list too, because they move up if a better row is
+// retracted. A final row, such as one whose TTL has ended, is never retracted. Once better final
+// rows fill the list, a worse final row can therefore never enter it, and this file drops that row.
+// It also removes a whole key once the key's TTL has passed and all its rows are final.
 
-// finalTable has a tree for each key over a table. It repeats the entries of the key's final rows,
-// of which only those are kept that would fill the list on their own.
+// finalTable names the state table with a second tree for each key (retracting.finals). That tree
+// has copies of the final rows in the key's main tree, but no more than it takes to fill the list.
+// The table exists only if the input is a table whose rows can become final.
 const finalTable = "final"
 
-// publishFinal declares the results of the current list final: each slot if the list has several
-// rows with their own keys, each position with top.output: changes, and otherwise the one result of
-// the key.
+// publishFinal tells the next steps that the results of the current list are final. If the list has
+// several rows with keys of their own, it sends a declaration for each slot. With top.output:
+// changes, it sends one for each position. Otherwise the key has one result, which needs a single
+// declaration.
 func (k *ranking) publishFinal(c *keyed.Call) (err error) {
 	if k.several {
 		err = k.loadSlots(c, &k.list)
@@ -55,17 +58,19 @@ func (h *retracting) makeFinal(c *keyed.Call, r *record.Record, value []byte) er
 	if !ranked || h.finals == nil {
 		return nil
 	}
-	// A row with NaN or an infinite number is counted in rejectedTree only for its retraction,
-	// which cannot come any more.
+	// A row with NaN or an infinite number was rejected, and is only counted in rejectedTree so that
+	// its retraction can be recognized. A final row is never retracted, so that count is removed.
 	if h.values.CheckFinite(value) != nil {
 		_, err := h.countRejected(c, recount{removed: 1})
 		return err
 	}
 
+	// The row may be among the changes that still wait in memory (deferred.go), so store them first.
 	if err := h.storeDeferred(h.limit); err != nil {
 		return err
 	}
-	// The tree lacks a row that a release with a lower limit has rejected. Such a row outranks no other.
+	// The row is not in the tree if an earlier release of Weir, which had a lower limit, rejected it.
+	// It has no place in the list then, so it must not cause other final rows to be dropped.
 	if _, found, err := h.tree.Get(h.key); err != nil || !found {
 		return err
 	}
@@ -113,7 +118,8 @@ func (h *retracting) dropOutranked() error {
 	return nil
 }
 
-// ExpiresAt implements keyed.Expirer.
+// ExpiresAt implements keyed.Expirer. A key outlives its TTL while it has rows that can still
+// change; see expiry.Keys.FinalAt.
 func (h *retracting) ExpiresAt(c *keyed.Call, _ uint8) (int64, error) {
 	return h.keys.FinalAt(c, func() (bool, error) {
 		rows, err := countRows(h.tree.SelectKey(c.Group, c.Key, nil), 0)
@@ -121,8 +127,9 @@ func (h *retracting) ExpiresAt(c *keyed.Call, _ uint8) (int64, error) {
 	})
 }
 
-// Timer implements keyed.Handler. A timer with renumberTag moves the rows from their slots to their
-// positions, after an edit. Any other is the timer for the expiry of the key.
+// Timer implements keyed.Handler. An edit to top.row_key: position sets a timer with renumberTag,
+// which emits the rows again under keys that end with their positions instead of their old slots.
+// Any other timer checks whether the key has expired.
 func (h *retracting) Timer(c *keyed.Call, tag []byte) error {
 	if err := h.selectList(c); err != nil {
 		return err
@@ -145,8 +152,9 @@ func (h *retracting) Timer(c *keyed.Call, tag []byte) error {
 	return step.Fatal(err)
 }
 
-// expire removes the list of the key, unless one of its rows can still change. A row can change if
-// the main tree has more rows than the tree of final rows.
+// expire removes the list of the key, unless one of its rows can still change. Such a row exists if
+// the main tree has more rows than the tree of final rows. If the results of an expired key are to
+// become final (h.final), expire declares them final first.
 func (h *retracting) expire(c *keyed.Call) error {
 	final, err := countRows(h.finals.SelectKey(c.Group, c.Key, nil), math.MaxUint64)
 	if err != nil || final == 0 {

@@ -32,6 +32,7 @@ type Packer struct {
 func (s *State) NewPacker(normalized bool) *Packer {
 	schema := s.Input.Writer().Schema()
 	p := &Packer{codec: codecOf(s.Input), objects: packed.NewObjects(schema)}
+	// Only a column of type row.Any can hold nested objects.
 	if normalized && slices.ContainsFunc(schema.Columns, func(c row.Column) bool { return c.Type == row.Any }) {
 		p.asRead = packed.NewCodec(schema, true)
 	}
@@ -68,7 +69,8 @@ func (p *Packer) Normalized(stored keyed.Entries) keyed.Entries {
 
 // LastRow turns the entry of a former last-row aggregate into a packed list, whose only row is
 // value. by has the values that rank the row, each in descending order, and is nil for top.latest.
-// The row wins against a later one with the same values.
+// The rank ends with the earliest possible due time, so the row wins against a later one with the
+// same values.
 func (p *Packer) LastRow(e verb.Entry, value []byte, by []row.Value) (_ verb.Entry, err error) {
 	var c candidate
 	for _, v := range by {
@@ -105,7 +107,8 @@ type treePacker struct {
 	n     int
 	terms []term
 	visit func(verb.Entry) error
-	// list has the group and the key of rows.
+	// list is the entry in the making. It has the key group and the key of the tree from which the
+	// field rows was collected.
 	list verb.Entry
 	rows []btree.Entry
 }
@@ -165,8 +168,9 @@ func (t *treePacker) candidateOf(e btree.Entry) (c candidate, err error) {
 	return c, err
 }
 
-// MostRows returns a number of rows that no list of a top with trees over a stream has exceeded. It
-// goes by the number of rows that were ever put into each tree.
+// MostRows returns an upper bound for the length that any list has ever had. stored is the state of
+// a top with trees over a stream. The bound comes from the cells, which count the rows that were
+// ever put into each tree.
 func MostRows(stored keyed.Entries) (most int, err error) {
 	err = stored(func(e verb.Entry) error {
 		if e.Table == listsTable && len(e.Value) == cellSize {

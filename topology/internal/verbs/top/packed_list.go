@@ -11,17 +11,19 @@ import (
 )
 
 // With State.Packed, a list is one entry of listsTable. The entry has the number of rows in one
-// byte. If that byte has slottedFlag, the slots of the rows follow with their length; see slots.go.
-// The rows, called candidates, come last, worst first. Most records are thus refused after one
-// comparison.
+// byte. If that byte has slottedFlag, the slotting follows with its length. It has the slot of each
+// row, and is left out if every slot equals the row's position; see slots.go. The rows, called
+// candidates, come last, worst first. A record that does not beat the worst row of a full list, as
+// most do not, is thus refused after one comparison.
 
-// maxPackedRows is the greatest n for such an entry, which each record of its key reads.
+// maxPackedRows is the greatest top.n for which a list is packed. The entry must stay small,
+// because every record of its key reads it.
 const maxPackedRows = 100
 
 const slottedFlag = 0x80
 
-// cutEntry returns the parts of an entry, which is empty for a new key. A corrupt slotting leaves no
-// candidates, so that reading them fails.
+// cutEntry returns the parts of an entry. The entry of a new key is empty. If the slotting is
+// corrupt, candidates is empty, so that the caller fails when it reads the first row.
 func cutEntry(entry []byte) (count int, slots, candidates []byte) {
 	if len(entry) == 0 {
 		return 0, nil, nil
@@ -45,7 +47,7 @@ func appendHead(dst []byte, count int, slots *slotting) []byte {
 
 // candidate is a row of a list. It is stored as three fields with their lengths.
 type candidate struct {
-	// rank ends with the due time, and row is packed.
+	// rank ends with the due time. row is in the compact form of package packed.
 	rank, origin, row []byte
 }
 
@@ -101,7 +103,7 @@ func (l *packedList) encode() []byte {
 	return entry
 }
 
-// repack returns an entry with other packed rows.
+// repack returns a copy of entry in which each row is replaced by the result of convert.
 func repack(entry []byte, convert func(packed []byte) ([]byte, error)) ([]byte, error) {
 	l, err := readPackedList(entry)
 	for i := 0; i < len(l.rows) && err == nil; i++ {

@@ -7,11 +7,13 @@ import (
 )
 
 // An edit may add, remove or convert fields of a top's input. The stored lists hold rows with the
-// old fields. This file rewrites them to the new ones.
+// old fields. This file rewrites them to the new ones. It also converts the input records that wait
+// in the operator's queue (keyed.QueueTable). Those are rows of a stream and not changes of a table,
+// which is why Records gets the argument false.
 
-// Reshaped implements keyed.Reshaper. It returns nil over a table, whose rows cannot be converted.
-// There, the text of a row is part of its key in the tree, so a converted row could not be
-// retracted.
+// Reshaped implements keyed.Reshaper. It returns the description of the state after Reshape. If the
+// input is a table, it returns nil, which means that the rows cannot be converted. The key of such
+// a row in the tree is derived from its JSON, so a retraction would not find a converted row.
 func (s *State) Reshaped(inputs []*keyed.Reshaping) verb.State {
 	if s.Table {
 		return nil
@@ -35,7 +37,7 @@ func (s *State) Reshape(inputs []*keyed.Reshaping) verb.Migration {
 }
 
 // reshapePacked unpacks each row of the packed lists, converts it, and packs it with the new
-// columns. It also converts the buffered records.
+// columns. It also converts the records in the queue.
 func (s *State) reshapePacked(in *keyed.Reshaping) verb.Migration {
 	from, to := codecOf(s.Input), codecOf(in.To)
 	convert := func(stored []byte) ([]byte, error) {

@@ -36,7 +36,7 @@ func (h *running) Record(c *keyed.Call, r *record.Record) error {
 	return h.apply(c, r)
 }
 
-// apply adds the row of the last Read, and emits the result if the list has changed.
+// apply adds the row that h.Read has just prepared, and emits the result if the list has changed.
 func (h *running) apply(c *keyed.Call, r *record.Record) error {
 	cell, _, err := h.cells.Upsert(c.Group, c.Key, cellSize)
 	switch {
@@ -55,14 +55,16 @@ func (h *running) apply(c *keyed.Call, r *record.Record) error {
 	if err == nil && listed {
 		err = h.publish(c, r, func(value []byte) { c.Emit(value, c.Time) })
 	}
-	// The rows that were cut stay in the tree until here, because publish may have to read them.
+	// The rows that the new one has pushed off the list are "cut". They stay in the tree until
+	// here, because publish may have to read them.
 	return cmp.Or(h.removeCut(), err)
 }
 
 // enterLong is the general way to offer a row that has passed the cutoff to its list; short.go has
 // the fast one. It reports whether the row is in the next result.
 func (h *running) enterLong(p *window.Pane, cell []byte) (listed bool, err error) {
-	// The results are differences, so the list is also read before it changes.
+	// If only the differences from the previous list are emitted, that list must be read before it
+	// changes.
 	if h.diffs() {
 		if _, err := h.readList(p); err != nil {
 			return false, err
@@ -74,8 +76,9 @@ func (h *running) enterLong(p *window.Pane, cell []byte) (listed bool, err error
 	return h.readList(p)
 }
 
-// readList lists the stored rows, and reports whether the new row is among them. With ties, or after
-// n was lowered, the new row may have been cut at once.
+// readList reads the stored rows into the listing, and reports whether the new row (h.key) is among
+// them and stays there. With ties, or after n was lowered, the new row may have been cut at once.
+// It is then h.cutFrom, the first of the rows that removeCut will remove.
 func (h *running) readList(p *window.Pane) (listed bool, err error) {
 	h.beginList()
 	err = h.treeOf(p).Scan(nil, func(e btree.Entry) (bool, error) {
@@ -85,8 +88,8 @@ func (h *running) readList(p *window.Pane) (listed bool, err error) {
 	return listed, err
 }
 
-// expire removes the tree, the slots and the cell of the key. If its results become final, it first
-// declares that.
+// expire removes the tree, the slots and the cell of a key whose TTL has ended. With h.final, it
+// first tells the later steps that the key's results are final rows.
 func (h *running) expire(c *keyed.Call) error {
 	p := &window.Pane{Group: c.Group, Key: c.Key}
 	if h.final {
@@ -107,7 +110,9 @@ func (h *running) expire(c *keyed.Call) error {
 	return h.cells.Delete(c.Group, c.Key)
 }
 
-// Timer implements keyed.Handler for renumberTag.
+// Timer implements keyed.Handler. Its only timer has renumberTag: an edit has changed top.row_key
+// to position, so the rows move from their slots to their positions. Only a list whose rows are
+// separate results (h.several) has slots, so any other list must not have that timer.
 func (h *running) Timer(c *keyed.Call, _ []byte) error {
 	if !h.several {
 		return errCorrupt

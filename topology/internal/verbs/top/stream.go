@@ -20,10 +20,15 @@ import (
 // stored. Each key, or each pane of a window, has a tree of those rows and a small entry called its
 // cell. The cell remembers the best rank that was discarded, its cutoff, so that most records are
 // refused without reading the tree.
+//
+// The embedded type places has the rules of a list. Its field n is top.n, and shared is true if tied
+// rows share a place, so that a list can have more than n rows. After restart, its method admits is
+// called for each row, best first, and reports whether that row still belongs to the list.
 
 // A cell has the number of rows in its tree and the number of rows that were ever put there, each as
 // a big-endian uint64. The cutoff follows: the first bytes of the best key that was removed, padded
-// with zeros. It is valid once the two numbers differ.
+// with zeros. The cutoff is valid only if the two numbers differ, which shows that a row was
+// removed.
 const (
 	addedAt, cutoffAt = 8, 16
 	cutoffSize        = 48
@@ -44,12 +49,13 @@ type lists struct {
 	// for a list that closes, and 0 for one that emits each change.
 	slack int
 	// call, key and value are those of the last Read. key is the row's key in the tree, which is
-	// built in stages: Read gives it the rank, passes adds the due time and the origin, and enter
-	// adds a sequence number. admitted tells whether enter stored the row.
+	// built in stages: l.Read sets it to the rank, l.passes appends the due time and the origin, and
+	// l.enter appends a sequence number. admitted tells whether l.enter stored the row.
 	call       *keyed.Call
 	key, value []byte
 	admitted   bool
-	// cutFrom, if not empty, is the first key of the rows that cut has left for removeCut.
+	// cutFrom, if not empty, is the first key of the rows that l.cut has excluded from the list, and
+	// that l.removeCut has yet to delete.
 	cutFrom []byte
 	// best has the best rows of the merged panes, in order.
 	best []btree.Entry
@@ -70,8 +76,9 @@ func (l *lists) Read(c *keyed.Call, r *record.Record) (err error) {
 	return err
 }
 
-// passes reports whether the row of the last Read may enter a list with the given cutoff, which is nil
-// if no row was removed. Most rows fail by their rank. The others get their due time and their origin.
+// passes reports whether the row of the last Read may enter a list with the given cutoff, which is
+// nil if no row was removed. The rank alone is enough to refuse most rows. For any other row, it
+// appends the due time and the origin to l.key, to order equal ranks, and compares again.
 func (l *lists) passes(cutoff []byte) bool {
 	beyond := func() bool { return cutoff != nil && bytes.Compare(l.key[:min(len(l.key), cutoffSize)], cutoff) > 0 }
 	if beyond() {
@@ -98,10 +105,12 @@ func (l *lists) Add(p *window.Pane, cell []byte) ([]byte, error) {
 	return nil, l.enter(p, cell)
 }
 
-// qualifies reports whether the row of the last Read passes the cutoff in a cell.
+// qualifies reports whether the row of the last Read passes the cutoff in a cell. Without ties, it
+// also counts a row in the statistic notice.TopCut if the list is full, because either the new row
+// or the one that it displaces is then left out.
 func (l *lists) qualifies(cell []byte) bool {
 	count, added := binary.BigEndian.Uint64(cell), binary.BigEndian.Uint64(cell[addedAt:])
-	if added >= uint64(l.n) && !l.shared { // this row or one that it displaces is not in the list
+	if added >= uint64(l.n) && !l.shared {
 		l.ctx.Notices.Add(notice.TopCut, 1)
 	}
 	var cutoff []byte
@@ -115,7 +124,8 @@ func (l *lists) qualifies(cell []byte) bool {
 func (l *lists) enter(p *window.Pane, cell []byte) error {
 	count, added := binary.BigEndian.Uint64(cell), binary.BigEndian.Uint64(cell[addedAt:])
 	l.admitted = true
-	// Records without event time may share their time and their origin.
+	// Two records without event time may have the same rank, time and origin. The sequence number
+	// keeps the second from overwriting the first in the tree.
 	l.key = binary.BigEndian.AppendUint64(l.key, added)
 	count, err := l.insert(l.treeOf(p), count, cell[cutoffAt:])
 	binary.BigEndian.PutUint64(cell, count)
@@ -160,8 +170,10 @@ func (l *lists) displace(tree *btree.Tree, cutoff []byte) (better bool, err erro
 	return true, tree.DeleteRange(l.scratch, nil)
 }
 
-// cut removes the rows beyond the list, updates the cutoff, and returns the number of the others.
-// Rows that a listing may have omitted stay until removeCut.
+// cut removes the rows beyond the list, updates the cutoff, and returns the number of rows that
+// remain. A list with l.byBytes can be so large that its listing omits the text of some rows
+// (omitted.go). Emitting its change may then have to read the cut rows from the tree, so they stay
+// there, and the handler calls removeCut afterwards.
 func (l *lists) cut(tree *btree.Tree, cutoff []byte) (count uint64, err error) {
 	l.restart()
 	err = tree.Scan(nil, func(e btree.Entry) (bool, error) {
@@ -178,7 +190,7 @@ func (l *lists) cut(tree *btree.Tree, cutoff []byte) (count uint64, err error) {
 	return uint64(l.rows), err
 }
 
-// removeCut completes cut in the selected tree.
+// removeCut deletes the rows from l.cutFrom on, in the tree that l.tree has selected.
 func (l *lists) removeCut() error {
 	from := l.cutFrom
 	if len(from) == 0 {
@@ -192,7 +204,8 @@ func (l *lists) removeCut() error {
 func (*lists) Seal(*window.Pane, []byte) error { return nil }
 
 // Move implements window.Contents. It moves the rows of one pane to another, and cuts the combined
-// list if that has more than n rows.
+// list if that has more than n rows. notice.TopCut counts at most n of the moved rows, because
+// qualifies has counted those beyond n when they arrived.
 func (l *lists) Move(to *window.Pane, cell []byte, from *window.Pane, fromCell []byte) ([]byte, error) {
 	if len(cell) != cellSize || len(fromCell) != cellSize {
 		return nil, errCorrupt

@@ -14,8 +14,9 @@ import (
 )
 
 // A packed list holds all rows of a key in one entry. A restore sometimes needs those rows in
-// another form: as the stored table of a reader, or as the trees of a top that is not packed. This
-// file makes both from the packed lists.
+// another form, and this file makes two. One is a stored table: the state with one entry for each
+// result row, which package stage keeps for the steps that read the top's results. The other is the
+// trees and cells of a top that is not packed (stream.go).
 
 // Unpacker turns packed lists into the stored rows of a table, as package stage keeps them, or into
 // trees. It belongs to one goroutine.
@@ -37,18 +38,20 @@ func (s *State) UnpackRows(groups int) *Unpacker {
 	return u
 }
 
-// UnpackKept returns an Unpacker for state of release d4beb77. There, the packed lists of a top
-// could also serve as the stored table of the step that reads it. The Unpacker makes that table, or
-// the trees of the top if keys is empty.
+// UnpackKept returns an Unpacker for state that Weir 0.4.0 (commit d4beb77) wrote. In that release,
+// the packed lists of a top could also serve as the stored table of the step that reads it. The
+// Unpacker makes that table, or the trees of the top if keys is empty.
 func (s *State) UnpackKept(keys RowKeys, groups int) *Unpacker {
 	codec := packed.NewCodec(s.Input.Writer().Schema(), keys == SameKeys)
 	return &Unpacker{unpack: codec.AppendJSON, keys: keys, groups: groups}
 }
 
-// Tables returns the table with the lists, and the table that Rows makes of it.
+// Tables returns the names of two state tables: the one with the packed lists, and the one to which
+// the unpacked entries belong.
 func (*Unpacker) Tables() (lists, rows string) { return listsTable, rowsTable }
 
-// ListOf returns the key of the list from which the entries of a record key are made.
+// ListOf returns the key of the packed list that must be unpacked to look up key. For a stored
+// table, key is that of a result row. For trees, it is the list's own key.
 func (u *Unpacker) ListOf(key []byte) []byte {
 	if u.keys == "" {
 		return key
@@ -56,8 +59,9 @@ func (u *Unpacker) ListOf(key []byte) []byte {
 	return u.keys.listOf(key)
 }
 
-// Entries returns all unpacked entries, given the stored ones of the top. For trees, each list also
-// gives its cell, and the other entries pass unchanged. For a table, only its rows are returned.
+// Entries returns all unpacked entries, given the stored ones of the top. If u makes trees, each
+// list becomes a cell and a tree, and entries that are not lists pass unchanged. If u makes a stored
+// table, only the rows of the lists are returned.
 func (u *Unpacker) Entries(stored keyed.Entries) keyed.Entries {
 	return func(visit func(verb.Entry) error) error {
 		return stored(func(e verb.Entry) (err error) {
@@ -72,8 +76,9 @@ func (u *Unpacker) Entries(stored keyed.Entries) keyed.Entries {
 	}
 }
 
-// withCell replaces a list by its cell, and returns any other entry as it is. The cell has no cutoff,
-// so the next row is compared with the last one of the tree.
+// withCell replaces a list by its cell, and returns any other entry as it is. It gets only lists of
+// Weir 0.4.0, whose first byte is the number of rows. The cell has no cutoff, because a packed list
+// stores none. So the next row is compared with the last one of the tree.
 func withCell(e verb.Entry) verb.Entry {
 	if e.Table == listsTable && len(e.Value) > 0 {
 		count := uint64(e.Value[0])
@@ -84,7 +89,8 @@ func withCell(e verb.Entry) verb.Entry {
 	return e
 }
 
-// Rows visits the entries with the rows of one list.
+// Rows unpacks one list. It calls visit once with the list's tree, or, if u makes a stored table,
+// once for each row.
 func (u *Unpacker) Rows(list verb.Entry, visit func(verb.Entry) error) error {
 	l, err := readPackedList(list.Value)
 	for i := 0; i < len(l.rows) && err == nil; i++ {

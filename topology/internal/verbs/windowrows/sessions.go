@@ -49,8 +49,8 @@ type sessions struct {
 	end, value []byte
 }
 
-// touching returns the open sessions that have a time between from and to, both included. The list
-// is valid until the next call.
+// touching returns the open sessions that overlap the span between from and to, both included. The
+// list is valid until the next call.
 func (s *sessions) touching(c *keyed.Call, from, to int64) ([]session, error) {
 	s.touched = s.touched[:0]
 	s.end = record.AppendTime(s.end[:0], from)
@@ -67,7 +67,7 @@ func (s *sessions) touching(c *keyed.Call, from, to int64) ([]session, error) {
 	return s.touched, err
 }
 
-// at returns the open session that has the time t.
+// at returns the open session that contains the time t.
 func (s *sessions) at(c *keyed.Call, t int64) (w session, found bool, err error) {
 	list, err := s.touching(c, t, t)
 	if err != nil || len(list) == 0 {
@@ -100,8 +100,9 @@ func (s *sessions) missed(c *keyed.Call, t int64) (bool, error) {
 	return len(open) == 0, err
 }
 
-// enter merges the session of a new row with the open sessions that it touches. It checks the limit
-// first, so that a refused row changes nothing.
+// enter implements windows. It merges the session of a new row with the open sessions that it
+// touches, and reports whether the row is in an open session. It first checks the limit on the rows
+// and bytes of a session, so that a refused row changes nothing.
 func (s *sessions) enter(c *keyed.Call, t int64, row []byte, missed bool) (bool, error) {
 	if missed {
 		return false, nil
@@ -129,6 +130,8 @@ func (s *sessions) enter(c *keyed.Call, t int64, row []byte, missed bool) (bool,
 		return false, err
 	}
 
+	// Count the row in a notice if the source has started within the session, which will then not
+	// be written.
 	s.Window.NoteCut(s.ctx, w.Start)
 	return true, s.closeAfter(c, w.End)
 }

@@ -14,9 +14,10 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// Both tables have a tree for each key. That of rowsTable maps the time and the digest of a row to its
-// big-endian number of copies and the row. That of sessionsTable maps the end of an open session to
-// its start, and its big-endian numbers of rows and of bytes. record.AppendTime writes the times.
+// Both tables have a tree for each key. In rowsTable, the tree maps the time and the digest of a
+// row to its big-endian number of copies and the row. In sessionsTable, it maps the end of an open
+// session to its start, and its big-endian numbers of rows and of bytes. record.AppendTime writes
+// the times.
 const rowsTable, sessionsTable = "rows", "sessions"
 
 const timeSize, countSize = 8, 8
@@ -39,13 +40,20 @@ type State struct {
 // applied.
 func (*State) Waiting() ordering.Waiting { return ordering.Always }
 
-// Closes reports that a change from before the watermark may belong to a window that has closed.
+// Closes reports that the operator treats the time before its watermark as complete: a change from
+// then may belong to a window that has closed. dag.OperatorNode.Closes and inspect.ClosesTime test
+// for this method. Without it, the checks of an edit would assume that older records do no harm.
 func (*State) Closes() bool { return true }
 
-// HasWindows reports whether the operator needs verb.Context.Cutoff.
+// HasWindows makes the compiler give the operator a verb.Context.Cutoff, which tells which windows
+// lack input because a source starts or ends within them. Without it, those windows would pass for
+// complete.
 func (*State) HasWindows() bool { return true }
 
-// WindowsChanges reports whether the results depend on the times of a table's deletes.
+// WindowsChanges tells the compiler that the operator puts the changes of a table into windows by
+// their time. The compiler then sets dag.Demand.Windows upstream, so that a delete counts from its
+// own timestamp (dag.SourceNode.DatesDeletes). Otherwise a tombstone would get the greatest event
+// time of its partition.
 func (*State) WindowsChanges() bool { return true }
 
 // LastResult implements cutoff.Delayer. It returns the latest time of a result that depends on a

@@ -5,10 +5,14 @@
 // Start with [Pair], which holds a stored step and its successor, and with [Paths], which tells
 // whether the steps upstream or downstream have changed.
 //
-// Several facts about a blueprint recur. Only a plan that was just compiled has a graph, so
-// blueprint.GraphOf is nil for a parsed one. The field Mirrors of a step names the steps from whose
-// stored rows its state is made. Copied is true if it has a sorted copy. A stored column is a pair
-// of its name and its type. A keyed.Reshaping converts stored rows to their new columns.
+// Several files rely on these facts:
+//
+//   - blueprint.GraphOf returns the compiler's graph of the pipeline (package dag). A checkpoint
+//     does not store that graph, so it is nil for a plan that was parsed from a checkpoint.
+//   - The field Mirrors of a step names the steps from whose stored rows its state is made.
+//   - The field Copied of a step is true if the step has a sorted copy (see below).
+//   - A plan describes a stored column as a pair of its name and its type.
+//   - A keyed.Reshaping converts stored rows to their new columns.
 //
 // # Terms
 //
@@ -21,8 +25,8 @@
 //	             time, and Rows stores the results as a table.
 //	reader       An operator or a sink that takes the results of a source or an operator.
 //	side         The left or the right input of a join. Other verbs have only the left side.
-//	backfill     A recomputation: the job scans stored tables, which is to send their rows again, to
-//	             compute new or changed readers (package recompute).
+//	backfill     A recomputation: the job scans stored tables and sends their rows again, so that
+//	             new or changed readers can be computed from them (package recompute).
 //	top          The verb that keeps the first N rows of each key. SQL's ROW_NUMBER becomes a top.
 //	accumulator  The stored value of one aggregate function for one key.
 //	shortcut     An optimization that changes what an operator stores (package shortcut). A plan

@@ -13,17 +13,18 @@ import (
 // State is found by its key, so it is useless once the same record gets another key. That can
 // happen in three ways:
 //
-//	the expression changes   key: shop becomes key: city
-//	its meaning changes      a map upstream now computes shop in another way
-//	a source's format does   key: value now reads the same bytes as a number
+//   - The expression changes: "key: shop" becomes "key: city".
+//   - Its meaning changes: a map upstream now computes the field shop in another way.
+//   - The format of a source changes: "key: value" now reads the same bytes as a number.
 //
-// Package match has already removed the differences that are only spelling.
+// Package migrate/match runs first, and has removed the differences that are only spelling.
 
 // KeyComparison tells whether an operator computes the keys that its stored state has.
 type KeyComparison struct {
 	// Differ is true if the keys are computed in another way.
 	Differ bool
-	// Reformatted explains why the same computation gives other keys. It is empty if it does not.
+	// Reformatted explains why the same computation gives other keys, such as a changed format of a
+	// source. It is empty if no such cause was found.
 	Reformatted string
 }
 
@@ -48,21 +49,21 @@ func CompareKeys(before, now *blueprint.Blueprint, was, is *blueprint.OperatorBl
 	return k
 }
 
-// addsInput reports whether the operator b of large has the inputs of the operator a of small, with
-// their keys, and a further one.
+// addsInput reports whether b, an operator of the plan large, has a further input compared with a,
+// an operator of the plan small, while the common inputs keep their keys.
 //
 // KeyMeans joins the keys of the inputs with the separator dag.OrElse. A single key expression can
 // contain that text too, and would look like two inputs. A longer list is therefore evidence only
 // if the graph shows that an input was added and that no other has changed.
 //
-// If a count by k reads only map: {k: a}, its key means "a". With map: {k: b} as a second input, it
-// means "a or b", and the stored keys are still valid.
+// For example, take an aggregate with the key k, whose only input is "map: {k: x}". Its KeyMeans is
+// "x". With "map: {k: y}" as a second input, KeyMeans is "x or y", but the stored keys stay valid.
 func addsInput(small, large *blueprint.Blueprint, a, b *blueprint.OperatorBlueprint) bool {
 	return GainsInput(small, large, a, b) && dag.AmongMeanings(a.KeyMeans, b.KeyMeans)
 }
 
-// GainsInput reports whether the operator b of large has all inputs of the operator a of small, and
-// more.
+// GainsInput reports whether b, an operator of the plan large, has all inputs of a, an operator of
+// the plan small, and at least one more.
 func GainsInput(small, large *blueprint.Blueprint, a, b *blueprint.OperatorBlueprint) bool {
 	forward, back := Paths{From: small, To: large}, Paths{From: large, To: small}
 	return forward.SameInputs(a.From, b.From) && !back.SameInputs(b.From, a.From)
@@ -82,8 +83,8 @@ func unlistedColumnsChanged(before, now *blueprint.Blueprint, was, is *blueprint
 }
 
 // reformatted returns a reason such as "the format of orders was string and is now json", if the
-// key of o reads the value of such a source. Otherwise it returns "". The formats raw and string
-// count as one.
+// key of o reads the value of a source whose format has changed. Otherwise it returns "". The
+// formats raw and string count as one.
 func reformatted(before, now *blueprint.Blueprint, o *blueprint.OperatorBlueprint) string {
 	bytes := func(f string) bool { return f == format.Raw.String() || f == format.String.String() }
 	for _, was := range before.Sources {
@@ -94,7 +95,9 @@ func reformatted(before, now *blueprint.Blueprint, o *blueprint.OperatorBlueprin
 			!blueprint.Reaches(now, is.Name, o.From) {
 			continue
 		}
-		// Bytes have no fields, so value[0:2] depends on the format too.
+		// Between two formats with fields, a field such as value.id stays the same, so only a use of
+		// the whole value counts. Raw and string values have no fields. If either format is one of
+		// those, a part such as value[0:2] changes too, so any use of the value counts.
 		if dag.ReadsValue(cmp.Or(o.KeyMeans, o.Key), bytes(was.Format) || bytes(is.Format)) {
 			return fmt.Sprintf("the format of %s was %s and is now %s", is.Name, was.Format, is.Format)
 		}

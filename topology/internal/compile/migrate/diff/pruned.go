@@ -12,10 +12,10 @@ import (
 	"github.com/weirstream/weir/topology/internal/runtime/skip"
 )
 
-// With optimizer.prune_state, a step stores only what its pipeline needs. If a join has kept the
-// columns id and price, an edit cannot start to read note. If it has skipped the orders up to 100,
-// an edit cannot lower that limit. This file compares what the stored step has left out with what
-// the new one needs.
+// With optimizer.prune_state, a step stores only what its pipeline needs. If a join has stored
+// only the columns id and price, an edit cannot start to read the column note. If it has stored only
+// the orders with price > 100, because a later filter drops the others, an edit cannot lower that
+// limit. This file compares what the stored step has left out with what the new one needs.
 //
 // ../../doc.go defines "shortcut" and "in-flight record".
 
@@ -25,7 +25,9 @@ import (
 //
 // Usually Kept has that list already. But if the stored step has dropped further columns under a
 // shortcut, its true list is in the field Pruned. The successor then gets the list that it would
-// have with its own shortcut, so that the two are comparable.
+// have with its own shortcut, so that the two are comparable. That list comes from the shortcuts
+// of the new plan. A blueprint that was parsed from a checkpoint offers none, and has the list in
+// is.Pruned if its job took the shortcut.
 func WithShortcutFields(
 	was, is blueprint.OperatorBlueprint, now *blueprint.Blueprint,
 ) (stored, successor *blueprint.OperatorBlueprint) {
@@ -51,7 +53,8 @@ func PrunedNeed(was, is *blueprint.OperatorBlueprint) string {
 
 // DescribeNeed lists the columns that the new step (is) needs and the stored step (was) has
 // dropped, such as "note, tax". terms translates their names for the user. The result is "" if none
-// is missing, and a phrase if the new step needs whole records.
+// is missing, and a phrase if the new step needs whole records. "That setting" in the phrase is
+// optimizer.prune_state.
 func DescribeNeed(was, is *blueprint.OperatorBlueprint, terms scriptnames.Terms) string {
 	var missing []string
 	for i, kept := range was.Kept {
@@ -90,9 +93,9 @@ func PrunedInFlight(before, now *blueprint.Blueprint, operator string) bool {
 }
 
 // NeededSkips returns what a stored join (was) has left out of its state, and its successor (is)
-// may need. Each element describes input rows, pairs of rows, or copies of a lookup's rows. An
-// omission is harmless, and not returned, if the new plan makes the same one or offers it as a
-// shortcut.
+// may need. Each element describes one omission, such as the input rows or the joined pairs that
+// fail a condition; skip.Rows lists the kinds. An omission is harmless, and not returned, if the new
+// plan makes the same one or offers it as a shortcut.
 func NeededSkips(now *blueprint.Blueprint, was, is *blueprint.OperatorBlueprint) (needed []*skip.Rows) {
 	for _, rows := range was.Skips {
 		same := func(s *dag.Shortcut) bool { return s.Operator == is.Name && s.Skips.Equal(rows) }

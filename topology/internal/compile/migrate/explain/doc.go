@@ -1,8 +1,9 @@
-// Package explain adds warnings and remedies to the result of a comparison, and words each change
-// for the user. It changes no verdict and no action.
+// Package explain is the last phase in the comparison of a checkpoint's plan with an edited
+// pipeline. It adds warnings and remedies, and words each change for the user. It does not change
+// whether a step keeps its state, or what a restore does.
 //
-// Here the state fits, but the counts will mix the records of two filters. [Changes] is the entry
-// point.
+// [Changes] is the entry point. In the example below, the stored state can be kept, but the counts
+// will mix the records of two filters.
 //
 // Example:
 //
@@ -33,7 +34,7 @@
 //	stage        A step with state that the compiler adds around a verb. Order sorts the input by
 //	             time, and Rows stores the results as a table.
 //	reader       An operator or a sink that takes the results of a source or an operator.
-//	backfill     A recomputation: the job scans stored tables, which is to send their rows again, to
+//	backfill     A recomputation: the job scans stored tables and sends their rows again, to
 //	             compute new or changed readers (package recompute).
 //	top          The verb that keeps the first N rows of each key. SQL's ROW_NUMBER becomes a top.
 //	accumulator  The stored value of one aggregate function for one key.
@@ -41,5 +42,5 @@
 //	             time. The original gives the other readers their results at once.
 //	clock        Where the times of a source come from: a field, or the Kafka timestamp.
 //	broadcast    Of a lookup: it does not find its rows by the key of their table, so it copies the
-//	             table to its lanes.
+//	             table to its lanes: a few fixed keys, over which the records are spread.
 package explain

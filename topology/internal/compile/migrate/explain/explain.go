@@ -20,8 +20,12 @@ import (
 // Changes adds warnings and remedies, and words each change for the user. blocked has the readers
 // that no backfill can compute. The remedies go from the most specific to the most general.
 //
-// c.Before and c.Stored are both the stored plan. If the edit renames p to price, Stored has sum(p),
-// and Before has sum(price). DroppedWith gets the former names that --drop-state accepts for a step.
+// c.Now is the new plan. c.Before and c.Stored are two versions of the stored plan, of which only
+// c.Before follows renamed columns. If the edit renames p to price, c.Stored has sum(p), and
+// c.Before has sum(price).
+//
+// Changes also sets DroppedWith in each transition, to the former names that --drop-state accepts
+// for the step.
 func Changes(c *decision.Comparison, blocked recompute.Obstacles) {
 	warnOfMixedPeriods(c.Before, c.Now, c.List)
 	warnOfChangedInputs(c.Stored, c.Now, c.List)
@@ -39,9 +43,9 @@ func Changes(c *decision.Comparison, blocked recompute.Obstacles) {
 	}
 }
 
-// word sets the flags that mark a step as unchanged or stateless, and replaces generated SQL in its
-// reasons by the SQL that the user would write. It also removes match.TiedToName, an internal
-// suffix on the arguments of some stored accumulators.
+// word prepares the changes of t for display. It marks the step as unchanged or stateless where
+// that applies. In the reasons, it replaces generated SQL by the SQL that the user would write, and
+// removes match.TiedToName, an internal suffix on the arguments of some stored accumulators.
 //
 // The first change is that of the step itself, and the others concern its fields or are further
 // warnings and losses. A Remarked step has more to report than "its state is restored", as after a
@@ -51,8 +55,8 @@ func word(c *decision.Comparison, t *decision.Transition) {
 	own := &t.Changes[0]
 	own.Stateless = (was == nil || !was.HasState()) && (is == nil || !is.HasState())
 	// A step is unchanged if it is in both plans, does the same, and has kept its state without a
-	// remark. The rules compare only the keys of steps with state, so the key of a stateless step
-	// is compared here.
+	// remark. The earlier phases compare the key expression only for a step with state, so that of
+	// a stateless step is compared here.
 	own.Unchanged = own.Fate == verb.Kept && !t.History.Remarked && was != nil && is != nil && diff.SameStep(was, is) &&
 		(is.HasState() || was.Step.Keys[verb.Left].Same(is.Step.Keys[verb.Left]))
 	if own.Unchanged && len(t.Changes) == 1 {

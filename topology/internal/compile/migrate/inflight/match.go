@@ -16,8 +16,9 @@ import (
 
 // In-flight records are stored under a name such as "operator total by shop (price int)". After an
 // edit, comparing names can err in both directions. With key: value.shop the name differs, although
-// the records fit. If price changes from cents to euros both before and in the step, the name is
-// the same, although the step would misread them. This file corrects both.
+// the records fit. Or an edit makes an earlier step compute price in euros instead of cents, and
+// adapts this step to that. The name is then the same, although the step would misread the stored
+// cents. This file corrects both.
 
 // Match returns a function that translates the name of a stored destination for the new plan p. The
 // argument before is the stored plan. The function returns the name in p, and whether p would
@@ -25,8 +26,9 @@ import (
 //
 // A name passes three corrections: for the spelling of the key, for columns that the records of an
 // earlier release lack, and for a gained or lost event time. If the records come from a top of an
-// earlier release, the name ends with a description of their old form, which is kept as it is. The
-// name of a destination for the errors that a step holds back never changes.
+// earlier release, the name ends with a description of their old form, which is kept as it is. A
+// name with physical.ErrorsPrefix never changes. It belongs to errors that a step has not reported
+// yet; see package failing.
 func Match(p *physical.Plan, before *blueprint.Blueprint) func(stored string) (name string, misreads bool) {
 	if p.KeyRules() == nil {
 		return func(stored string) (string, bool) { return stored, false }
@@ -75,9 +77,11 @@ func withMatchedKey(name string, before, matched *blueprint.Blueprint) string {
 }
 
 // retimedDestination returns the name under which in-flight records reach a step that has gained or
-// lost event time. It returns stored if the step would sort or expire them by another clock, or
-// needs a column that they lack. The plan finds such a step under RetimedPrefix and the stored
-// name. Without one, the result is stored too.
+// lost event time. The plan has such a step under RetimedPrefix followed by the stored name.
+//
+// It returns the stored name unchanged, which the new plan does not know, if the records cannot be
+// delivered: there is no such step, or the step would sort or expire them by another clock, or it
+// needs a column that they lack.
 func retimedDestination(p *physical.Plan, before, now *blueprint.Blueprint, stored string) string {
 	d, ok := p.Destination(physical.RetimedPrefix + stored)
 	if !ok {
@@ -97,8 +101,9 @@ func retimedDestination(p *physical.Plan, before, now *blueprint.Blueprint, stor
 	}
 
 	// If the step gains event time, the records have only Kafka timestamps. That matters if they
-	// get sorted, because of time.order: always (Pace.Fixed) or for a reader (Demand.Order). The
-	// clock of a source must then continue from those timestamps.
+	// get sorted, because of time.order: always (Pace.Fixed) or for a reader (Demand.Order). They
+	// then fit only if one of the step's sources continues its clock from the Kafka timestamps that
+	// it had reached, so that old and new records are sorted on one time line.
 	stream := g.Stream(owner.Name)
 	sorts := owner.Kind != dag.SinkOwner && (stream.Pace.Fixed || stream.Demand.Order)
 	if sorts && physical.GainsEventTime(&d) &&
@@ -153,7 +158,8 @@ func misreadsInFlight(
 		return false
 	}
 	if inspect.FollowsSorter(before, was) && !inspect.FollowsSorter(now, is) {
-		// The sort before the step ends. The newer records in its queue would overtake these.
+		// The edit ends the sorting in the operator before this step. The newer records that wait
+		// in that operator's queue would overtake the in-flight ones.
 		return true
 	}
 	return diff.ChangedAround(before, now, was, is)

@@ -31,8 +31,9 @@ import (
 const FormerPrefix = "the former "
 
 // Rereading decides whether input records can replace the in-flight records that were made from
-// them. An in-flight record must be all that its input record has caused on one path. The input
-// record then takes the corresponding paths of the edited pipeline, and no others.
+// them. On its path through the pipeline, the in-flight record must be the only effect of its input
+// record so far. Otherwise the second reading would repeat the other effects. The input record then
+// takes the corresponding paths of the edited pipeline, and no others.
 type Rereading struct {
 	// plan is the new plan, and edited is its blueprint. before is the stored blueprint, and list
 	// has the transitions from it to edited. known caches the results of address.
@@ -76,9 +77,10 @@ func (r *Rereading) Precedes(destination, other string) bool {
 	return found && foundOther && slices.Contains(flow{Blueprint: r.before}.reach(among(nil), first), second)
 }
 
-// Addresses returns the readers that must get the input record from which waiting was made.
-// waiting.Source is an index into the sources of the new plan, or negative if there is no such
-// record. The error tells why the input record cannot replace waiting.
+// Addresses returns the readers that must get an input record again. The parameter waiting is the
+// in-flight record that was made from it. waiting.Source is an index into the sources of the new
+// plan, or negative if there is no such input record. The error tells why the input record cannot
+// replace the in-flight one.
 func (r *Rereading) Addresses(destination string, waiting *record.Record) (addresses []string, err error) {
 	if waiting.Source < 0 {
 		return nil, errComputed
@@ -195,8 +197,10 @@ func (r *Rereading) addressBranch(was, is flow, n dag.Owner) (addresses []string
 	}
 
 	// The nodes toward the cut get the record again, so they must have no state. Those beside it
-	// lead to other sinks, and have had the record. The filters of only one group may change: if a
-	// split at price 100 moves to 200, neither branch might take an order of 150.
+	// lead to other sinks, and have had the record. The edit may change the filters toward the cut
+	// or those beside it, but not both. If a split at price 100 moves to 200, an order of 150 has
+	// been refused by the old filter of one branch, and would be refused by the new filter of the
+	// other.
 	wasToward, wasBeside := was.sides(stored)
 	toward, beside := is.sides(cut)
 	if slices.ContainsFunc(toward, is.stores) || slices.ContainsFunc(wasBeside, was.sharesState) {
@@ -223,9 +227,9 @@ func (r *Rereading) sameSelections(were, are []string) bool {
 	return len(were) == len(are) && diff.EachMatches(were, are, continues) && diff.EachMatches(are, were, existed)
 }
 
-// successors returns the nodes of the edited pipeline that continue stored ones. It fails if the
-// source no longer reaches one, if a sink has another topic, or if an operator has shared the state
-// of another.
+// successors returns, for each node in stored, the corresponding node of the edited pipeline, which
+// may have another name. It fails if the source no longer reaches one, if a sink has another topic,
+// or if an operator has shared the state of another.
 func (r *Rereading) successors(was, is flow, stored []dag.Owner) (nodes []dag.Owner, _ error) {
 	for _, n := range stored {
 		next := n

@@ -69,7 +69,8 @@ func (f flow) reach(ends func(dag.Owner) bool, nodes ...dag.Owner) []dag.Owner {
 	return nodes
 }
 
-// firstStores returns the first node that stores on each path from n.
+// firstStores returns, for each path from n, the first node that is a sink or has state. That may
+// be n itself.
 func (f flow) firstStores(n dag.Owner) []dag.Owner {
 	return slices.DeleteFunc(f.reach(f.stores, n), func(n dag.Owner) bool { return !f.stores(n) })
 }
@@ -80,8 +81,8 @@ func (f flow) around(cut ...dag.Owner) []dag.Owner {
 	return slices.DeleteFunc(f.reach(among(cut), f.readersOf(f.source)...), among(cut))
 }
 
-// sides divides around into the nodes on a path to cut, and those on a path to a sink that avoids
-// cut. A node before a fork is in both lists.
+// sides divides the result of f.around(cut...) into the nodes on a path to cut, and those on a path
+// to a sink that avoids cut. A node before a fork is in both lists.
 func (f flow) sides(cut []dag.Owner) (toward, beside []dag.Owner) {
 	for _, n := range f.around(cut...) {
 		reached := f.reach(among(cut), n)
@@ -125,6 +126,6 @@ func (f flow) sharesTopic(n dag.Owner) bool {
 	})
 }
 
-// sharesState reports whether a shortcut has run n as one with an equal operator, which SameAs
-// names.
+// sharesState reports whether n has no state of its own, because a shortcut has merged it with an
+// equal operator. SameAs names that operator.
 func (f flow) sharesState(n dag.Owner) bool { return !isSink(n) && f.Operator(n.Name).SameAs != "" }

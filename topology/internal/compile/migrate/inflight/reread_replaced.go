@@ -9,14 +9,15 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/physical"
 )
 
-// Suppose that records wait for the call enrich, and an edit replaces that operator by enrich2 with
-// the same input. Their destination is gone, but the records are exactly what enrich2 expects.
-// Giving them the new name is cheaper than reading their input from Kafka again.
+// Suppose that records wait for an operator named enrich, which calls a service, and an edit
+// replaces that operator by enrich2 with the same input. Their destination is gone, but the records
+// are exactly what enrich2 expects. Giving them the new name is cheaper than reading their input
+// from Kafka again.
 
 // Replacement returns the destination that takes the place of a removed operator without state, or
-// "". nextReader has the conditions for its successor. stored has all destinations of the
-// checkpoint. The result is "" if the new reader has in-flight records of its own, which are older
-// and must not be overtaken.
+// "". The method nextReader decides which new operator, if any, replaces the removed one. stored
+// has all destinations of the checkpoint. The result is "" if that operator has in-flight records
+// of its own, which are older and must not be overtaken.
 func (r *Rereading) Replacement(destination string, stored []string) string {
 	// n is the stored operator that the records have yet to enter. r.edited is the new blueprint.
 	n, found := r.nodeOf(destination)

@@ -1,6 +1,7 @@
 // Package rules tells whether the stored state of each step fits the new pipeline. state_fits.go
-// compares the state and the key. Each further rule has a file with its name, and can overrule that
-// verdict. Package recompute may still avoid the loss.
+// compares the state and the key. Each further rule is in a file named after it, and can overrule
+// that verdict. If the state does not fit, package recompute may still be able to compute it again
+// from stored tables.
 //
 // Package migrate tells how to add a rule. A rule returns the reason for a refusal, or "".
 //
@@ -9,8 +10,9 @@
 // Transition.Inputs has a keyed.Reshaping for each input, which converts stored rows to their new
 // columns.
 //
-// Here the counts by shop cannot become counts by city, and a stream has no stored rows to count
-// again. ../testdata/rules has such an edit for each rule.
+// The example below shows a refused edit, with the removed line marked - and the added one +. The
+// stored counts by shop cannot become counts by city. Nor can they be computed again, because the
+// input is a stream, whose rows are not stored. ../testdata/rules has such an edit for each rule.
 //
 // Example:
 //
@@ -37,10 +39,11 @@
 //	             time, and Rows stores the results as a table.
 //	reader       An operator or a sink that takes the results of a source or an operator.
 //	side         The left or the right input of a join. Other verbs have only the left side.
-//	backfill     A recomputation: the job scans stored tables, which is to send their rows again, to
-//	             compute new or changed readers (package recompute).
+//	backfill     A recomputation: the job scans stored tables and sends their rows again, so that
+//	             new or changed readers can be computed from them (package recompute).
 //	top          The verb that keeps the first N rows of each key. SQL's ROW_NUMBER becomes a top.
-//	meaning      Of a key: its expression in terms of source fields, such as lower(store) for shop.
+//	meaning      Of a key: its expression in terms of source fields. If a map upstream computes the
+//	             field shop as lower(store), then the key shop means lower(store).
 //	shortcut     An optimization that changes what an operator stores (package shortcut). A plan
 //	             offers shortcuts, and a job takes some of them.
 //	sorted copy  A second run of a step, with its own state, for the readers that need the order of
