@@ -81,11 +81,17 @@ func TestAnOpenTransactionIsAFinding(t *testing.T) {
 			l.t.Errorf("the status calls the job idle:\n%s", text)
 		}
 
+		// The view learns from its own poll of the status that the job has caught up. So it can do that
+		// before or after the verdict changes, and both have the same deadline.
 		txn.Abort()
-		l.awaitVerdict(5*time.Second, admin.VerdictHealthy)
-		if age := l.viewAge("totals"); age > 5*time.Second {
-			l.t.Errorf("the view is still %v old", age)
-		}
+		deadline := time.Now().Add(5 * time.Second)
+		l.awaitVerdict(time.Until(deadline), admin.VerdictHealthy)
+		must(l.t, rig.Poll{Within: time.Until(deadline), Every: 100 * time.Millisecond}.Until(func() error {
+			if age := l.viewAge("totals"); age > 5*time.Second {
+				return fmt.Errorf("the view is still %v old", age)
+			}
+			return nil
+		}))
 	})
 }
 
