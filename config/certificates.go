@@ -14,7 +14,8 @@ type StorePasswords struct {
 	KeystorePassword   string `key:"keystore_password" secret:"true" doc:"Password of the store in cert and key."`
 	KeyPassword        string `key:"key_password" secret:"true" doc:"Password of the key in a JKS keystore, if it differs from keystore_password."`
 
-	// These follow the keys that end in _file, and are nil without them.
+	// Each password can also come from a file, as with truststore_password_file. These fields read
+	// such a file again when it changes. Each is nil if its key is not set.
 	TruststorePasswordFile, KeystorePasswordFile, KeyPasswordFile *secret.Text
 }
 

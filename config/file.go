@@ -34,7 +34,7 @@ type document struct {
 	lines map[string]int
 	// faults are the validation errors so far.
 	faults []Fault
-	// ignored has a warning for each client property that has no effect.
+	// ignored has a warning for each property of a Java Kafka client that has no effect in Weir.
 	ignored []Fault
 	// unresolved holds the errors that another machine may not have: unset variables, unreadable
 	// files, and settings that do not fit together but that the environment could complete.
@@ -44,15 +44,17 @@ type document struct {
 	unsetSecrets []string
 	// oddNames are the field names in the file that are not identifiers, such as user-id.
 	oddNames []string
-	// local makes the document ignore the variables of the sections that LoadLocal leaves out.
+	// local is true for a trial run. The document then ignores the environment variables that would
+	// override the deployment settings, which LoadLocal leaves out.
 	local bool
 	// pipelineOnly tolerates errors in the settings that do not shape the pipeline.
 	pipelineOnly bool
 	// verbs are the verbs that operators may use.
 	verbs *topology.Registry
-	// ownSections caches the result of sections if verbs is not nil.
+	// ownSections caches the result of the method document.sections if verbs is not nil.
 	ownSections map[string][]property
-	// skipSecrets leaves the secrets of expressions unread.
+	// skipSecrets is for a command that processes no records. The secrets that expressions refer to
+	// are then not read.
 	skipSecrets bool
 	// network is nil except in Weir's own tests.
 	network tcp.Network

@@ -73,9 +73,9 @@ func (l *Local) anchorSchemaFiles() error {
 	return nil
 }
 
-// anchor replaces the value of the key whose path is at with the absolute path of file. It does
-// nothing if file is empty. The value is escaped, so that a ${ in a directory name is not taken for
-// a variable.
+// anchor sets a key of the pipeline to the absolute path of file. The parameter at names the key,
+// as in sources.orders.file. anchor does nothing if file is empty. The value is escaped, so that a
+// ${ in a directory name is not taken for a variable.
 func (l *Local) anchor(at, file string) error {
 	if file == "" {
 		return nil

@@ -49,8 +49,9 @@ type chain struct {
 	ahead []Restored
 	// aheadRecords counts the records in ahead, for other goroutines.
 	aheadRecords atomic.Int64
-	// scanning is true while the chain has the scanned rows of a table. None of them may wait in
-	// ahead, because changes of the same rows follow at once.
+	// scanning is true while the chain processes stored rows that a table sends again for a
+	// recomputation. None of them may wait in ahead, because changes of the same rows follow at
+	// once, and could overtake them.
 	scanning bool
 	// final is the final checkpoint, or nil until the subtask has seen its barrier. parked is true
 	// once that barrier has stopped waiting for the chain's service (park.go).
@@ -71,7 +72,8 @@ type chain struct {
 	paused   int
 	// triggered is the last barrier that the subtask has seen, and passed the last one to pass the chain.
 	triggered, passed record.CheckpointID
-	rest              rest
+	// rest tells whether the subtask may skip the chain when it advances watermarks.
+	rest rest
 }
 
 // phase is what a chain is doing. A chain goes through the phases in their order, once for each
@@ -98,8 +100,8 @@ const (
 	blockedByBarrier
 	// blockedByBackpressure means that the sink or an outgoing channel is full.
 	blockedByBackpressure
-	// blockedByState means that a state waits for an earlier snapshot to be persisted. That needs
-	// nothing of the chain, which has passed the snapshot's barrier.
+	// blockedByState means that a state waits for an earlier snapshot to be persisted. That cannot
+	// deadlock: the snapshot's barrier has passed the chain, so it completes while the chain waits.
 	blockedByState
 	// blockedByCalls means that the asynchronous step has as many unfinished records as it may have.
 	blockedByCalls
@@ -129,8 +131,8 @@ func (c *chain) ready() bool { return c.blocked() == notBlocked }
 
 // mayReplay reports whether c may pass records that it has taken already, such as those in its
 // replay queue, to the given target. Two blockers do not apply to such records. A paused step
-// simply holds them. A full asynchronous step stops only the records for itself: those that have
-// passed it must go on, because the step cannot emit before they have.
+// simply holds them. A full asynchronous step blocks only the records that would enter it. Those
+// that have passed it must go on, because the step cannot emit more results before they have.
 func (c *chain) mayReplay(to topology.Target) bool {
 	b := c.blocked()
 	if b == blockedByCalls {
@@ -139,7 +141,8 @@ func (c *chain) mayReplay(to topology.Target) bool {
 	return b == notBlocked || b == blockedByRetry
 }
 
-// flushing reports whether the records in c are pending output, which the barrier follows at once.
+// flushing reports whether the records that c now processes are pending output, which its operators
+// emit because a barrier is passing. The barrier follows them at once.
 func (c *chain) flushing() bool { return c.phase == passingBarrier && !c.catchingUp }
 
 // hasCapacity reports whether c is free of backpressure from its sink and its outgoing channels.

@@ -28,11 +28,14 @@ type nettedOutput struct {
 	// in chain 0, which cannot take in-flight records after a restore.
 	shared bool
 	rows   record.Batch
-	// unsettled is true if rows from an unsettled barrier may be held, or may still arrive.
+	// unsettled is true if rows from an unsettled barrier may be held, or may still arrive. It
+	// starts as true after a restore of in-flight records (Options.Paused), which may include such
+	// rows.
 	unsettled bool
 	// stored is true if the last barrier has left rows here.
 	stored bool
-	// overflow counts the rows since the last barrier that could not be held.
+	// overflow counts the rows since the last barrier that were written at once, because the output
+	// is shared or its memory was full.
 	overflow int64
 }
 
@@ -124,8 +127,9 @@ func (n *nettedOutput) flush(s *Subtask) error {
 // pass writes the rows if the barrier of cp is settled. Otherwise they stay, and cp stores a copy.
 func (n *nettedOutput) pass(s *Subtask, cp *checkpoint, unsettled bool) error {
 	n.dropReplaced(s.opts.Plan.Groups)
-	// Rows that could not be held may be intermediate results only if this barrier or the previous
-	// one is unsettled.
+	// Between two settled barriers, each key gets only its final row, so writing it early is
+	// harmless. If this barrier or the previous one is unsettled, the rows that were written at
+	// once may be intermediate results, and the user gets a notice.
 	if n.overflow > 0 && (unsettled || n.unsettled) {
 		countAtOutput(s, n.output, notice.UnsettledWritten, n.overflow)
 		cp.asksToSettle = cp.asksToSettle || unsettled
@@ -142,7 +146,7 @@ func (n *nettedOutput) pass(s *Subtask, cp *checkpoint, unsettled bool) error {
 	if cp.patient || wasStored {
 		countAtOutput(s, n.output, notice.UnsettledHeld, int64(len(n.rows.Records)))
 	}
-	var own record.Batch // never reset
+	var own record.Batch // never reset, because the checkpoint keeps referring to its memory
 	own.KeepAll(n.rows.Records)
 	cp.hold(s.opts.Index, topology.Target{Kind: topology.ToOutput, Index: n.output}, own.Records)
 	cp.asksToSettle = true

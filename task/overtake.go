@@ -47,9 +47,10 @@ func (c *checkpoint) stopPatience() {
 	}
 }
 
-// hurry makes the barriers up to overdue unaligned, and collects outstanding barriers from the
-// inputs. A final barrier stays aligned, so that a graceful stop emits the results of all records
-// read; park.go has the exception.
+// hurry makes the open barriers unaligned whose alignment timeout has expired, which are those up
+// to the checkpoint ID overdue. It then takes such barriers out of the inputs that have received
+// them since, while any input may still lack one (Subtask.owed). A final barrier stays aligned, so
+// that a graceful stop emits the results of all records read; park.go has the exception.
 func (s *Subtask) hurry(overdue record.CheckpointID) error {
 	for {
 		i := slices.IndexFunc(s.open, func(cp *checkpoint) bool {
@@ -87,6 +88,7 @@ func (s *Subtask) hurry(overdue record.CheckpointID) error {
 func (s *Subtask) overtake(cp *checkpoint) error {
 	cp.hurried = true
 	for _, c := range s.chains[1:] {
+		// The barrier has entered this chain aligned, and is still on its way through the steps.
 		if c.passing == cp {
 			overtakeTaken(cp, c, s.opts.Index)
 			if err := s.proceed(c); err != nil {
@@ -97,6 +99,7 @@ func (s *Subtask) overtake(cp *checkpoint) error {
 		if err != nil {
 			return err
 		}
+		// The barrier has passed this chain already.
 		if !passes {
 			continue
 		}
@@ -155,7 +158,8 @@ func (c *checkpoint) overtake(o Overtaken) {
 
 // gathered reports whether all in-flight records of cp are known. Every input must have delivered
 // the barrier, and every channel to another instance must have sent it or moved it ahead of its
-// records. The result is always true if unaligned barriers are off.
+// records. A final barrier overtakes nothing in those channels, so they do not matter for it. The
+// result is always true if unaligned barriers are off.
 func (s *Subtask) gathered(cp *checkpoint) bool {
 	if s.opts.Alignment.never() {
 		return true
@@ -206,8 +210,9 @@ func (s *Subtask) replayFirst(c *chain) error {
 	return s.deliverTo(c.index, r.Target, &record.Batch{Records: records})
 }
 
-// pause stops reading from the sources until all subtasks have processed their restored in-flight
-// records, or until no results wait for a settled barrier.
+// pause stops reading from the sources. After a restore, it lasts until all subtasks have processed
+// their restored in-flight records. If the coordinator has begun it to get a settled barrier, it
+// lasts until no results wait for one.
 type pause struct {
 	// lasts is true while the sources must not be read. Subtask.Resume clears it.
 	lasts atomic.Bool

@@ -74,8 +74,9 @@ type State interface {
 	// in-flight records unless Stalls is true.
 	Full() bool
 	// Stalls reports a write stall: the state is Full while an earlier snapshot is still being
-	// persisted. The operator takes no records until that ends. Other subtasks may keep sending,
-	// and with a slow checkpoint store their changes would exhaust memory.
+	// persisted. The operator takes no records until that ends. Pausing only the sources would not
+	// be enough: other subtasks may keep sending, and with a slow checkpoint store their changes
+	// would exhaust memory.
 	Stalls() bool
 	// Filling reports whether the state has reached its soft limit and is close to Full. The next
 	// checkpoint should then start early.
@@ -89,7 +90,8 @@ type Snapshot interface {
 	Persist(ctx context.Context) (record.StateHandle, error)
 }
 
-// SizedSnapshot is a Snapshot that knows whether it is small.
+// SizedSnapshot is a Snapshot that knows whether it is small. The snapshot goroutine tests for it,
+// and persists the small ones in parallel. A Snapshot without the method counts as large.
 type SizedSnapshot interface {
 	Snapshot
 	// Small reports whether Persist mostly waits for the store. It may then be called from another
@@ -116,7 +118,8 @@ type RecordError struct {
 	Overridden bool
 	// Place is the line of the error in a SQL script, as in job.sql:12, or empty.
 	Place string
-	// FailingSources lists the sources whose on_error is fail, for a record that several made.
+	// FailingSources is set for a record that was made from several input records, as by a join. It
+	// lists those of their sources whose on_error is fail.
 	FailingSources string
 	// Location has the view, the column and the line of the error. It is zero outside a SQL script.
 	Location scriptnames.Location
@@ -139,7 +142,9 @@ func (e *RecordError) InSteps() string {
 // Error names the record, what is wrong with it, and what may be done.
 func (e *RecordError) Error() string {
 	column, cause := columnerror.Split(e.Cause)
-	if column != e.Location.Column { // otherwise the text begins with that column
+	// The heading of the message names Location.Column. Keep the column in the cause only if it is
+	// another one.
+	if column != e.Location.Column {
 		cause = e.Cause
 	}
 	return e.text(clip.Middle(fmt.Sprint(cause), topology.MaxErrorBytes))
@@ -349,7 +354,8 @@ type Options struct {
 	// Report sends a report to the coordinator. The snapshot goroutine calls it, and it may block.
 	Report func(context.Context, Report) error
 	Logger *slog.Logger
-	// JobPositions are the positions of all subtasks in the restored checkpoint, with their clocks.
+	// JobPositions are the positions of all subtasks in the restored checkpoint, including the
+	// watermarks of their partitions.
 	JobPositions []record.Position
 	// Idleness has Report.Idleness of all subtasks at that checkpoint, or is nil.
 	Idleness []Idleness
@@ -369,20 +375,23 @@ type Options struct {
 	// Feed tells where the records of Source come from.
 	Feed Feed
 	// Bounded declares that no record will be added to the input. The watermark of a partition then
-	// becomes infinite at its end, which closes all windows.
+	// becomes infinite at its end, which closes all windows. It is for trial runs, whose
+	// checkpoints are thrown away.
 	Bounded bool
-	// Finite declares that no record will be added to the input of a job whose results are
-	// committed. All windows then close at the end of the input, and the subtask sets
-	// Report.Settled and Report.Results.
+	// Finite is like Bounded, but for a real job that ends at fixed offsets and commits its
+	// results. The subtask also sets Report.Settled and Report.Results, so that the coordinator can
+	// tell when the job is done.
 	Finite bool
 	// Cut is nil outside a repair. It has the positions at which Source ends the replay of the
 	// input (repair.go). The watermark of each partition ends at the one stored in its position,
 	// and the subtask sets Report.Settled.
 	Cut []record.Position
-	// ActiveAtCut is the part of Cut whose partitions do not count as quiet. Records may then wait for them in a
-	// settled checkpoint.
+	// ActiveAtCut is set for a replay that runs beside the job, and whose cut is only an interim
+	// one. It lists the partitions of Cut that still get records, and so must not count as idle.
+	// Records that wait for those partitions do not keep a checkpoint from being settled.
 	ActiveAtCut []record.Position
-	// Muted has the targets that get no records, because a rebuild keeps their former state.
+	// Muted has the targets that get no records during a rebuild. Their queries are unchanged and
+	// keep their state, which already includes the replayed input.
 	Muted map[topology.Target]bool
 	// Corrector is nil outside a repair.
 	Corrector Corrector

@@ -16,7 +16,8 @@ import (
 // sends it all stored rows. That is a backfill. This file has what a restore needs to start one;
 // package migrate decides on it.
 
-// Computed is the fate of a reader that gets all stored rows of its tables in a backfill.
+// Computed is the verdict (verb.Fate) on the state of a reader that gets all stored rows of its
+// tables in a backfill.
 const Computed = decision.Computed
 
 // Backfill lists the readers that a job computes from its stored tables.
@@ -25,15 +26,16 @@ type Backfill = backfill.Work
 // BackfillOf returns the backfill that the result of Compare requires, or nil.
 func BackfillOf(transitions []Transition) *Backfill { return migrate.BackfillOf(transitions) }
 
-// Restores reports whether the operator of t starts with entries. holds tells whether a stored step
-// has any.
+// Restores reports whether the operator of t starts with entries. The callback holds reports
+// whether a stored step has any.
 func Restores(t *Transition, holds func(step string) bool) bool {
 	return convert.Restores(migrate.Decision(t), holds)
 }
 
-// ConvertAll emits all entries with which the operator of t starts, including the keys that a backfill
-// takes over from other steps. c is a new Converter of t. walk passes the entries of a stored step to
-// visit, in the order of their tables' names.
+// ConvertAll emits all entries with which the operator of t starts. Those include the keys of a
+// table that a sink wrote before the edit, for which a backfill may have to write tombstones. c is
+// a new Converter of t. walk passes the entries of a stored step to visit, in the order of their
+// tables' names.
 func ConvertAll(
 	t *Transition, c *Converter, walk func(step string, visit func(verb.Entry) error) error, emit func(verb.Entry) error,
 ) error {
@@ -64,8 +66,10 @@ func BackfillInFlight(transitions []Transition, files []record.InFlight) []recor
 }
 
 // CheckpointBlueprint returns the blueprint for a checkpoint, and the reported states as a manifest
-// stores them. The blueprint has the backfill until all tables are done. A release without
-// backfills refuses such a blueprint, and so never continues from half-computed state.
+// stores them. Subtasks report an unfinished backfill by the flag Backfilling, but a manifest
+// records it in the blueprint, so the flag is cleared. The blueprint has the backfill until all
+// tables are done. A release without backfills refuses such a blueprint, and so never continues
+// from half-computed state.
 func (p *Plan) CheckpointBlueprint(reported []record.StateHandle) (*Blueprint, []record.StateHandle) {
 	b, states := p.Blueprint(), slices.Clone(reported)
 	for i := range states {

@@ -8,8 +8,8 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// A source with the key file reads a table from a file instead of a topic. The names of this file
-// give the runtime access to those tables.
+// A source with the setting "file" reads a table from a file instead of a topic. The types and
+// functions below give the runtime access to those tables.
 
 // FileSource tells how the file of a source becomes a table.
 type FileSource = filetable.Source

@@ -16,7 +16,8 @@ import (
 //
 //   - With Life, an expiry.Use. Forms 1 and 2 have one time of 8 bytes instead.
 //   - With Time, the timestamp of the last record (8 bytes, big endian).
-//   - With both and by event time, a byte that is 1 while the row waits for a checkpoint.
+//   - With Time and a Life that runs by event time, a byte that is 1 while the row waits for a
+//     checkpoint.
 //   - An accumulator of package accumulate. former.go describes what forms 1 and 2 have instead.
 //
 // seen.go describes the tables of distinct values.
@@ -39,7 +40,8 @@ type Layout struct {
 	expiry.DeadlineState
 }
 
-// CurrentForm is the oldest form that a restore accepts. LayoutOf gives the form that New writes.
+// CurrentForm is, despite its name, the oldest form that a restore accepts. It is released API, so
+// its name and value stay. LayoutOf gives the form that New writes.
 const CurrentForm = 1
 
 // Form 2 differs from form 1 only in that its distinct fields share one table, as with
@@ -48,7 +50,8 @@ const secondForm, thirdForm = 2, 3
 
 func (l *Layout) hasKnownForm() bool { return l.Form >= CurrentForm && l.Form <= thirdForm }
 
-// SecondForm returns form 2 of a stored layout in form 1, or nil if it has none.
+// SecondForm returns a copy of a form 1 layout as form 2. It returns nil if l has another form, or
+// if its distinct fields cannot share a table. Weir no longer calls it, but it is released API.
 func (l *Layout) SecondForm() verb.State {
 	if l.Form != CurrentForm || !l.canShare() {
 		return nil
@@ -59,7 +62,8 @@ func (l *Layout) SecondForm() verb.State {
 }
 
 // SumsFloats reports whether a field may have a float as its total. That holds for an avg of any type
-// but decimal, and for a sum of any type but decimal and int. l may be nil.
+// but decimal, and for a sum of any type but decimal and int. l may be nil. Weir no longer calls
+// it, but it is released API.
 func (l *Layout) SumsFloats() bool {
 	return l != nil && slices.ContainsFunc(l.Fields, func(f Field) bool {
 		return !f.isDecimal() && (f.Function == Avg.String() || f.Function == Sum.String() && f.Type != row.Int.String())
@@ -77,7 +81,9 @@ type Field struct {
 	Parameter string `json:"parameter,omitempty"`
 	// UsedBy lists the fields that use the result in an expression, such as sum(amount) / count().
 	UsedBy string `json:"used_by,omitempty"`
-	// Successor is for Weir's comparison of two plans. It names the field that continues a stored one.
+	// Successor is set on a stored field if an edit has changed both its name and its argument. It
+	// names the new field that takes over its accumulator. Only the comparison of two plans sets
+	// it.
 	Successor string `json:"successor,omitempty"`
 }
 
@@ -148,7 +154,8 @@ func (l *Layout) contents() string {
 	return b.String()
 }
 
-// Requote replaces the text of each expression in the description. It is for Weir's compiler.
+// Requote replaces the text of each expression in the layout by the result of replace. Weir's
+// compiler uses it to give equivalent expressions of two plans the same spelling.
 func (l *Layout) Requote(replace func(string) string) {
 	l.DeadlineState.Requote(replace)
 	for i := range l.Fields {

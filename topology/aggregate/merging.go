@@ -11,7 +11,7 @@ import (
 
 // A key may get a thousand records between two barriers. If nothing downstream needs each of its
 // rows (verb.Context.Merges), fold.held keeps only the last record of the key, without its value.
-// The row is computed when that record leaves: at the barrier, or earlier to make room.
+// The row is computed only when that record is emitted: at the barrier, or earlier to free memory.
 //
 // A formula is still evaluated for each record, because on_error applies to each record for which
 // it fails. The held record then has the last row that has not failed.
@@ -19,7 +19,9 @@ import (
 // addAndHold is add for a key whose result is put off.
 func (f *fold) addAndHold(b *record.Batch, group record.KeyGroup, r *record.Record, entry []byte) (err error) {
 	var row []byte
-	if f.onlyCounts || f.rows.formulas != nil { // a count is its own row
+	// The row is computed at once for a formula (see above), and for a single count(), whose row is
+	// only a copy of the counter.
+	if f.onlyCounts || f.rows.formulas != nil {
 		row, err = f.add(b, group, r, entry)
 	} else {
 		err = f.accumulate(group, r, entry)
@@ -32,8 +34,8 @@ func (f *fold) addAndHold(b *record.Batch, group record.KeyGroup, r *record.Reco
 	return step.Fatal(f.held.Hold(r))
 }
 
-// release appends held results to b, until done reports true, their values have the given size in
-// bytes, or their number reaches the constant emitted.
+// release appends held results to b. It stops when done reports true, when their values reach the
+// given size in bytes, or when it has appended a full chunk of rows (the constant named emitted).
 func (f *fold) release(b *record.Batch, bytes int, done func() bool) error {
 	for count := 0; count < emitted && bytes > 0 && !done(); count++ {
 		if err := f.held.Release(b); err != nil {

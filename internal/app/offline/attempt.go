@@ -31,12 +31,13 @@ type attempt struct {
 	// replaying counts the subtasks that have restored in-flight records left.
 	replaying int
 	// Some rows and errors may be written only at a checkpoint for which the sources pause, so that
-	// the work in progress can finish. settling is true if a subtask has asked for such a
-	// checkpoint in the last one (task.Report.AsksToSettle). paused is true once a barrier has
-	// paused the sources for that purpose.
+	// the work in progress can finish. settling is true if a subtask asked for such a checkpoint
+	// when it acknowledged the previous one (task.Report.AsksToSettle). paused is true once a
+	// barrier has paused the sources for that purpose.
 	settling, paused bool
-	// full and stalls simulate backpressure from the state. During the current turn, every state
-	// reports them as the results of its methods Full and Stalls.
+	// full and stalls simulate backpressure from the state during the current turn. With full, the
+	// subtask stops reading its sources. With stalls, its operators take no records at all. See
+	// Full and Stalls in task.State.
 	full, stalls bool
 	// waker is shared by all subtasks.
 	waker task.Waker
@@ -98,9 +99,9 @@ func newAttempt(j *Job, counts topology.Partitions) (*attempt, error) {
 	return a, nil
 }
 
-// addSubtask creates subtask i with its source, sink and state, which continue from the checkpoint
-// from. restored are its in-flight records. If any subtask has such records, the sources start
-// paused, and report resumes them once all have been replayed.
+// addSubtask creates subtask i with its source, sink and state, which continue from the given
+// checkpoint. restored has its in-flight records. If any subtask has such records, the sources
+// start paused, and attempt.report resumes them once all have been replayed.
 func (a *attempt) addSubtask(i int, from *checkpoint, mesh *exchange.Mesh, restored []task.Restored) (err error) {
 	in, positions := a.job.connect(newSource(a.job, a.plan, i, from.positions))
 	out := &sink{plan: a.plan, streams: a.job.streams, open: map[string][]record.Record{}}
@@ -169,7 +170,7 @@ func (a *attempt) awaitReply(ctx context.Context) {
 	}
 }
 
-// close ends the calls of the attempt, which may be nil.
+// close ends the attempt's pending calls to services. a may be nil.
 func (a *attempt) close() {
 	if a == nil {
 		return
@@ -290,5 +291,5 @@ func clone(r *record.Record) record.Record {
 }
 
 // mayStart reports whether an operator without stored state may use a feature that changes what it
-// stores, such as a shortcut.
+// stores, such as an optimization. FirstForms forbids that, to imitate an earlier release.
 func (o *Options) mayStart(topology.StateFeature) bool { return !o.FirstForms }

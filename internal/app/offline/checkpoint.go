@@ -21,7 +21,8 @@ import (
 
 // checkpoint is a copy of a job's state.
 type checkpoint struct {
-	// starting has the watermarks of added sources. It is set by restore.
+	// starting has the initial watermark of each source that an edit has added. It is set by
+	// restore.
 	starting map[string]int64
 	// transitions tell what becomes of the stored state under the new plan. They are set by
 	// restore.
@@ -36,14 +37,16 @@ type checkpoint struct {
 	inFlight []InFlight
 	// reports counts the subtasks that have acknowledged the checkpoint.
 	reports int
-	// behind and asksToSettle are true if any subtask has set the field of that name in its
-	// task.Report.
+	// behind is true if input before the positions may still have results in a later checkpoint.
+	// asksToSettle is true if a subtask wants the sources to pause at the next one. Both come from
+	// the task.Report of any subtask.
 	behind, asksToSettle bool
 	// handles are the state handles that the subtasks have reported.
 	handles []record.StateHandle
 }
 
-// InFlight holds the overtaken records of one channel, in the format of a real checkpoint.
+// InFlight holds the records of one channel that an unaligned barrier has overtaken, in the format
+// of a real checkpoint.
 type InFlight struct {
 	Handle record.InFlight
 	File   []byte
@@ -122,6 +125,7 @@ func (c *checkpoint) restore(plan *topology.Plan, now time.Time, o *Options) (*c
 		plan.SetBackfill(topology.BackfillOf(transitions))); err != nil {
 		return nil, err
 	}
+	// Note in the plan which columns the stored rows lack, for a later edit that reads them.
 	plan.KeepLacking(transitions, func(step string) bool { return len(c.states[step]) > 0 })
 	next.starting = topology.StartingWatermarks(plan.Blueprint(), transitions, c.positions)
 	copies := topology.NewLookupCopies(plan, before)
@@ -172,8 +176,8 @@ func (c *checkpoint) forward(stored *checkpoint, plan *topology.Plan, now time.T
 	return nil
 }
 
-// checkInFlight returns an error if the plan has no place for an in-flight record. It gives the
-// destinations their names in the plan.
+// checkInFlight returns an error if the plan has no place for an in-flight record. If an edit has
+// renamed the step that the records enter, it also updates that name in c.inFlight.
 func (c *checkpoint) checkInFlight(before *topology.Blueprint, plan *topology.Plan) error {
 	if len(c.inFlight) > 0 && (c.groups != plan.Groups || !slices.Equal(before.Sources, plan.Blueprint().Sources)) {
 		return errors.New("a checkpoint with in-flight records needs the same sources and the same number of key groups")

@@ -26,7 +26,9 @@ func StartFinite(o Options, inputs map[string][][]record.Record) (*Job, error) {
 	if err := j.Restart(o); err != nil {
 		return nil, err
 	}
-	for i := range j.Plan().Sources { // dead letters name their topic ID and job only if there is an ID
+	// A dead letter names its job and the ID of its source topic only if that topic has an ID.
+	// There is no broker to assign one, so make one up from the name.
+	for i := range j.Plan().Sources {
 		s := &j.Plan().Sources[i]
 		sum := sha256.Sum256([]byte(s.Topic))
 		s.TopicID = record.TopicID(sum[:])

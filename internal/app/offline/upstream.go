@@ -6,8 +6,9 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
-// OpenTransaction begins or commits a transaction of an upstream producer. The job reads the records
-// that are appended to the partition meanwhile only after the commit. None of them may be held.
+// OpenTransaction begins a transaction of an upstream producer if open is true, and commits it
+// otherwise. The job reads the records that are appended to the partition meanwhile only after the
+// commit. They must not be appended with AppendHeld.
 func (j *Job) OpenTransaction(topic string, partition int32, open bool) {
 	at := topicPartition{topic, partition}
 	if open {

@@ -31,7 +31,8 @@ type input struct {
 type expected struct {
 	node *yaml.Node
 	key  []byte
-	// values has an encoding for each format of the topic in which the value can be written.
+	// A topic can get values in several formats, from several sinks or inputs. values has the
+	// expected value in each of those formats that can hold it.
 	values    []value
 	timestamp *instant
 	partition *int32
@@ -84,6 +85,7 @@ func (p *parser) parseInput(n *yaml.Node, source *topology.SourceNode) input {
 	if values := p.parseValue(n, fields, []format.Format{f}); len(values) > 0 {
 		in.record.Value = values[0].bytes
 	}
+	// A key or a value that is not given in its plain form is already the bytes for the topic.
 	raw := trialschema.Raw{Key: !fields["key"].given(), Value: !fields["value"].given()}
 	if err := p.pipeline.schemas.Encoder(source.Name).Encode(&in.record, raw); err != nil {
 		p.fault(n.Line, "%s: %v", source.Name, err)

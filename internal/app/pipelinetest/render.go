@@ -21,9 +21,10 @@ import (
 // This file turns received records into the YAML of a test file, for diffs and for --update. It is
 // the reverse of record.go.
 
-// recordNode returns r as a test file lists it. It includes the timestamp, the partition and each
-// header only if the expected record like has them, so that the result checks no more than the user
-// wrote. start is the start of the test, for a relative timestamp.
+// recordNode returns r as a test file lists it. The parameter like is the expected record. The
+// result includes the timestamp, the partition and each header only if that record has them, so
+// that it checks no more than the user wrote. start is the start of the test, for a relative
+// timestamp.
 func recordNode(r *record.Record, o *output, like *expected, start int64) *yaml.Node {
 	n := &yaml.Node{Kind: yaml.MappingNode, Style: yaml.FlowStyle}
 	if r.Key != nil {
@@ -46,7 +47,8 @@ func add(mapping *yaml.Node, name string, v *yaml.Node) {
 	mapping.Content = append(mapping.Content, stringNode(name), v)
 }
 
-// bytesNode returns bytes as text if possible, and the suffix of the key that takes that form.
+// bytesNode returns bytes as text if possible, and otherwise as base64. suffix is then "_base64",
+// for a YAML key such as key_base64.
 func bytesNode(b []byte) (suffix string, n *yaml.Node) {
 	switch {
 	case b == nil:
@@ -57,10 +59,10 @@ func bytesNode(b []byte) (suffix string, n *yaml.Node) {
 	return "_base64", stringNode(base64.StdEncoding.EncodeToString(b))
 }
 
-// valueNode returns a value as a test file lists it, and the suffix of the key value for that form.
-// formats are those that the topic may have. Among several formats, eight bytes count as an int64
-// only if the first is zero, which is unlikely in text. Text gets the suffix _text where a plain
-// value would be read back as JSON or as a number.
+// valueNode returns a value as a test file lists it. suffix turns the YAML key "value" into
+// value_text or value_base64, or is empty. formats are those that the topic may have. Among several
+// formats, eight bytes count as an int64 only if the first is zero, which is unlikely in text. Text
+// gets the suffix _text where a plain value would be read back as JSON or as a number.
 func valueNode(b []byte, formats []format.Format) (suffix string, n *yaml.Node) {
 	isJSON := slices.Contains(formats, format.JSON)
 	// In a test file, null is a tombstone. The JSON text null must therefore be written as text.
@@ -93,7 +95,8 @@ func timeNode(ms int64, relative bool, start int64) *yaml.Node {
 	return stringNode(time.UnixMilli(ms).UTC().Format(time.RFC3339Nano))
 }
 
-// addHeaders adds the headers whose names are in like. It writes a list if a name repeats.
+// addHeaders adds those headers whose names occur among the expected ones (like). It writes a list
+// if a name repeats.
 func addHeaders(n *yaml.Node, headers, like []record.Header) {
 	for _, form := range []string{"", "_base64"} {
 		mapping, list := &yaml.Node{Kind: yaml.MappingNode}, &yaml.Node{Kind: yaml.SequenceNode}

@@ -28,7 +28,7 @@ var debeziumForms = []struct {
 // databaseColumns returns the columns of rows that Debezium has written without a schema, and the
 // number of names that it leaves out. ofEvents is true if the rows come from change events. Their
 // names are certainly database columns, so all are kept. From flattened rows, it leaves out the
-// names that may be data.
+// names that may be data. It always keeps deletedMark, however rare, because Filter needs it.
 func databaseColumns(objects [][]byte, ofEvents bool) (columns []column, omitted int) {
 	for _, all := range observe(objects) {
 		if !ofEvents && all.name != deletedMark && all.mayBeData(len(objects)) {
@@ -36,6 +36,7 @@ func databaseColumns(objects [][]byte, ofEvents bool) (columns []column, omitted
 			continue
 		}
 
+		// The placeholder unchangedValue says nothing about the type of the column.
 		s := seen{name: all.name}
 		for _, value := range all.values {
 			if !bytes.Contains(value, []byte(unchangedValue)) {
@@ -61,6 +62,8 @@ func (s *seen) databaseColumn() column {
 			return newColumn(s.name, form.typ)
 		}
 	}
+	// At most one unit fits the values, so the order of the map does not matter. Milliseconds are
+	// the default unit, and need no option.
 	for digits, unit := range map[int]time.Duration{3: time.Millisecond, 6: time.Microsecond, 9: time.Nanosecond} {
 		if s.countsSince1970(unit) {
 			c = newColumn(s.name, types.TimestampOf(types.Timestamp, digits))

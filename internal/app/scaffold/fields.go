@@ -19,12 +19,14 @@ type Field struct {
 }
 
 const (
-	// maxFields limits the fields of a pipeline, and maxNames the names that a sample tells apart.
+	// maxFields limits the fields of a pipeline. maxNames limits the distinct field names that
+	// observe collects from a sample; it ignores any further ones.
 	maxFields = 500
 	maxNames  = 10_000
 	// maxNameBytes limits the name of a field.
 	maxNameBytes = 200
-	// enoughRecords is the size from which a name that a sample has only once is taken for data.
+	// enoughRecords is the smallest sample in which a name that occurs only once is suspected of
+	// being data; see mayBeData.
 	enoughRecords = 10
 )
 
@@ -112,8 +114,9 @@ func (s *seen) typeOf(exact bool) string {
 		return "string"
 	case kinds != "n":
 		return "any"
-	// Fractions that always have two digits are taken for cents, and become decimal below. So does
-	// a field with an integer beyond int64, which a float would round.
+	// Numbers with a fraction or an exponent are floats. Without an exponent there are three
+	// exceptions, which become decimal: exact is set; all fractions have two digits, and so look
+	// like cents; or the field has an integer beyond int64, which a float would round.
 	case s.exponent, s.notCents && !exact && !s.huge:
 		return "float"
 	case s.fraction, s.huge:

@@ -42,11 +42,14 @@ type column struct {
 	note string
 	// losesDigits is true if the type may round or cut a value.
 	losesDigits bool
-	// needsUnit is true for a count since 1970 whose unit follows from the precision of the type.
+	// needsUnit is true for a timestamp written as microseconds or nanoseconds since 1970. The
+	// table then needs the option weir.encoding.time, to take the unit from the precision of the
+	// type.
 	needsUnit bool
 	// isDecimalText is true for a DECIMAL that Debezium writes as a string of digits.
 	isDecimalText bool
-	// forms is zero if a schema has given the type.
+	// forms tells how the sampled values were written, such as a time as text or as a number. It is
+	// zero if a schema has given the type.
 	forms forms
 }
 
@@ -88,8 +91,9 @@ func describeTable(
 	}
 
 	t := &Table{Source: source, cleanupPolicy: cleanupPolicy}
-	// Flattened rows show by the fields that Debezium adds, or by deletes with the text null. Rows
-	// in Connect's envelope are treated as flattened too.
+	// Flattened rows are recognized by the fields that Debezium adds, or by deletes whose value is
+	// the text null. Rows in Connect's envelope count as flattened too, so that their decimals and
+	// times are decoded by the same rules.
 	ofDebezium := hasNullText || slices.ContainsFunc(rows, func(r sampledRow) bool { return isFlattened(r.object) })
 	t.isFlattened = t.hasObjects && !t.isDebezium() && (ofDebezium || t.Envelope == envelope.Connect)
 	t.findColumns(rows)
@@ -242,6 +246,7 @@ func (t *Table) completeTime(rows []sampledRow) string {
 	times := slices.DeleteFunc(slices.Clone(t.columns), func(c column) bool { return !c.Type.IsTimestamp() })
 	for _, r := range rows {
 		if members := membersOf(r.object); members != nil {
+			// Only null begins with n in JSON.
 			times = slices.DeleteFunc(times, func(c column) bool { return members[c.Name] == nil || members[c.Name][0] == 'n' })
 		}
 	}
@@ -270,7 +275,8 @@ func (t *Table) IsKeyedTable() bool {
 // HasUpserts reports whether a record seems to replace the row of its key.
 func (t *Table) HasUpserts() bool { return t.hasUpserts }
 
-// MayBeCompacted reports whether the records have keys, and the cleanup.policy of the topic is unknown.
+// MayBeCompacted reports whether the records have keys, and the cleanup.policy of the topic is
+// unknown. Callers then warn that the topic is read as a stream, although it may be a table.
 func (t *Table) MayBeCompacted() bool { return t.cleanupPolicy == "" && t.key.columns != nil }
 
 func (t *Table) isOfDatabase() bool { return t.isDebezium() || t.isFlattened }
@@ -279,6 +285,8 @@ func (t *Table) isCompacted() bool { return strings.Contains(t.cleanupPolicy, "c
 
 func (t *Table) isDebezium() bool { return t.Envelope == envelope.Debezium }
 
+// hasPrimaryKey reports whether the table gets a PRIMARY KEY. It does if the key columns are known
+// and rows can change, which is always so for change events.
 func (t *Table) hasPrimaryKey() bool { return t.key.columns != nil && (t.hasUpserts || t.isDebezium()) }
 
 // format returns the option 'format'.

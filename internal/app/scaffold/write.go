@@ -29,7 +29,8 @@ var pipeline = template.Must(template.New("").Funcs(template.FuncMap{
 // Connection is the part of the settings that a pipeline file gets.
 type Connection struct {
 	Brokers, Registry []string
-	// Secured is true if further settings came from the environment.
+	// Secured is true if TLS settings or credentials came from the environment. The file does not
+	// get them, only a reminder to set them for the job.
 	Secured bool
 }
 
@@ -107,7 +108,9 @@ func list(items []string) string {
 	return "[" + strings.Join(texts, ", ") + "]"
 }
 
-// read returns the expression of a field, as a value in a pipeline file.
+// read returns the expression that reads a field, as a value in a pipeline file. That is the bare
+// name if it is an identifier, and neither a keyword nor a record attribute such as key or offset.
+// Otherwise it is value["name"], with each $ escaped so that ${ begins no variable.
 func read(field string) string {
 	if identifier.MatchString(field) && !expression.Attribute(field) && !slices.Contains(keywords, field) {
 		return name(field)
@@ -116,7 +119,8 @@ func read(field string) string {
 	return "'value[" + strings.ReplaceAll(quoted, "'", "''") + "]'"
 }
 
-// section returns the section schema or key_schema, or "" if the defaults are right.
+// section returns the YAML value of the source's setting "schema" or "key_schema", or "" if the
+// defaults are right.
 func section(o serde.Options) string {
 	switch {
 	case o.Strategy != "":
@@ -134,8 +138,8 @@ func (s *Source) dropUnusable() {
 	s.Omitted += all - len(s.Fields)
 }
 
-// usable reports whether a pipeline file can name a field. An unusual name is tested by parsing a
-// small pipeline that has it.
+// usable reports whether a pipeline file can name a field. A name that needs no quoting always
+// works. Any other is tested by parsing a small pipeline that has it.
 func usable(field string) bool {
 	if len(field) > maxNameBytes {
 		return false
@@ -145,7 +149,8 @@ func usable(field string) bool {
 	trial := Source{Topic: "t", Format: "json", Fields: []Field{{field, "any"}}}
 	_, err := config.Parse("", trial.Pipeline(Connection{Brokers: []string{"b:1"}}), nil)
 	invalid, ok := errors.AsType[*config.InvalidError](err)
-	// The environment can give this file faults in its settings, which say nothing about the field.
+	// Environment variables can override settings and so make the trial invalid for unrelated
+	// reasons. Only errors without a key, or in sources or operators, count against the field.
 	return !ok || !slices.ContainsFunc(invalid.Faults, func(f config.Fault) bool {
 		return f.Key == "" || strings.HasPrefix(f.Key, "sources") || strings.HasPrefix(f.Key, "operators")
 	})

@@ -9,8 +9,9 @@ import (
 	"github.com/weirstream/weir/internal/sql/types"
 )
 
-// aggregate returns a call of the aggregate's function in a pipeline file. FILTER becomes a CASE,
-// because aggregates skip nulls.
+// aggregate checks a SQL aggregate such as SUM(x), and returns a call of the corresponding function
+// of the verb, such as sum. FILTER becomes a CASE that yields null for the excluded rows, which
+// works because aggregates skip nulls.
 func (b *Binder) aggregate(names Resolver, e *syntax.Expr) *expr.Expr {
 	if len(e.Args) != 1 {
 		return b.Fail(e.Pos, "%s takes one argument", e.Text)
@@ -39,7 +40,7 @@ func countsAllRows(e *syntax.Expr) bool {
 	return e.Text == "COUNT" && !e.Distinct && e.Args[0].Kind == syntax.Star && e.Args[0].Table.Text == ""
 }
 
-// The functions of the verbs that compute a number from the different values of their argument.
+// The functions of the verbs that compute a number from the distinct values of their argument.
 const (
 	CountDistinct   = "count_distinct"
 	SumDistinct     = "sum_distinct"
@@ -47,8 +48,9 @@ const (
 	VarPopDistinct  = "var_pop_distinct"
 )
 
-// distinctCall returns the checked call of an aggregate for the different values of its argument.
-// store returns the call of a function of the verb.
+// distinctCall returns the expression for a checked aggregate with DISTINCT. MIN, MAX and
+// FIRST_VALUE give the same result without it. The callback store builds a call of a function of
+// the verb.
 func distinctCall(
 	b *Binder, call *expr.Expr, store func(name string, t types.Type, args ...*expr.Expr) *expr.Expr,
 ) *expr.Expr {

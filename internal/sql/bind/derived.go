@@ -14,7 +14,8 @@ import (
 // derivedAggregates are the aggregates that count, min or max computes from a derived argument.
 var derivedAggregates = []string{"COUNT_IF", "BOOL_OR", "BOOL_AND", "MAX_BY", "MIN_BY"}
 
-// aggregateCall checks an aggregate whose expression is the same in a group and with OVER.
+// aggregateCall checks one call of an aggregate that is rewritten in the same way with GROUP BY and
+// with OVER. Its methods operand and store handle the differences.
 type aggregateCall struct {
 	*Binder
 	call *syntax.Expr
@@ -22,7 +23,8 @@ type aggregateCall struct {
 	window *overBinder
 }
 
-// operand refuses an aggregate in e, except with OVER, which follows GROUP BY.
+// operand checks an argument e of the call. Aggregates cannot be nested, so it refuses one in e.
+// With OVER it allows one, because OVER is evaluated on the results of GROUP BY.
 func (l aggregateCall) operand(e *expr.Expr) *expr.Expr {
 	if l.window != nil {
 		return e
@@ -37,8 +39,9 @@ func (l aggregateCall) arguments(names Resolver) (args []*expr.Expr) {
 	return args
 }
 
-// store returns the aggregate that the operator keeps in its state: the verb's function name over
-// item, with the result type t. With OVER, it covers the frame.
+// store returns the aggregate that the operator keeps in its state. name is a function of the verb,
+// such as min, item is its argument, and t its result type. With OVER, the aggregate covers the
+// frame.
 func (l aggregateCall) store(name string, t types.Type, item *expr.Expr) *expr.Expr {
 	switch {
 	case item.Has(expr.HasError):

@@ -15,9 +15,9 @@ import (
 // collects a ROW of name and age for each row, sorts those with SORTED_VALUES, and joins the names
 // with JOINED_VALUES.
 
-// list checks an aggregate that keeps a list, such as LISTAGG. The state has a ROW of the value
-// and the terms of ORDER BY for each row, and SORTED_VALUES sorts those. A count beside the list tells
-// when the limit has cut it.
+// list checks an aggregate that keeps a list, such as LISTAGG. For each input row, the state has a
+// ROW of the value and the terms of ORDER BY, and SORTED_VALUES sorts those. The length of the list
+// is limited, so the rows are also counted, and SORTED_VALUES fails if the list lacks some.
 func (l aggregateCall) list(names Resolver) *expr.Expr {
 	e, args := l.call, l.arguments(names)
 	// The terms of ORDER BY are the last arguments, and terms is the index of the first one. The
@@ -108,7 +108,8 @@ func (l aggregateCall) item(value *expr.Expr, terms []*expr.Expr) *expr.Expr {
 			return term
 		case l.call.Distinct && !expr.SameText(term, value):
 			return l.Fail(term.Pos, "with DISTINCT, ORDER BY takes only the argument of %s", l.call.Text)
-		// A first term that is the scalar value itself needs no field, because v is in its place.
+		// The first term needs no field of its own if it is the scalar value itself. v directly
+		// precedes the other terms, and so serves as that term.
 		case i > 0 || term.Type.IsNested() || !expr.SameText(term, value):
 			pairs = append(pairs, expr.StringLiteral(fmt.Sprint("k", i+1)), l.Sortable(term.Pos, term))
 		}
@@ -124,7 +125,9 @@ func (l aggregateCall) collect(item *expr.Expr) *expr.Expr {
 	}
 	at, by, collect, count := l.call.Pos, l.call.Listing.By, "collect", "count"
 	if by == nil && (l.call.Text == "COLLECT" || l.call.Text == "JSON_OBJECTAGG") {
-		by = []syntax.Direction{{}} // any order gives the same result, and a sorted list can follow updates
+		// The order does not affect the result of these two. They get a sorted list anyway, because
+		// the plain collect keeps the order of arrival, which is not allowed over rows that change.
+		by = []syntax.Direction{{}}
 	}
 
 	switch {

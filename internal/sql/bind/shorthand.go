@@ -48,8 +48,9 @@ func (b *Binder) shorthand(names Resolver, e *syntax.Expr) *expr.Expr {
 	return nil
 }
 
-// dateTrunc returns FLOOR for a call of DATE_TRUNC, or nil if e has the clauses of an aggregate.
-// The two differ for weeks, which start on Monday for DATE_TRUNC and on Sunday for FLOOR.
+// dateTrunc rewrites a call of DATE_TRUNC as FLOOR. The two differ for weeks, which start on Monday
+// for DATE_TRUNC and on Sunday for FLOOR. If e has DISTINCT, FILTER or OVER, dateTrunc returns nil,
+// and so leaves that invalid call to the general checks.
 func (b *Binder) dateTrunc(names Resolver, e *syntax.Expr) *expr.Expr {
 	switch {
 	case e.Distinct || e.Filter != nil || e.Frame != nil:
@@ -68,7 +69,9 @@ func (b *Binder) dateTrunc(names Resolver, e *syntax.Expr) *expr.Expr {
 		return b.inZone(b.Apply(at, "FLOOR", checked.Args[1], unit))
 	}
 
-	// The week of FLOOR starts a day earlier. Dates are not affected by daylight saving time.
+	// The week of FLOOR starts a day earlier, so go back a day, round down, and add the day again.
+	// This is done on a DATE, so that a change to or from daylight saving time cannot shift the
+	// result.
 	addDays := func(n int, date *expr.Expr) *expr.Expr {
 		return b.Apply(at, "TIMESTAMPADD", expr.StringLiteral("DAY"), expr.IntLiteral(n), date)
 	}
@@ -91,7 +94,8 @@ func (b *Binder) caseIn(names Resolver, e *syntax.Expr) *expr.Expr {
 	return b.Apply(e.Pos, "CASE", append(args, b.Bind(names, rest[0]))...)
 }
 
-// overlaps compares two periods. Each has a start, and an end or a length. Its ends may be swapped.
+// overlaps compares two periods. Each has a start, and an end or a length. If the end precedes the
+// start, the two are swapped.
 func (b *Binder) overlaps(names Resolver, e *syntax.Expr) *expr.Expr {
 	var args []*expr.Expr
 	for _, arg := range e.Args {

@@ -25,7 +25,7 @@ var (
 
 // Agree returns the settings of a job, with one value for each setting whose differences are
 // harmless. Two lists of brokers that share an address are merged. For any other difference, both
-// values stay in the result.
+// values stay in the result, and package lower reports the conflict.
 func Agree(settings []Setting, report *syntax.Report) (agreed []Setting) {
 	places := map[string]int{}
 	for _, s := range settings {
@@ -78,7 +78,8 @@ var listEntry = regexp.MustCompile(`(?:\$\{[^}]*\}|[^,\s])+`)
 
 func brokers(list string) []string { return listEntry.FindAllString(list, -1) }
 
-// shareBroker reports whether two values of bootstrap.servers must lead to the same cluster.
+// shareBroker reports whether two values of bootstrap.servers have an address in common, and so
+// name the same cluster.
 func shareBroker(a, b string) bool {
 	addresses := map[string]bool{}
 	for _, broker := range brokers(a) {

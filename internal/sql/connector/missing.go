@@ -12,10 +12,12 @@ import (
 // This file reads the option connector. For a connector that Weir lacks, the error advises how to
 // reach the other system through a topic.
 
-// connectors are those that read or write rows.
+// connectors lists those that read or write rows. Blackhole and Print write nothing, and
+// options.trial handles them.
 var connectors = []string{"kafka", "upsert-kafka", JDBC, Filesystem, Datagen, Pipeline}
 
-// connector takes the required option of that name. It returns "" after an error.
+// connector takes the required option 'connector', and returns its value. It returns "" after an
+// error.
 func (o *options) connector(def *syntax.CreateTable) string {
 	if !o.has("connector") {
 		return o.require("connector", connectors...)

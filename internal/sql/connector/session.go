@@ -18,13 +18,17 @@ type Session struct {
 	TTL string
 	// Idle is time.idle of the sources with a watermark, or empty.
 	Idle string
-	// InTimeOrder makes GROUP BY wait for the watermark.
+	// InTimeOrder ('weir.order' = 'time') makes GROUP BY wait for the watermark.
 	InTimeOrder bool
-	// AcceptsArrival is true if the script asks for the order of arrival, which is the default.
+	// AcceptsArrival is true with 'weir.order' = 'arrival'. Records are processed as they arrive by
+	// default too, but only this setting accepts results that depend on that order without a
+	// warning.
 	AcceptsArrival bool
-	// InKeyOrder is true if the lookups of a running job are to keep the order of declared keys, as in a new job.
+	// InKeyOrder is true with 'weir.order' = 'key'. A new job always runs its lookups so that the
+	// records of a key declared with 'key.fields' stay in order. This setting makes an existing job
+	// switch to that too.
 	InKeyOrder bool
-	// DeclaredTime makes each WATERMARK count, whichever queries read its table.
+	// DeclaredTime gives event time to each table with a WATERMARK, even if no query needs it.
 	DeclaredTime bool
 	// FinalWindows makes the rows of a key with a window bound final when that window closes.
 	FinalWindows bool
@@ -40,7 +44,8 @@ type Session struct {
 	Zone string
 	// WindowWait is how long after its end a window over changing rows takes changes, or nil.
 	WindowWait *time.Duration
-	// SessionLimits has keys of the verb sessions.
+	// SessionLimits has the settings weir.sessions.max_rows and max_bytes, as keys of the verb
+	// sessions.
 	SessionLimits []Setting
 }
 
@@ -65,9 +70,9 @@ var sessionTuning = []string{
 	"execution.detached", "slot.", "cluster.", "web.", "akka.", "pekko.", "env.", "high-availability.",
 }
 
-// displayName matches a pipeline.name that is only a title, such as 'Daily totals'. The name of a
-// job begins the names of its topics, and this one has a character that no topic may have. A name
-// with a $ may refer to a variable, and never matches.
+// displayName matches a pipeline.name that is only a title, such as 'Daily totals'. Such a title
+// cannot name the job: the job's topics are named after the job, and the title has a character that
+// no topic may have. A name with a $ may refer to a variable, and never matches.
 var displayName = regexp.MustCompile(`^[^$]*[^\w.$-][^$]*$`)
 
 // ParseSession reads the SET statements of a script.
@@ -82,7 +87,9 @@ func ParseSession(list []syntax.Option, report *syntax.Report) Session {
 	s.OnNull = o.choose("table.exec.sink.not-null-enforcer", "ERROR", DropNull)
 	s.MiniBatch = o.choose("table.exec.mini-batch.enabled", "true", "false") == "true"
 	s.Batch = o.choose("execution.runtime-mode", "streaming", "automatic", "batch") == "batch"
-	o.choose("table.exec.sink.require-on-conflict", "true", "false") // it changes no result of a valid script
+	// The next three options are only validated. No value that they accept changes the results of a
+	// valid script.
+	o.choose("table.exec.sink.require-on-conflict", "true", "false")
 	o.choose("execution.type", "streaming")
 	o.choose("table.sql-dialect", "default")
 	if name, ok := o.take("pipeline.name"); displayName.MatchString(peek(name)) {

@@ -8,8 +8,9 @@ import (
 	"github.com/weirstream/weir/internal/sql/syntax"
 )
 
-// WithViewDefaults completes the options of a materialized view to those of an upsert topic in JSON.
-// It adds nothing to those of another connector.
+// WithViewDefaults adds the defaults to the options of a materialized view: the connector
+// upsert-kafka, with keys and values in JSON. If the view names another connector, it returns the
+// options unchanged.
 func WithViewDefaults(given []syntax.Option, report *syntax.Report) []syntax.Option {
 	isOther := func(o syntax.Option) bool { return o.Key == "connector" && !strings.EqualFold(peek(o), "upsert-kafka") }
 	if slices.ContainsFunc(given, isOther) {

@@ -49,8 +49,9 @@ func (d demand) columns(r *relation.Relation) []relation.Column {
 }
 
 // columnsFor returns the columns that the query r computes if its readers need the fields in
-// results. A table and an output keep all columns. If the readers need none, as for COUNT(*), the
-// first column stays, because a map needs at least one field.
+// results. A query keeps all columns if its rows change (Updating), or if an output writes it. If
+// the readers need none, as for COUNT(*), the first column stays, because a map needs at least one
+// field.
 func (d demand) columnsFor(r *relation.Relation, results needed.Columns) []relation.Column {
 	all := slices.Concat(r.Columns, r.Hidden)
 	switch {
@@ -71,8 +72,9 @@ func (d demand) reads(r *relation.Relation, _ int, results needed.Columns) neede
 }
 
 // mayStoreInput reports whether r may keep whole input rows in its state. A query without GROUP BY
-// does not. A group may if it has sessions, or if it has no window and its input has event time,
-// because records can then wait to be sorted. Any other kind of relation counts as storing.
+// does not. A query with GROUP BY may in two cases, in which records can wait to be sorted: it has
+// session windows (Gap), or it has no window and its input has event time. Any relation that is not
+// a query counts as storing.
 func (d demand) mayStoreInput(r *relation.Relation) bool {
 	switch q := r.Query; {
 	case q == nil:
@@ -99,6 +101,7 @@ func (d demand) overInput(r *relation.Relation, results needed.Columns) []*expr.
 			all = append(all, out.Key)
 		}
 	case g.Inputs != nil:
+		// The key and the aggregates read these computed columns in place of the input.
 		columns = g.Inputs
 	default:
 		all = append(all, g.Key)

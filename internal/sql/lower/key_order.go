@@ -15,10 +15,12 @@ import (
 // has a copy of the table (a broadcast), so the records of a Kafka key stay together and in order.
 // The optimizer's rule key_lookup still finds each row by its key.
 
-// lookupsToOrder returns the lookups that would lose the order of a declared key, although a result needs it.
+// lookupsToOrder returns the lookups that would reorder the records of a key declared with
+// 'key.fields', although a result depends on their order.
 func lookupsToOrder(o Options) (lookups []*relation.Relation) {
-	// A chosen order needs no such lookups. The exception is the second form of a script that
-	// accepts the order of arrival, which lowerJob still needs.
+	// A local run, and a script that sets 'weir.order' to 'time' or 'arrival', need no such lookups
+	// (hasChosenOrder). The exception is the second form of a script with 'arrival'
+	// (AcceptsArrival). lowerJob explains why that form is still needed.
 	if o.hasChosenOrder() && (!o.InKeyOrder || !o.Script.Session.AcceptsArrival) {
 		return nil
 	}
@@ -36,6 +38,8 @@ func lookupsToOrder(o Options) (lookups []*relation.Relation) {
 	}
 
 	for _, u := range uses {
+		// If the records of a key start in one partition or subtask, only the lookups that scatter
+		// them over several subtasks can break their order. See keyPath.
 		if path := u.keyPath(); path.partitioned {
 			lookups = append(lookups, path.scattering...)
 			continue
@@ -51,7 +55,9 @@ func lookupsToOrder(o Options) (lookups []*relation.Relation) {
 	return lookups
 }
 
-// keyedUseOf returns nil unless out writes the records of a stream with a key.
+// keyedUseOf describes an output that writes a stream with a Kafka key. Its consumers see the
+// records of each key in the order of arrival, so that order matters. keyedUseOf returns nil for
+// any other output, including the results of a GROUP BY.
 func keyedUseOf(out *relation.Output) *arrivalUse {
 	if r := out.Relation; out.Key != nil && !r.Updating && r.Query.Group == nil {
 		return &arrivalUse{input: r.Query.Input, key: out.Key}
@@ -62,10 +68,10 @@ func keyedUseOf(out *relation.Output) *arrivalUse {
 // lowerJob lowers a job, and also its second form if one of its lookups must keep the order of a
 // key.
 //
-// A script that accepts the order of arrival gets that form too, marked as Declined. An edit may
-// have added that setting, and the instances then restart one by one. The setting does not change
-// the revision of the job, so a restarted instance must be able to work for a coordinator that
-// still runs the second form.
+// A script with 'weir.order' = 'arrival' gets that form too, marked as Declined. An edit may have
+// added that setting, and the instances then restart one by one. The setting does not change the
+// revision of the job, so a restarted instance must be able to work for a coordinator that still
+// runs the second form.
 func lowerJob(o Options, report *syntax.Report) *Pipeline {
 	p := Lower(o, report)
 	o.InKeyOrder = true
@@ -83,8 +89,8 @@ func lowerJob(o Options, report *syntax.Report) *Pipeline {
 
 // inKeyOrder returns a copy of the join of the lookup r as a broadcast, with the equalities of its
 // key as conditions in On. The optimizer's rule key_lookup needs equalities that cannot fail. So
-// each part of the key that is not a plain column is computed before the join, as a further field
-// of fields, the map of the left side.
+// each part of the key that is not a plain column is computed before the join. It is added to the
+// parameter fields, which is the section of the map operator on the left side.
 func (l *lowering) inKeyOrder(r *relation.Relation, fields section) *relation.Join {
 	j, left := *r.Join, *r.Join.Left
 	left.Fields = maps.Clone(left.Fields)

@@ -27,6 +27,7 @@ func (l *lowering) merge(r *relation.Relation) (s stream) {
 		}
 
 		// The result is a table, so each record of a stream becomes a row that only a TTL removes.
+		// The state of a job therefore grows without limit. A local run gets no warning of that.
 		if l.Local == nil && l.Script.Session.TTL == "" {
 			l.report.Warnf(branch.Pos, "beside rows that change, each row of this stream is kept forever; %s", setATTL)
 		}
@@ -55,8 +56,9 @@ func (l *lowering) unionBound(r *relation.Relation) string {
 	return "state is bounded by the rows of the tables"
 }
 
-// totals filters the results of a group with grouping sets down to its grand totals, which an empty
-// input would have too. It returns s unchanged for any other group.
+// totals filters the results of a group with grouping sets down to its grand totals: the rows of
+// the empty grouping set, such as the last set of a ROLLUP. It returns s unchanged for any other
+// group.
 func (l *lowering) totals(s stream, r *relation.Relation) stream {
 	if total := r.Query.Group.Total; total != nil {
 		l.operator(&s, r, "total", r.Pos, "the rows of the empty grouping set").setExpr("filter", total.Is)

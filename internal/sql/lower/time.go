@@ -42,8 +42,9 @@ func upstreamOfAny(all []*relation.Relation, matches func(*relation.Relation) bo
 	return list
 }
 
-// chooseEventTime decides which relations have event time. A WATERMARK counts if a connected step
-// measures time, as a window or a TTL does. Other jobs do not pay for reading it.
+// chooseEventTime decides which relations have event time. A table's WATERMARK takes effect if the
+// table is connected with a step that measures time, as a window or a TTL does. Otherwise it is
+// ignored, which saves the cost of event time, unless the script's settings ask for it.
 func (l *lowering) chooseEventTime() {
 	all := relationsOf(l.Outputs)
 
@@ -71,7 +72,9 @@ func timedFor(all []*relation.Relation, measures func(*relation.Relation) bool) 
 	}
 	spreadTime(all, timed, func(*relation.Relation) bool { return true })
 
-	// The bounds of a join need event time only upstream, so the steps downstream stay as they are.
+	// A bounded join drops stored rows once a time in its condition has passed. That needs event
+	// time only on its inputs, so event time does not spread through the join to the steps
+	// downstream.
 	for _, r := range all {
 		if isBoundedJoin(r) {
 			timed[r.Join.Left.Input], timed[r.Join.Right.Input] = true, true
@@ -119,9 +122,10 @@ const localIdle = "2s"
 // batchDisorder, a century, holds the watermark back until the input ends.
 const batchDisorder = "36500d"
 
-// eventTime fills s, which is the section time of the source of r. A table without a WATERMARK goes
-// by its Kafka timestamps. A record without a valid time is an error only if the script asks for
-// event time, or if a step needs it for more than a TTL.
+// eventTime fills s, which is the section "time" of the source of r. A table without a WATERMARK
+// uses its Kafka timestamps. A record without a valid time is an error only if the script asks for
+// event time, or if a step needs it for more than a TTL. Otherwise "invalid: keep" gives the record
+// the greatest event time of its partition so far.
 func (l *lowering) eventTime(s section, r *relation.Relation) {
 	t := r.Table
 	disorder := int64(windows.KafkaDisorder)
@@ -166,8 +170,8 @@ func (l *lowering) chooseTimestamp(s section, r *relation.Relation) {
 }
 
 // inEventTime is called for each step for which a record can be late. It gives the sources of the
-// streams upstream a policy for late records. It also warns of each MATCH_RECOGNIZE upstream whose
-// last matches would be late for the step.
+// streams upstream a policy for late records. It also warns of each MATCH_RECOGNIZE upstream that
+// can hold a match until the input ends, because such a match would be late for the step.
 func (l *lowering) inEventTime(step *relation.Relation) {
 	for _, r := range upstream(nil, step) {
 		switch {
@@ -181,7 +185,8 @@ func (l *lowering) inEventTime(step *relation.Relation) {
 
 // dropLate gives the source of a table a policy for late records, unless it has one.
 func (l *lowering) dropLate(r *relation.Relation) {
-	if isOfPipeline(r.Table) && r.Table.File == "" { // the pipeline file has its sources
+	// This table reads a stream of a pipeline file, whose sources the script does not write.
+	if isOfPipeline(r.Table) && r.Table.File == "" {
 		return
 	}
 	if source := l.sources.sub(l.built[r].names[0]); source.at(r.Pos).setDefault("on_late", "drop") && l.Local == nil {

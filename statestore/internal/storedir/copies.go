@@ -68,7 +68,8 @@ func DropCopies(dir string, n record.CheckpointID) error {
 	return removeCopies(dir, slices.DeleteFunc(all, func(c record.CheckpointID) bool { return c >= base }))
 }
 
-// DiscardCopies schedules the local copies that earlier processes left in dir for deletion.
+// DiscardCopies schedules the local copies that earlier processes left in dir for deletion. dir may
+// be empty, because a store in memory needs no directory.
 func (s *Deleter) DiscardCopies(dir string) error {
 	if dir == "" {
 		return nil

@@ -35,8 +35,8 @@ func (e *ForeignError) OperatorDecides() bool { return true }
 
 // Claim prepares dir for a store that is being opened. It creates the directory, or hands its old
 // contents to deleter. Local copies of checkpoints stay for the restore. Claim returns a
-// ForeignError if dir has no marker and holds files that may be somebody else's. It uses files only
-// to sync the directory after it has written a new marker.
+// ForeignError if dir has no marker and holds files that may be somebody else's. The file system in
+// the parameter files serves only to sync the directory after a new marker is written.
 func Claim(dir string, files vfs.FS, deleter *Deleter) error {
 	entries, err := os.ReadDir(dir)
 	if err != nil && !errors.Is(err, os.ErrNotExist) {
@@ -66,7 +66,9 @@ func Claim(dir string, files vfs.FS, deleter *Deleter) error {
 	if err != nil || marked && len(entries) > 1 {
 		return err
 	}
-	return syncDir(files, dir) // first, or a power loss could leave files that look foreign
+	// The marker must be durable before the store writes any file. After a power loss, files
+	// without it would look foreign.
+	return syncDir(files, dir)
 }
 
 // mark creates dir and its marker.

@@ -23,8 +23,8 @@ import (
 // download. With it, a restart need not read the whole state.
 //
 // A restore trusts a listed digest if the file has the same inode, size and modification time, and
-// the machine has not rebooted. The kernel keeps all writes of a process, even a killed one. Any
-// other file is read, and its digest is verified.
+// the machine has not rebooted. Without a reboot, no write can have been lost, because the kernel's
+// page cache outlives even a killed process. Any other file is read, and its digest is verified.
 //
 // The list cannot reveal disk corruption. The checksums of Pebble's blocks and of the deltas do, on
 // every read. After a mismatch no file is trusted (see MarkSuspect).
@@ -59,7 +59,7 @@ func (l *localFiles) add(dir string, trust bool) {
 			readDigests(filepath.Join(path, digestList), digests)
 		}
 		if err != nil || !layout.Immutable(path) {
-			return nil //nolint:nilerr // see above
+			return nil //nolint:nilerr // an unreadable file is just not reused
 		}
 		if info, err := e.Info(); err == nil && digests[FileIdentity(info)] != "" {
 			l.listed[digests[FileIdentity(info)]] = path
@@ -164,7 +164,7 @@ func ListDigests(dir string, files []string, blobs []record.Blob) {
 const suspectMarker = "doubtful"
 
 // MarkSuspect makes the next restore in dir verify the digests of all files, local or in the
-// checkpoint store.
+// checkpoint store. Here and below, an empty dir means a store in memory without a directory.
 func MarkSuspect(dir string, cause error) {
 	if dir != "" {
 		_ = os.WriteFile(filepath.Join(dir, suspectMarker), []byte(cause.Error()+"\n"), 0o644)

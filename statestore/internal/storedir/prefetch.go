@@ -14,8 +14,9 @@ import (
 	"github.com/weirstream/weir/statestore/internal/layout"
 )
 
-// Prefetch downloads up to prefetchSlots small files at once. A file takes a slot for each
-// slotBytes, up to maxSlots, because its download may buffer that much.
+// Concurrent downloads share prefetchSlots slots. Each takes one slot, and one more for every
+// slotBytes of its file, up to maxSlots in all. Larger files take more because their downloads
+// buffer more data.
 const prefetchSlots, slotBytes, maxSlots = 32, 512 << 10, 4
 
 // namedSize identifies a local file well enough to leave it out of a prefetch.
@@ -36,10 +37,10 @@ func (p *Pool) noteUnlisted(local localFiles) {
 	}
 }
 
-// Prefetch starts to download the files of handles that the owned key groups need and the disk
-// lacks. A subtask opens its stores one by one, and would wait for several round trips in each. A
-// failure ends the prefetch, and the store that needs the file tries again. stop waits for all
-// goroutines.
+// Prefetch starts to download the files in handles that are not on the disk and that belong to an
+// owned key group. A subtask opens its stores one by one, and without a prefetch would wait for
+// several round trips in each. A failure ends the prefetch, and the store that needs the file tries
+// again. stop cancels the downloads, and waits for all goroutines.
 func (p *Pool) Prefetch(
 	ctx context.Context, handles []record.StateHandle, owned func(record.KeyGroup) bool,
 ) (stop func()) {
@@ -70,8 +71,8 @@ func (p *Pool) prefetchAll(ctx context.Context, files []record.Blob) {
 	_ = group.Wait()
 }
 
-// prefetch downloads one file into the pool. It does not if the Fetcher can link the file, which
-// shows that the file is on this disk, or if a store has already begun the download.
+// prefetch downloads one file into the pool. It skips the download if a store has already begun it,
+// or if the Fetcher can link the file, which shows that the file is on this disk.
 func (p *Pool) prefetch(ctx context.Context, blob record.Blob) error {
 	if linked, err := p.fetch.Link(ctx, blob, p.path("link-", blob.Digest)); linked || err != nil {
 		return err

@@ -10,7 +10,8 @@ import (
 
 // This file prints the plan and the outcome of weir rebuild, which computes the state of a job
 // again from its input and corrects the outputs. The former pipeline is the one that the job ran
-// before the rebuild. A shortfall is a reason why wrong rows may stay in a topic.
+// before the rebuild. The history is the input that Kafka still has. A repair is a rebuild or a
+// rollback. A shortfall is a reason why wrong rows may stay in a topic.
 
 const correctedResults = "corrected: only the rows that differ are written"
 
@@ -58,7 +59,7 @@ func Rebuilt(w io.Writer, r *upgrade.Rebuild) {
 	fmt.Fprintf(w, "Job %s is rebuilt, and runs revision %s.\n", r.Job, r.Revision)
 }
 
-// ReplayPlace says where the history is replayed, and when the results pause.
+// ReplayPlace says whether the job or this command replays the history, and when the results pause.
 func ReplayPlace(w io.Writer, r *upgrade.Rebuild) {
 	switch {
 	case r.InJob != "":

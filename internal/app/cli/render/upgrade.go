@@ -77,8 +77,8 @@ func RollbackPlan(w io.Writer, r *upgrade.Rollback) error {
 	return nil
 }
 
-// repeatedInputRows lists the offsets of each partition that a rollback reads again. With
-// retention, a last column says whether Kafka still has them.
+// repeatedInputRows lists the offsets of each partition that a rollback reads again. If the
+// parameter retention is true, a last column says whether Kafka still has them.
 func repeatedInputRows(r *upgrade.Rollback, retention bool) [][]string {
 	rows := [][]string{{"SOURCE", "PARTITION", "FROM", "UP TO", "OFFSETS", "RETAINED"}}
 	for _, in := range r.Inputs {
@@ -176,8 +176,9 @@ func ManualRollback(w io.Writer, r *upgrade.Rollback, job string) {
 		fmt.Sprintf("     weir run %s --from-savepoint=%s --replay=%d", job, r.Savepoint.Name, r.Until),
 		"",
 	}, "\n"))
-	// A kill can leave manifests that were never committed. The old binary reads them when it
-	// starts, and stops if it does not know their version.
+	// An instance that is killed can leave manifests that were never committed. The old binary
+	// reads them when it starts, and stops if it does not know their version. The user needs
+	// further steps only if there are any.
 	if len(r.Uncommitted) == 0 {
 		return
 	}

@@ -49,17 +49,19 @@ func (c *completer) complete(
 	ctx, cancel := context.WithTimeout(ctx, s.patience)
 	defer cancel()
 	if c.kinds == nil {
-		c.kinds, _ = s.tables(ctx) // the other names are still of use
+		c.kinds, _ = s.tables(ctx) // after an error, only topics or job views are missing
 		c.columns = map[string][]check.DescribedColumn{}
 	}
 	if table {
 		return head, matchingNames(word, slices.Collect(maps.Keys(c.kinds)))
 	}
 	words = matchingNames(word, c.columnNames(ctx, s, (earlier+syntax.Source(head+" "+after)).Words()))
-	// Keywords are offered too, except after a dot. They are also left out if the columns match only
-	// in another case, unless the word is typed in capitals.
+	// Keywords are offered too, except after a dot. The editor inserts the common prefix of all
+	// candidates, which must include the typed word. So keywords cannot be offered together with
+	// columns that match only in another case, as Name does for na. Those columns then win, unless
+	// the word is typed in capitals.
 	if !member && (words == nil || strings.HasPrefix(words[0], word) || word == strings.ToUpper(word)) {
-		if keywords := matchingKeywords(word); keywords != nil { // the common prefix must include word
+		if keywords := matchingKeywords(word); keywords != nil {
 			words = append(keywords, slices.DeleteFunc(words, func(w string) bool { return !strings.HasPrefix(w, word) })...)
 		}
 	}
@@ -68,7 +70,8 @@ func (c *completer) complete(
 }
 
 // columnNames returns the columns of the tables that a statement names. Before it names one, they
-// are the columns of all tables except the remote ones.
+// are the columns of all tables except topics and the views of a job, which would each need a
+// request over the network.
 func (c *completer) columnNames(ctx context.Context, s *Shell, statement []string) (names []string) {
 	tables := slices.DeleteFunc(statement, func(word string) bool { return c.kinds[word] == "" })
 	if len(tables) == 0 {

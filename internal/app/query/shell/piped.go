@@ -14,7 +14,8 @@ import (
 	"github.com/weirstream/weir/internal/sql/syntax"
 )
 
-// maxSplits limits the lines with a semicolon in one statement, each of which splits the text again.
+// maxSplits limits how many lines of one statement may contain a semicolon, as inside a string.
+// Each such line makes add scan the whole statement again, which would take quadratic time.
 const maxSplits = 1000
 
 var errTooLong = errors.New("the statement has more than 1MiB or 1,000 semicolons; " +
@@ -73,8 +74,8 @@ func await[T any](ctx context.Context, read func() (T, error)) (none T, _ error)
 	}
 }
 
-// Pipe runs the statements of in as they arrive, without prompts. It ends at the first error. name
-// is that of in, for messages.
+// Pipe reads statements and runs them as they arrive, without prompts. It ends at the first error.
+// name is what messages call the input.
 func (s *Shell) Pipe(ctx context.Context, name string, in io.Reader) error {
 	text, err := await(ctx, func() (io.Reader, error) { return textfile.NewReader(in) })
 	if err != nil {

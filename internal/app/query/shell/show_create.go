@@ -71,10 +71,12 @@ func (s *Shell) tableOfFile(ctx context.Context, name string) (string, error) {
 	return "CREATE TABLE " + syntax.QuoteName(name) + " (\n" + strings.Join(lines, ",\n") + "\n);", err
 }
 
-// declaration returns the CREATE and ALTER statements of a table, without what may be a secret.
+// declaration returns the CREATE and ALTER statements of a table. Strings that may be secrets are
+// replaced by a placeholder.
 func (s *Shell) declaration(name string) string {
 	var texts []string
 	for _, d := range s.definitions {
+		// removedBy names the command that would remove a definition, so DropTable marks a table.
 		if d.removedBy != syntax.DropTable || d.name != name {
 			continue
 		}

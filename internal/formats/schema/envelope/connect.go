@@ -42,6 +42,7 @@ type connectReader struct {
 	// members are those of the last payload.
 	members members
 	// columns lists the members of a row, and oldColumns those of the old row of a change event.
+	// oldColumns is nil unless the reader is for change events.
 	columns, oldColumns *lazyjson.Lister
 	// schema describes the schema of the last row or key.
 	schema RowSchema
@@ -175,7 +176,10 @@ type connectSchema struct {
 	Values     *connectSchema             `json:"values"`
 }
 
-// converter returns nil if the values of s need no conversion.
+// converter returns the converter for the values of s, or nil if they need no conversion. key is
+// true within the key of a record. There, zoned timestamps stay as written, and the numbers that
+// stand for infinity stay ordinary times (finite). State is stored under the text of a key, so that
+// text must never change.
 func (s *connectSchema) converter(key bool) (*converter, error) {
 	if s == nil || s.Type == "" {
 		return nil, errNotSchema

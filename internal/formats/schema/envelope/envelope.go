@@ -54,16 +54,17 @@ type Options struct {
 	// without a schema, Debezium's object of scale and value becomes a number. A string is the text
 	// of a number, unless Decimals gives a scale.
 	Declared []string
-	// Ambiguous receives the path of such a field if its digits, such as "1234", are also the base64 of
-	// another number. It may be nil.
+	// Ambiguous is called with the path of a field in Declared if its digits, such as "1234", are
+	// also the base64 of another number. It may be nil.
 	Ambiguous func(path string)
 	// Lenient lists the decimal fields whose value is copied if it is neither a decimal nor base64.
 	Lenient []string
 	// Unused reports whether a column has no effect on any result. Such a column causes no error.
 	// Unused may be nil.
 	Unused func(column string) bool
-	// Stored reports whether a table can replace Debezium's placeholder in a column. The placeholder is an
-	// error in a column that is used and not stored. Stored may be nil.
+	// Stored reports whether the source's table stores a column, and so can replace Debezium's
+	// placeholder by the previous value. The placeholder is an error in a column that is used and
+	// not stored. Stored may be nil.
 	Stored func(column string) bool
 	// Described receives the type of the time fields whenever the schema inside the values changes.
 	// It may be nil.
@@ -156,15 +157,15 @@ func (u *Unwrapper) appendRow(dst, row []byte, c *converter) ([]byte, error) {
 	return u.rebuildRow(dst, row, c)
 }
 
-// copyRow appends a row with converted values. It is the fast path for a row without space,
-// placeholders and errors. It copies the text between the converted values, and reports false for
-// any other row.
+// copyRow appends a row with converted values, by copying the text between those values. It is the
+// fast path, and reports false if the row has whitespace between its members, a placeholder, or a
+// value that fails to convert.
 func (r *connectReader) copyRow(dst, row []byte, c *converter) ([]byte, bool) {
 	names, values, ok := r.list(row)
 	var copied, end uint32
 	for i, at := range values {
 		value := at.In(row)
-		// Without space, only a comma or brace, the quoted name and a colon precede the value.
+		// Without whitespace, only a comma or brace, the quoted name and a colon precede the value.
 		if int(at.Start-end) != len(names[i])+len(`,"":`) || IsPlaceholder(value) {
 			return nil, false
 		}
@@ -185,7 +186,7 @@ func (r *connectReader) copyRow(dst, row []byte, c *converter) ([]byte, bool) {
 	return append(dst, row[copied:]...), ok && int(end) == len(row)-1
 }
 
-// rebuildRow appends an object with converted values and without space.
+// rebuildRow appends an object with converted values and without whitespace between its members.
 func (u *Unwrapper) rebuildRow(dst, row []byte, c *converter) ([]byte, error) {
 	dst = append(dst, '{')
 	err := lazyjson.Members(row, func(name, value []byte) (err error) {
@@ -244,7 +245,7 @@ func (u *Unwrapper) Key(dst, key []byte) ([]byte, error) {
 }
 
 // Fields lists the top-level fields of an envelope that Value needs. A decoder can skip the others,
-// unless the caller wants the members before or source of an Event.
+// unless the caller wants the members "before" or "source" of an Event.
 func Fields(kind string) []string {
 	if kind == Connect {
 		return []string{"schema", "payload"}
@@ -270,6 +271,7 @@ func Type(kind string, t *schema.Type) (*schema.Type, error) {
 	case row.Kind != schema.Record && row.Kind != schema.Any:
 		return nil, errNoRow
 	}
+	// A null row becomes a tombstone or an error, so the rows that are passed on are never null.
 	required := *row
 	required.Nullable = false
 	return &required, nil

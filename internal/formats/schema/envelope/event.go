@@ -15,7 +15,8 @@ type Event struct {
 	converter *converter
 	// reader has scanned the event.
 	reader *connectReader
-	// copied is true if the new row has the text of the event, apart from converted values.
+	// copied is true if Unwrapper.Value made the new row by the fast path, copyRow. The columns
+	// that needed no conversion then have the same text in the row as in the event.
 	copied bool
 }
 
@@ -32,9 +33,10 @@ func (e *Event) Updates() bool { return string(e.op) == `"u"` }
 // Deletes reports whether the event is a delete.
 func (e *Event) Deletes() bool { return string(e.op) == `"d"` }
 
-// After sets values to the columns of the new row that the Finder looks for. row is the result of
-// Unwrapper.Value. If row was copied from the event and none of these columns was converted, the
-// earlier scan of the event has the values, and row needs no scan.
+// After extracts columns of the new row. It stores the JSON of each column that the Finder names in
+// the slice values. row is the result of Unwrapper.Value. If row was copied from the event and none
+// of these columns was converted, the earlier scan of the event has the values, and row needs no
+// scan.
 func (e *Event) After(columns *lazyjson.Finder, row []byte, values [][]byte) error {
 	isConverted := func(name string) bool { return e.converter.field(name) != nil }
 	if !e.copied || slices.ContainsFunc(lazyjson.NamesOf(columns), isConverted) {
@@ -43,7 +45,7 @@ func (e *Event) After(columns *lazyjson.Finder, row []byte, values [][]byte) err
 	return e.reader.columns.Fields(columns, e.reader.members[afterMember], values)
 }
 
-// Before sets values to some columns of the old row, converted like those of a new row. A column
+// Before is like After for the old row, and converts its columns like those of a new row. A column
 // that the event lacks, or that has Debezium's placeholder, is nil.
 func (e *Event) Before(columns *lazyjson.Finder, values [][]byte) error {
 	clear(values)

@@ -23,18 +23,20 @@ type RedriveReport struct {
 	Written int `json:"written"`
 	// Superseded records are outdated, because a newer record of their key follows them.
 	Superseded int `json:"superseded"`
-	// Unverified records might overwrite a newer row, and are not written. Weir cannot rule that out
-	// if the topic no longer has the record in this form, if other topics write the table too, or if
-	// the sink has not reached the record's offset.
+	// Unverified records might overwrite a newer row, and are not written. Weir cannot rule that
+	// out if the topic no longer has a record with the same offset and value, if other topics write
+	// the table too, or if the sink has not reached the record's offset.
 	Unverified int `json:"unverified"`
 	// Refused records still do not fit the table. FirstRefusal names one of them, with the reason.
 	Refused      int    `json:"refused"`
 	FirstRefusal string `json:"first_refusal,omitempty"`
 }
 
-// Redriver is the destination of a sink with a table of rejects.
+// Redriver is implemented by every destination that is a database table. The command that redrives
+// rejects relies on that, and asserts the type without a check.
 type Redriver interface {
-	// Redrive moves the rejected records of a topic to the sink's table.
+	// Redrive moves the rejected records of a topic to the sink's table. The parameter topic gives
+	// only the name and the ID of the topic.
 	Redrive(ctx context.Context, topic record.Position, log Log, o RedriveOptions) (RedriveReport, error)
 }
 

@@ -14,7 +14,7 @@ const OffsetsTable = "weir_offsets"
 // ClustersTable is the table that holds the Kafka cluster of each topic. It is beside OffsetsTable.
 const ClustersTable = "weir_clusters"
 
-// Spec is the compiled section of a sink, without the address of the database.
+// Spec has the checked database settings of a sink, without the address of the database.
 type Spec struct {
 	Table Name
 	// Rejects is the table for refused records. If it is zero, such a record blocks its partition.
@@ -23,17 +23,21 @@ type Spec struct {
 	Key []schema.Field
 	// KeyFormat is json, int32 or int64. With any other, the keys arrive as text.
 	KeyFormat string
-	// TextKey is true if the pipeline computes the keys as strings, which only look like JSON by chance.
+	// TextKey is true if the pipeline computes the keys as strings. A single key column then takes
+	// the whole key, even if it looks like a JSON object such as {"id":7}.
 	TextKey bool
 	// Fields are the known fields of the values. Open is true if a value may have others.
 	Fields []schema.Field
 	Open   bool
 	// Declared is true if Fields come from the declarations of the job's sources. A record may then
-	// have an undeclared field for which the table has no column.
+	// have an undeclared field for which the table has no column. The sink drops that field with a
+	// warning, where it would otherwise refuse the record.
 	Declared bool
-	// CutsTimes drops the micro- and nanoseconds that a column outside the key cannot keep.
+	// CutsTimes (excess_digits: cut) drops the micro- and nanoseconds that a column outside the key
+	// cannot keep.
 	CutsTimes bool
-	// RefusesTimes forbids rounding the fraction of a second that a column cannot keep.
+	// RefusesTimes (excess_digits: refuse) refuses a record with a fraction of a second that its
+	// column cannot keep. If neither is set, a time outside the key is rounded.
 	RefusesTimes bool
 	// Create permits creating Table and adding columns to it.
 	Create bool

@@ -18,7 +18,8 @@ const (
 	sampleInterval = 97 * time.Millisecond
 	// A window is the current period and those before it, about five seconds in all.
 	periodSamples, windowPeriods = 10, 5
-	// leastSamples keeps a few samples at the start from showing as a large share.
+	// leastSamples is the smallest denominator of a share. Without it, one busy sample just after
+	// the start would show as a large share.
 	leastSamples = 2 * periodSamples
 )
 
@@ -98,7 +99,7 @@ func (m *Meter) skipIfIdle() int {
 	return current.samples
 }
 
-// sample adds a sample to the current period, and returns their number.
+// sample adds a sample to the current period, and returns how many that period now has.
 func (m *Meter) sample() int {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -140,7 +141,8 @@ func (m *Meter) count() []counts {
 
 // add adds the counters that one subtask has for the steps of n.
 func (c *counts) add(n *node, steps []task.StepStats) {
-	if n.Kind == jobstatus.OperatorNode && n.steps != nil { // it has none if an equal operator serves for both
+	// Of two identical operators, the planner may run only one. The other has no steps.
+	if n.Kind == jobstatus.OperatorNode && n.steps != nil {
 		c.out += steps[n.out].RecordsOut.Load()
 		if len(n.combiners) == 0 {
 			c.in += steps[n.in].RecordsIn.Load()

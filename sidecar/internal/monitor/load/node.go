@@ -17,8 +17,8 @@ type node struct {
 	// combiners are the steps that aggregate before the exchange. They count the node's input,
 	// because the step at index in receives only their partial results.
 	combiners []int
-	// chains are those whose obstacles count for the node; see tally.go. The last one holds the
-	// node's results.
+	// chains lists the chains whose obstacles count for the node, in the order of its steps; see
+	// tally.go. The last one emits the node's results.
 	chains []int
 	// calls is the chain of its asynchronous step, or 0.
 	calls int
@@ -36,7 +36,9 @@ func nodesOf(g *jobstatus.Graph, plan *topology.Plan) []node {
 			in:  stepOf(plan, n.ID, topology.RoleOrder, topology.RoleVerb),
 			out: stepOf(plan, n.ID, topology.RoleRows, topology.RoleMerge, topology.RoleVerb),
 		}
-		if n.Kind == jobstatus.OperatorNode && nodes[i].out < 0 { // a bypassed operator only changes the key
+		// The planner bypasses a top-N whose input has at most one row for each key. Only the step
+		// that changes the key then remains of the operator.
+		if n.Kind == jobstatus.OperatorNode && nodes[i].out < 0 {
 			key := stepOf(plan, n.ID, topology.RoleKey)
 			nodes[i].in, nodes[i].out = key, key
 		}
@@ -54,7 +56,8 @@ func nodesOf(g *jobstatus.Graph, plan *topology.Plan) []node {
 			if step.Async {
 				n.calls = step.Chain
 			}
-			// The steps that only compute a key run in the chain of the input.
+			// A step that only computes a key is left out. It runs in the chain of the input, whose
+			// obstacles belong to the node upstream.
 			if step.Keyed || step.Role == topology.RoleVerb || i == n.out {
 				n.chains = append(n.chains, step.Chain)
 			}

@@ -57,8 +57,9 @@ func (t *tally) busy() int {
 	return busy
 }
 
-// load returns the shares of a node in this subtask. All sources share the time of reading, and all
-// sinks share one buffer, so each is given the whole of it.
+// load returns the shares of time of a node in this subtask. A sample does not tell which source
+// was being read, so each source is charged all the time of reading. Likewise all sinks use one
+// buffer, so each sink is charged all the time in which that buffer was full.
 func (t *tally) load(n *node, share func(samples int) float64) jobstatus.Load {
 	l, busy := jobstatus.Load{Node: n.ID, Subtasks: 1}, 0
 	for _, step := range n.steps {
@@ -75,8 +76,9 @@ func (t *tally) load(n *node, share func(samples int) float64) jobstatus.Load {
 	}
 	for _, chain := range n.chains {
 		obstacles := t.chains[chain]
-		// The value of the last chain stays, because that chain holds the node's results. For a
-		// source, only the chain that reads counts.
+		// Each chain overwrites Backpressured on purpose. The last chain emits the node's results,
+		// so it shows whether the nodes downstream hold this one up. For a source, only chain 0
+		// counts, which reads from Kafka.
 		if n.Kind != jobstatus.SourceNode || chain == 0 {
 			l.Backpressured = share(obstacles[task.FullSink] + obstacles[task.FullChannel])
 		}

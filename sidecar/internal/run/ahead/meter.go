@@ -15,13 +15,13 @@ const lineGap = 3 * time.Second
 type meter struct {
 	// offsets is the number of input offsets that the round must read.
 	offsets int64
-	// began is the start of the round, and told the time of the last line.
+	// began is when the round started. told is when the last line was shown.
 	began, told time.Time
 }
 
 func newMeter(offsets int64, now time.Time) *meter { return &meter{offsets, now, now} }
 
-// show passes a line about the progress r to the function to, at most once per lineGap.
+// show emits a line about the progress r through the given callback, at most once per lineGap.
 func (m *meter) show(r *checkpoint.Repair, now time.Time, to func(string)) {
 	if now.Sub(m.told) >= lineGap {
 		m.told = now

@@ -32,7 +32,8 @@ type Difference struct {
 
 // Example is one row of a Difference.
 type Example struct {
-	// Former is the last record of the key, or nil. Correction would follow it.
+	// Former is the last record that the topic has for the key, or nil. Correction is the record
+	// that a rebuild would append for that key.
 	Former     *scan.Record `json:"-"`
 	Correction *scan.Record `json:"-"`
 	// The caller of Compare decodes the records into these fields. A missing row stays nil.
@@ -52,7 +53,7 @@ func (e *NewTopicError) Error() string {
 // OperatorDecides reports that another try cannot fix the error.
 func (e *NewTopicError) OperatorDecides() bool { return true }
 
-// outputs is the worker.Bystander of a replay.
+// outputs receives the results of a replay in place of Kafka. It implements worker.Bystander.
 type outputs struct {
 	dryRun bool
 	// mu guards topics during a round.
@@ -67,8 +68,9 @@ func (o *outputs) of(topic string) *Difference {
 	return o.topics[topic]
 }
 
-// Append implements worker.Bystander. A dry run counts the records as added. Any other replay
-// fails, because only the job can write them.
+// Append implements worker.Bystander. It is called for the records that the job would append to a
+// new topic while replaying. A dry run counts them as added. Any other replay fails, because only
+// the job can write them.
 func (o *outputs) Append(topic string, records int) error {
 	if !o.dryRun {
 		return &NewTopicError{topic}
@@ -81,7 +83,8 @@ func (o *outputs) Append(topic string, records int) error {
 }
 
 // Correct implements worker.Bystander. It counts a correction as a deleted, changed or added row,
-// and keeps the first few of each kind as examples. r.Group is the partition of the correction.
+// and keeps the first few of each kind as examples. hasRow is true if the topic has a row for the
+// key. r.Group is the partition of the correction.
 func (o *outputs) Correct(topic string, r *record.Record, hasRow bool) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -103,7 +106,7 @@ func (o *outputs) Correct(topic string, r *record.Record, hasRow bool) {
 	}
 }
 
-// Compare returns the corrections that a rebuild after the checkpoint last would write, for each
+// Compare returns the corrections that a rebuild after the given checkpoint would write, for each
 // output topic. It runs one more round, in the correcting phase. CatchUp must have succeeded with
 // the same checkpoint.
 func (r *Replay) Compare(ctx context.Context, last *checkpoint.Manifest) (list []Difference, err error) {

@@ -37,7 +37,8 @@ type Options struct {
 	// Catalog is that of the job.
 	Catalog *checkpoint.Catalog
 	Request *checkpoint.Rebuild
-	// DryRun allows Compare, and results for new topics.
+	// DryRun is true if the replay only shows what a rebuild would change. Compare requires it.
+	// Results for a new topic are then counted, whereas they would otherwise cause a NewTopicError.
 	DryRun   bool
 	Progress func(line string)
 }
@@ -52,14 +53,15 @@ type Replay struct {
 	rounds record.Attempt
 	// latest is the location of the last local checkpoint, or empty.
 	latest string
-	// unmerged is true once a round has failed on a row that was merged from several changes of its
-	// key. Later rounds do not merge changes.
+	// A worker may merge several changes of a key into one row. unmerged is true once a round has
+	// failed on such a row. Later rounds then do not merge changes.
 	unmerged bool
 	// Offsets is the number of input offsets in the last round.
 	Offsets int64
 }
 
-// Open prepares a replay of the job whose checkpoint is last. The caller closes the result.
+// Open prepares a replay. last, here and in the other functions, is the job's latest checkpoint.
+// The caller closes the result.
 func Open(ctx context.Context, o Options, last *checkpoint.Manifest) (*Replay, error) {
 	r := &Replay{opts: o, outputs: &outputs{dryRun: o.DryRun, topics: map[string]*Difference{}}}
 	if err := r.open(ctx, last); err != nil {
@@ -100,13 +102,13 @@ func (r *Replay) open(ctx context.Context, last *checkpoint.Manifest) (err error
 	return err
 }
 
-// fewSubtasks fit into one process, whatever its settings allow.
+// fewSubtasks is the number of subtasks that a replay may always run, even if the settings give one
+// instance fewer.
 const fewSubtasks = 6
 
 // localSettings turns the job's settings into those of a single instance that works in scratch. It
-// uses the number of subtasks that the checkpoint last has, if they fit into one process, because
-// the job can then restore the files as they are. Otherwise it uses one instance's share of the
-// subtasks.
+// uses as many subtasks as the job's checkpoint has, if they fit into one process, because the job
+// can then restore the files as they are. Otherwise it uses one instance's share of the subtasks.
 func localSettings(s settings.Settings, scratch *statedir.Scratch, last *checkpoint.Manifest) *settings.Settings {
 	if s.Cluster != nil {
 		s.Subtasks = max(s.Subtasks/max(s.Cluster.Expect, 1), 1)
@@ -144,11 +146,11 @@ func (r *Replay) Close() {
 		r.env.Lease.Release()
 	}
 	if r.scratch != nil {
-		_ = r.scratch.Close() // the next scratch directory sweeps what stays
+		_ = r.scratch.Close() // the next NewScratch deletes any leftovers
 	}
 }
 
-// CatchUp replays the input up to the job's checkpoint last. After an error that may be temporary,
+// CatchUp replays the input up to the job's latest checkpoint. After an error that may be temporary,
 // it continues from its own latest checkpoint, provided that the failed round has made one.
 func (r *Replay) CatchUp(ctx context.Context, last *checkpoint.Manifest) error {
 	for {
@@ -177,7 +179,8 @@ func (r *Replay) CatchUp(ctx context.Context, last *checkpoint.Manifest) error {
 	}
 }
 
-// check returns a *repair.DoubtError if the last round has shown a risk that needs consent.
+// check returns a *repair.DoubtError if the last round has shown a risk that the user has not
+// accepted in the request.
 func (r *Replay) check(ctx context.Context) error {
 	m, err := r.env.Catalog.Read(ctx, r.latest, "")
 	if err != nil {
@@ -208,9 +211,10 @@ func (r *Replay) resolve(
 	if err != nil {
 		return nil, nil, err
 	}
-	// Compare each output only up to where it ended at the checkpoint last, if it has as many
-	// partitions as then.
-	for i, c := range at.Repair.Outputs { // the job's later records are results of input beyond the cut
+	// Compare each output only up to where it ended at the job's checkpoint, because later records
+	// are results of input beyond the cut. That is possible only if the topic has as many
+	// partitions as it had then.
+	for i, c := range at.Repair.Outputs {
 		if ends := last.Written.Topic(c.Topic).Ends; len(ends) == len(c.To) {
 			at.Repair.Outputs[i].To = ends
 		}
@@ -225,7 +229,10 @@ func (r *Replay) Publish(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	for i, h := range m.States { // the job may have had fewer checkpoints than the replay
+	// State files are named by checkpoint, and the numbers must grow from file to file. The replay
+	// may have taken more checkpoints than the job, so its files are renamed to count as those of
+	// checkpoint 1.
+	for i, h := range m.States {
 		m.States[i] = statestore.Backdated(h)
 	}
 

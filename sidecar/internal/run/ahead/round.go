@@ -47,8 +47,9 @@ type round struct {
 	committed atomic.Int64
 }
 
-// run runs one round, which starts from the restore point at and performs the phase of the repair
-// that at.Repair names. It returns the progress of the repair at the end of the round.
+// run runs one round from the given restore point. Its field Repair describes the rebuild, and
+// names the phase to perform: Replaying reads the input up to the cut, and Correcting compares the
+// results with the output topics. run returns the progress at the end of the round.
 func (r *Replay) run(ctx context.Context, at *restore.Point) (*checkpoint.Repair, error) {
 	n := &round{
 		replay: r, at: at, worker: worker.NewHost(r.env).Local(worker.NoLinks{}),
@@ -133,8 +134,9 @@ func (n *round) watch(ctx context.Context) error {
 			}
 		}
 		// Only a checkpoint can show that the phase is done. So once all input is read, ask for the
-		// next one without waiting for the interval. Outside the replay, ask only if no checkpoint
-		// was committed since the previous check.
+		// next one without waiting for the interval. The phase Correcting has no input to read, so
+		// each commit would at once cause another checkpoint. In that phase, ask only if no
+		// checkpoint was committed since the previous check.
 		if seen > 0 && r.Remaining == 0 && (r.In(checkpoint.Replaying) || !advanced) {
 			if err := n.coordinator.Report(ctx, worker.CheckpointRequest(n.at.Number)); err != nil {
 				return err
@@ -174,7 +176,8 @@ func (n *round) Committed(id record.CheckpointID, manifest record.Blob) {
 // Phase implements coordinator.Observer.
 func (*round) Phase(record.CheckpointID, string, time.Duration) {}
 
-// noTransactions serves a coordinator without slots, which calls only CommitOffsets.
+// noTransactions serves a coordinator that is configured with no transaction slots. Such a
+// coordinator calls only CommitOffsets, so the embedded interface can stay nil.
 type noTransactions struct{ coordinator.Transactions }
 
 // CommitOffsets leaves the job's consumer group alone.

@@ -30,7 +30,8 @@ type Env struct {
 	Settings *settings.Settings
 	Kafka    *kafka.Cluster
 	Catalog  *checkpoint.Catalog
-	// JobCatalog is nil unless Catalog holds the scratch files of a replay beside the job.
+	// JobCatalog is set only in a process that replays beside the job. There, Catalog holds scratch
+	// files, and JobCatalog is the job's real checkpoint store.
 	JobCatalog *checkpoint.Catalog
 	// Writes retries the writes to the checkpoint store.
 	Writes *storeio.Writes
@@ -85,8 +86,8 @@ func (h *Host) Deployed() bool { return len(h.slot) > 0 }
 // instance can stop without a final checkpoint. The word is unrelated to settled checkpoints.
 func (h *Host) Settled() bool { return !h.uncommitted.Load() }
 
-// Settle records that the last attempt of this process was drained, or that a later attempt has
-// committed its records.
+// Settle makes Settled report true. It is called when the last attempt of this process has ended
+// with a final checkpoint, or when a later attempt has committed its records.
 func (h *Host) Settle() { h.uncommitted.Store(false) }
 
 // Local returns a Worker for one attempt that this instance coordinates.
@@ -140,7 +141,9 @@ func (h *Host) restore(ctx context.Context, d control.Deploy, links Links, repor
 		return dep, &failure.OtherKafkaError{Own: own, Coordinator: d.Kafka}
 	}
 	var err error
-	if dep.conns, err = links.Open(ctx, d); err != nil { // first, because the others may take longer to restore
+	// Connect before restoring any state. Connecting has a timeout, which could expire if the
+	// instances first took different times to restore.
+	if dep.conns, err = links.Open(ctx, d); err != nil {
 		return dep, fmt.Errorf("connect to the other instances: %w", err)
 	}
 	if dep.plan.Files, err = tablefiles.Load(ctx, h.env.Catalog, h.env.Settings.Graph.Files(), d.TableFiles); err != nil {
@@ -180,14 +183,15 @@ func (h *Host) restore(ctx context.Context, d control.Deploy, links Links, repor
 	return dep, nil
 }
 
-// snapshotShare is the divisor of the transaction timeout that gives the time which a snapshot
-// should take. It leaves a margin, because a transaction is open for about three checkpoints, and a
-// quota lets the first bytes pass at full speed.
+// snapshotShare sets the target duration of a snapshot to a tenth of the transaction timeout. The
+// margin is wide for two reasons. A transaction is open for about three checkpoints. And a Kafka
+// quota lets the first bytes pass at full speed, so the store seems faster at first than it is.
 const snapshotShare = 10
 
 // paceOf returns the object that sizes snapshots to the speed of a checkpoint store in Kafka, where
-// quotas apply. It returns nil for other stores. The object outlasts attempts, so that an attempt
-// does not repeat the slow snapshots of the previous one.
+// quotas apply, so that no snapshot outlasts its transaction. It returns nil for other stores, and
+// without exactly-once transactions. The object outlasts attempts, so that an attempt does not
+// repeat the slow snapshots of the previous one.
 func (h *Host) paceOf(stores int) *statestore.Pace {
 	if s := h.env.Settings; h.pace == nil && s.Checkpoint.Store.Kafka != nil && s.ExactlyOnce() {
 		h.pace = statestore.NewPace(s.Timeouts.Transaction/snapshotShare, stores)

@@ -13,7 +13,9 @@ import (
 // job.
 
 // filterRedriven returns the test by which the consumer leaves out redriven records during a
-// replay. It returns nil if there is no replay.
+// replay, or nil if there is no replay. A redriven record is a copy of a dead letter that weir dlq
+// redrive has appended to the input. A replay would count both it and its original; see
+// redriveFilter.
 func (dep *Deployment) filterRedriven() func(*record.Record) bool {
 	if len(dep.deploy.ReplayEnds) == 0 {
 		return nil

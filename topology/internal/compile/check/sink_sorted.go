@@ -17,8 +17,9 @@ import (
 //	as written:  orders -> sort -> encode -> topic
 //	compiled:    orders -> encode -> sort -> topic
 //
-// Records nearly always wait in a sort. Without the rewrite, an edit that adds a column would find
-// waiting rows that lack it. lower/sink_sorted.go lays the steps out.
+// A sort nearly always holds waiting records. Without the rewrite, an edit that adds a column would
+// find waiting rows that lack it, and that the new sink cannot encode. Records that are already
+// encoded need no conversion. lower/sink_sorted.go lays the steps out.
 
 // encodeBeforeSorting marks each operator that only sorts for a sink, so that it holds encoded
 // records. The sink must be its only reader, and have no other input, no key and no topic_from.

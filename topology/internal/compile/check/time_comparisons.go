@@ -44,9 +44,11 @@ func timeMismatches(g *dag.Graph) iter.Seq2[verb.Arg, string] {
 	}
 }
 
-// timeMismatch tells what is wrong with a comparison, or returns "". sides are its two operands. A
-// timestamp whose type comes only with the records is compared as text, which is right only for the
-// same zone and number of digits.
+// timeMismatch tells what is wrong with a comparison, or returns "". sides are its two operands.
+//
+// If the schema is inside the records, as with Kafka Connect, the compiler does not know that a
+// field is a timestamp. The field is then compared as text, which is right only if both sides have
+// the same zone and number of digits.
 func timeMismatch(c *copiedTypes, o *dag.OperatorNode, sides expression.Comparison) string {
 	// An operand that is known to be a time is compared as one, so only a constant can be wrong.
 	if o.Scope.IsTime(sides.Path) || o.Scope.IsTime(sides.OtherPath) {
@@ -60,9 +62,9 @@ func textMismatch(c *copiedTypes, o *dag.OperatorNode, sides expression.Comparis
 	return schemas.TimeMismatch(sides.Path, c.inputType(o, sides.Path), sides.Constant, c.inputType(o, sides.OtherPath))
 }
 
-// WrongTimeComparisons returns a message for each comparison of a timestamp with one in another form
-// that compiling could not refuse, because the schema came inside the records. Any goroutine may
-// call it.
+// WrongTimeComparisons repeats the check while the job runs, for sources whose schema is inside
+// their records, and so was unknown to the compiler. It returns a message for each timestamp that
+// is compared as text with a value in another form. Any goroutine may call it.
 func WrongTimeComparisons(g *dag.Graph) (messages []string) {
 	if !slices.ContainsFunc(g.Sources, func(s dag.SourceNode) bool { return s.Decoding.DescribedByRecords() }) {
 		return nil

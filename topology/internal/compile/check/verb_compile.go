@@ -47,7 +47,8 @@ func (c *compilation) verb(path string, o written.OperatorSpec, node *dag.Operat
 	// A join needs the shape of its left side as it is before the key change.
 	before := node.In
 	if node.Key = c.keyChange(path, node.Verb, o.Key, &node.In); node.Key != nil {
-		// The verb shows whole rows, so their former key becomes a column; see dag/carry.go.
+		// A verb that emits whole input rows, such as top, would lose their former key. That key
+		// therefore becomes a column; see dag/carry.go.
 		if v.definition.CarriesKey {
 			c.carryKey(path, node.Key, &node.In)
 		}
@@ -176,7 +177,8 @@ func (v *verbCompilation) expression(a verb.Arg) verb.Expression {
 	v.node.Scope.CompareAsTimes(v.refusedAsText)
 	program := v.compile(a.Path, v.node.Scope, a.Text)
 	if program == nil {
-		// The expression may be a part of the written value, as price is of sum(price).
+		// The expression may be a part of the written value, as price is of sum(price). Shift the
+		// error's column by the text before it, which affects only the expression's first line.
 		if f := &v.faults[len(v.faults)-1]; f.Line == 1 {
 			f.Column += a.Offset
 		}
@@ -243,7 +245,8 @@ func (v *verbCompilation) describe() string {
 
 	does := args.Describe(v.node.Verb, shown)
 	for _, p := range v.node.Programs() {
-		// Leave out guards, the conditions under which SQL ignores an error; see dag/excused.go.
+		// Leave out guards. An error of a SQL expression counts only for a row that meets its
+		// guard, and is otherwise ignored; see dag/excused.go.
 		if p != nil && p != p.Unguarded() {
 			does = strings.ReplaceAll(does, p.Written(), p.Source())
 		}
@@ -341,7 +344,8 @@ func (v *verbCompilation) anyOrigin(name string) *verb.Origin {
 	return origin
 }
 
-// checkedSpec returns o with all arguments in Args, where they have their paths.
+// checkedSpec returns a copy of o whose verb and options are all in Args, as validated arguments
+// that know their paths in the file.
 func checkedSpec(o written.OperatorSpec, checked verb.Arg) *written.OperatorSpec {
 	return &written.OperatorSpec{
 		Name: o.Name, Previously: o.Previously, From: o.From, Key: o.Key, Table: o.Table,

@@ -29,7 +29,8 @@ func (v *verbCompilation) describeState() (err error) {
 	node.Stored.Args = map[string]string{}
 	// Fixed collects the arguments that the verb does not declare as changeable.
 	args.Fixed(node.Stored.Args, "", v.args, v.definition.Properties())
-	// A running aggregate has a field of its own in the blueprint, and needs no JSON here.
+	// The state of the verb aggregate (LayoutVerb) has a field of its own in the blueprint, and
+	// needs no JSON here.
 	if layout, ok := state.(*aggregate.Layout); ok && node.Verb == dag.LayoutVerb {
 		node.State = layout
 		return nil
@@ -45,7 +46,8 @@ func (v *verbCompilation) describeState() (err error) {
 		return fmt.Errorf("its State %#v reads back from JSON as %#v, "+
 			"expected a pointer to a struct with exported fields", state, decoded)
 	}
-	// The verb may store whole input values, so its state depends on their format and columns.
+	// Unless the verb reads values only through its expressions, it may store whole input values.
+	// Its state then depends on their format and columns.
 	if !node.Compiled.OnlyExpressions {
 		node.Stored.Args[dag.InputArg] = node.In.String()
 	}

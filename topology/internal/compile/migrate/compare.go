@@ -33,8 +33,8 @@ import (
 
 // Compare returns a Transition for each step of the new plan (now), and then for each step that
 // only the stored plan (before) has. A sorted copy, which is a second run of a step for the readers
-// that need the order of time, follows its original if it has state. sameKeys reports whether the
-// user has declared that an operator's new key expression yields the same keys.
+// that need the order of time, is listed right after its original if it has state. sameKeys reports
+// whether the user has declared that an operator's new key expression yields the same keys.
 func Compare(before, now *blueprint.Blueprint, sameKeys func(operator string) bool) (list []Transition) {
 	for _, t := range Decide(before, now, sameKeys) {
 		list = append(list, publish(&t))
@@ -45,7 +45,7 @@ func Compare(before, now *blueprint.Blueprint, sameKeys func(operator string) bo
 // Decide decides what becomes of each step's state after an edit. It returns the internal form of
 // what Compare returns, which also names the broken rules.
 func Decide(before, now *blueprint.Blueprint, sameKeys func(operator string) bool) decision.List {
-	// If an earlier release has stored the plan, conversion has it in today's form.
+	// If an earlier release has stored the plan, convert it to the form of this release first.
 	conversion := match.Released(before, now)
 	c := match.Plans(conversion.Before, conversion.Now)
 	rules.Apply(c, sameKeys)

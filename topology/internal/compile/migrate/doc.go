@@ -28,16 +28,18 @@
 // no, because nothing can turn counts by shop into counts by country.
 //
 // If the entries are of no use, can the job compute them again? Package recompute looks for a table
-// upstream, because the job stores all current rows of a table. Had orders been one, the job would
-// send those rows through the new step once more, and even the new key would lose nothing. The code
-// calls that a backfill. Here orders is a stream, whose past records the job has not stored.
+// upstream, because the job stores all current rows of a table. If orders were a table, the job
+// would send those rows through the new step once more, and even the new key would lose nothing.
+// The code calls that a backfill. Here orders is a stream, whose past records the job has not
+// stored.
 //
 // What becomes of the records that the job has read and not finished? A step holds records until
 // the watermark passes them, or while it sorts a backlog for a TTL. Their offsets are committed, so
 // Kafka will not deliver them again. They have passed the old steps upstream, and may lack the
 // price. Package waiting plans their conversion. Such a queue is often empty, and the comparison
 // cannot see whether it is. So where no conversion exists, the restore is usually told to fail
-// only if it finds a record. This job has neither event time nor a TTL, so nothing waits in total.
+// only if it finds a record. This job has neither event time nor a TTL, so no record waits in the
+// step named total.
 //
 // What will surprise the user? Package explain warns that the count covers all orders and the sum
 // only new ones. After one more order of 10, north has the count 100 and the revenue 10. A warning

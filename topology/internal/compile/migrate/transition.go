@@ -33,7 +33,7 @@ type Transition struct {
 	Empty, KeyChanged bool
 	// Resuming is set for a table that starts empty although its input is not read again. It names
 	// the sources and the operators upstream of the table that continue, and so do not send their
-	// earlier records again. Under new names, they would rebuild the table.
+	// earlier records again. If the user renamed them, they would start afresh and fill the table.
 	Resuming []string
 	// Remedy, if set, says how to avoid the losses of this operator.
 	Remedy string
@@ -88,7 +88,8 @@ func (t *Transition) Nulls() []decision.Change { return Decision(t).Nulls() }
 // give another key.
 func (t *Transition) ChecksValues() bool { return action.Has[action.CheckValues](t.actions) }
 
-// MayRefuse reports whether only the stored entries can tell if the conversion succeeds.
+// MayRefuse reports whether the restore may still refuse the edit because of an entry that it
+// finds. Compare reads no entries, and so cannot tell that in advance.
 func (t *Transition) MayRefuse() bool { return t.actions.MayRefuse() }
 
 // Rewrites reports whether the stored entries must pass through a Converter even if the number of
@@ -110,7 +111,7 @@ func BackfillOf(list []Transition) *backfill.Work { return Decisions(list).Backf
 
 // FormerRowsIn returns the records of each step that wait for a topic which p no longer writes.
 // inflight.Forward fails for them, unless they are discarded or p gets the topic as a former
-// output.
+// output, which is a topic that the plan writes only to deliver such records.
 //
 // For example, an edit removes a query with ORDER BY while its last results wait for the watermark.
 func FormerRowsIn(p *physical.Plan, list []Transition) (found []*action.FormerRows) {

@@ -13,8 +13,8 @@ import (
 // because the result waits for the watermark. This file lists the sources of a view, each with the
 // reason for such a delay, if there is one.
 
-// inputsOf returns the sources that feed some streams, each with its delay. It omits sources that
-// read a file.
+// inputsOf returns the sources that feed the named streams, each with its delay. It omits sources
+// that read a file.
 func inputsOf(g *dag.Graph, streams []string) (inputs []viewdef.Input) {
 	// delays has an entry for each source and operator whose records reach one of the streams. The
 	// entry is the reason for a delay on that way, or "".
@@ -35,7 +35,8 @@ func inputsOf(g *dag.Graph, streams []string) (inputs []viewdef.Input) {
 	for i := range g.Sources {
 		s := &g.Sources[i]
 		delay, feeds := delays[s.Name]
-		// A source that is a table with event time may sort its changes before it applies them.
+		// A source that is a table with event time sorts its changes before it applies them, unless
+		// it applies them on arrival because no reader needs that order.
 		if s.Rows != nil && s.Time.IsEventTime() && !s.RowsOnArrival() {
 			delay = cmp.Or(delay, "the changes of "+s.Name+" wait for the watermark")
 		}
@@ -47,8 +48,10 @@ func inputsOf(g *dag.Graph, streams []string) (inputs []viewdef.Input) {
 }
 
 // delayIn tells why the effect of a record on o may still be missing after a checkpoint has passed
-// the record, or returns "". The causes are the watermark, and a verb with state that retries or
-// runs asynchronously. The built-in verb apply (FunctionErrors) does not count as such a verb.
+// the record, or returns "". There are two causes. One is the watermark. The other is a keyed verb
+// that calls user code, such as process or call, because that code can set timers. The built-in
+// verb apply, which has the trait FunctionErrors, calls user code too, but its function gets only
+// arguments and cannot set timers.
 func delayIn(g *dag.Graph, o *dag.OperatorNode) string {
 	name := o.Name
 	if g.Names != nil {
@@ -56,8 +59,9 @@ func delayIn(g *dag.Graph, o *dag.OperatorNode) string {
 	}
 
 	// Three things wait for the watermark. The stage Rows, which stores the results as a table,
-	// waits if it sorts them by event time. A verb that Closes waits because the watermark causes
-	// its results, as for a window. And a verb waits if its results follow the order of time.
+	// sorts them if they have event time, unless the planner has let it apply them on arrival
+	// (ImmediateRows). A verb whose results the watermark triggers, such as a window, waits
+	// (Closes). So does a verb whose results follow the order of event time (FollowsTime).
 	sortsRows := o.Rows != nil && o.Out.Timed && !o.Pace.ImmediateRows
 	callsCode := (o.Compiled.Retries || o.Compiled.Async) && !o.Compiled.Traits.FunctionErrors
 	switch {

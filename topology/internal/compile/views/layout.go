@@ -18,8 +18,9 @@ import (
 // columns exist, and whether each is in the key or in the value. For a count by shop, the record
 // with the key berlin and the value {"n":3} becomes the row (shop, n).
 
-// layoutOf returns the layout for the topic of k: that of its SQL table, or else one inferred from
-// its inputs.
+// layoutOf returns the layout for the topic of the sink k: that of its SQL table, or else one
+// inferred from its inputs. A record value that is not split into fields becomes a single column,
+// by default with the name "value" (dag.WholeValue).
 func layoutOf(g *dag.Graph, k *dag.SinkNode) *viewrows.Layout {
 	l := &viewrows.Layout{ValueColumn: dag.WholeValue, ValueFormat: viewrows.JSON, CSV: k.CSV, Encoding: k.Encoding}
 	if t := g.Names.TableOf(k.Name); t != nil {
@@ -63,9 +64,9 @@ func addTable(l *viewrows.Layout, t *scriptnames.Table) {
 	l.Cells = l.Members
 }
 
-// addFields gives l the fields of all streams of a sink. A field whose type differs between the
-// streams gets no type. The layout is Open unless all streams have typed rows, because other values
-// may have undeclared fields.
+// addFields gives l the fields of all inputs of a sink. A field whose type differs between the
+// inputs gets no type. Unless all inputs have typed rows, the layout is Open, which means that
+// records may have fields beyond its columns.
 func addFields(l *viewrows.Layout, k *dag.SinkNode) {
 	for _, in := range k.Inputs {
 		// The fields in the sink's option omit do not reach the topic.

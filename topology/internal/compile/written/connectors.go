@@ -31,7 +31,7 @@ type Connectors struct {
 const (
 	columnTypes = "column_types"
 	nullUnless  = "null_unless"
-	// untyped is the type of a field that is only declared.
+	// untyped is the type of a field that is declared by name only, and is not converted.
 	untyped = "any"
 )
 
@@ -50,8 +50,9 @@ func ConnectorsOf(spec *Spec) Connectors {
 	return c
 }
 
-// describeSource returns the words for the digests of s. options has the settings that affect all
-// columns. converted has the fields with a declared type, and the entries of null_unless.
+// describeSource returns the strings from which the digests of s are computed. options has the
+// settings that affect all columns, including whether null_unless is present. converted has the
+// fields with a declared type, and the entries of null_unless.
 func describeSource(s *SourceSpec) (options, converted []string) {
 	options = []string{s.Format, s.Table, s.OnError, s.Start.String()}
 	for _, field := range s.Fields {

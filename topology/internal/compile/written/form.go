@@ -16,7 +16,8 @@ import (
 // Form is another pipeline for the same script, which a job may run in place of the written one.
 type Form struct {
 	// Written has the sources, operators and sinks of the script as it is written, and Other has
-	// those of the alternative. InForm also takes Places, Names and the further forms from Other.
+	// those of the alternative. InForm also takes from Other its further forms, and the positions
+	// and names in the script that messages use (Places and Names).
 	Written, Other Spec
 	// Preferred is true if a new job should run the form: it saves work, and gives the same rows,
 	// keys and errors as the written one. In Spec.InKeyOrder, Preferred is true if even a running
@@ -33,9 +34,9 @@ type Form struct {
 	// LookupsToOrder names the lookup joins that can reorder the records of a key as they are
 	// written. The form in Spec.InKeyOrder runs them in a way that keeps that order.
 	LookupsToOrder []string
-	// Declined is true in Spec.InKeyOrder if the script accepts the order of arrival. An instance
-	// then does not choose the form by itself. It still needs the form during a rolling restart, to
-	// work for a coordinator that runs it.
+	// Declined is true in Spec.InKeyOrder if the script sets 'weir.order' = 'arrival', and so
+	// accepts that lookups reorder records. An instance then does not choose the form by itself. It
+	// still needs the form during a rolling restart, to work for a coordinator that runs it.
 	Declined bool
 }
 

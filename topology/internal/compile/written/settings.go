@@ -18,14 +18,15 @@ type Settings struct {
 	AllowNoSinks bool `json:"allow_no_sinks,omitempty"`
 	// ShareOperators lets equal operators of one query run once.
 	ShareOperators bool `json:"share_operators,omitempty"`
-	// WholeLists applies to an aggregate function that collects a list, and asks for the highest
-	// allowed number of values. Only the size in bytes then limits that list.
+	// WholeLists applies to the aggregate function collect if its limit is the highest allowed one,
+	// 1000 values. The list may then have any number of values, and only its size in bytes is
+	// limited.
 	WholeLists bool `json:"whole_lists,omitempty"`
 }
 
 // SettingsOr returns given, or the defaults for a value of optimizer.sql_rules if given is nil.
-// Released files and checkpoints state their settings only by that number. Other code should ask
-// the settings, and not that number.
+// Pipeline files and checkpoints of earlier releases lack the section compiler, and imply their
+// settings by that number. Other code should read the settings, and not that number.
 func SettingsOr(given *Settings, sqlRules int) Settings {
 	switch {
 	case given != nil:

@@ -56,8 +56,9 @@ type header struct {
 	value *expression.Program
 }
 
-// CompileAttributes compiles the expressions among the keys of a sink for a stream. It returns nil if
-// the sink needs no such step. compile reports an error and returns nil if an expression is wrong.
+// CompileAttributes compiles the sink's options headers, timestamp and headers_from for one input.
+// It returns nil if the sink needs no such step. The callback compile reports an error and returns
+// nil if an expression is wrong.
 func (s *Sink) CompileAttributes(
 	given verb.Arg, in format.Shape, compile func(verb.Arg, *expression.Scope) *expression.Program,
 ) *Attributes {
@@ -205,7 +206,9 @@ func (s *Setter) setHeaders(b *record.Batch, r *record.Record) ([]record.Header,
 	return headers, nil
 }
 
-// time returns the new timestamp of r. A tombstone keeps its own if the expression yields none.
+// time returns the new timestamp of r. Without the option timestamp, that is the one that sinks see
+// by default (r.Visible), which need not be the event time. A tombstone keeps that one too if the
+// expression yields none.
 func (s *Setter) time(r *record.Record) (int64, error) {
 	if s.timestamp == nil {
 		return r.Visible(), nil
@@ -226,8 +229,8 @@ func (s *Setter) time(r *record.Record) (int64, error) {
 	return t, nil
 }
 
-// PartitionHash returns the number whose remainder is the partition of r. r must have its attributes, and
-// no schema may have encoded its key yet.
+// PartitionHash returns the number that, modulo the partition count, is the partition of r. r must
+// have passed the step Attributes, and no schema may have encoded its key yet.
 func (s *Sink) PartitionHash(r *record.Record) uint32 {
 	switch {
 	case s.Partitioner == roundRobin:

@@ -39,7 +39,9 @@ func (s *Setter) spreadHeaders(b *record.Batch, headers []record.Header) ([]reco
 		if count > maxHeadersFrom {
 			return fmt.Errorf("the object has more than %d members", maxHeadersFrom)
 		}
-		// Weir uses some header names internally. PublicHeaders filters those out.
+		// This is meant to refuse a header that Weir would take for an internal one. But those are
+		// recognized by their value (record.Header.Internal), which h does not have yet, so no name
+		// is refused.
 		if len(record.PublicHeaders([]record.Header{h})) == 0 {
 			return fmt.Errorf("the header name %.64q is reserved", name)
 		}

@@ -36,8 +36,9 @@ func appendKeyJSON(dst, key []byte, t *schema.Type) ([]byte, error) {
 	value, isJSON := lazyjson.Trim(key), lazyjson.Fields(key, nil, nil) == nil
 	switch {
 	// A string key is text without quotes, so it needs them here. A key of unknown type is taken as
-	// JSON only if it is a number, a boolean, a list or an object. The texts "a" and null are
-	// strings with those very characters.
+	// JSON only if it is a number, a boolean, a list or an object. Anything else is quoted, even if
+	// it is valid JSON: the key null becomes "null", and a key that has quotes keeps them inside
+	// the string.
 	case scalar.Storage(t) == row.String, t.Kind == schema.Any && (!isJSON || value[0] == '"' || value[0] == 'n'):
 		return lazyjson.AppendQuoted(dst, key), nil
 	case !isJSON:
@@ -91,7 +92,8 @@ func appendCSVKey(dst, key []byte) ([]byte, error) {
 	return append(withRow[:len(dst)], withRow[len(withJSON):]...), nil
 }
 
-// DescribeKeyType describes the types that decide how a key is written as JSON. It is empty for other formats.
+// DescribeKeyType describes the types that decide how a key is written as JSON, so that a caller
+// can tell whether two sinks write the same bytes for a key. It is empty for other formats.
 func (s *Sink) DescribeKeyType() string {
 	t := s.key.known
 	if s.KeyFormat != "json" || t == nil {

@@ -49,7 +49,7 @@ func (f *formula) with(texts []string) string {
 // Evaluator computes the fields of a row from the results of the accumulators. It belongs to one subtask.
 type Evaluator struct {
 	results Results
-	// frames has the frame of each field that is a formula.
+	// frames has, for each field that is a formula, the memory in which its expression runs.
 	frames []*expression.Frame
 	// operands, row and records are scratch memory. Each field has its own record, because its value
 	// may be a view into that record.
@@ -65,13 +65,15 @@ func (rs Results) Evaluator() *Evaluator {
 	e := &Evaluator{results: rs, frames: make([]*expression.Frame, len(rs)), records: make([]record.Record, len(rs))}
 	for i, r := range rs {
 		if r.formula != nil {
-			e.frames[i] = r.formula.scope.Frame(nil) // a formula cannot read the topic
+			e.frames[i] = r.formula.scope.Frame(nil) // a formula needs no names of source topics
 		}
 	}
 	return e
 }
 
-// Follow turns the fast path of the formulas off if it is off in the operator's frame. e may be nil.
+// Follow turns the fast path of the formulas off if it is off in the operator's frame, as with
+// optimizer.rules: false. The formulas have frames of their own, which that setting would otherwise
+// miss. e may be nil.
 func (e *Evaluator) Follow(operator *expression.Frame) {
 	if e == nil || fastpath.Of(operator) != nil {
 		return
@@ -83,8 +85,9 @@ func (e *Evaluator) Follow(operator *expression.Frame) {
 	}
 }
 
-// Row takes the given number of leading values, followed by the result of each Column. It returns the
-// leading values and the fields, valid until the next call. An error is a record error. e may be nil.
+// Row computes an output row. values has the leading columns, of which there are as many as the
+// parameter leading says, and then the result of each accumulator. Row returns the leading values
+// and the fields, valid until the next call. An error is a record error. e may be nil.
 func (e *Evaluator) Row(values []row.Value, leading int) ([]row.Value, error) {
 	if e == nil {
 		return values, nil
@@ -120,7 +123,9 @@ func (e *Evaluator) field(i int, leading, values []row.Value) (v row.Value, err 
 	e.frames[i].Load(operands)
 	v, err = r.formula.program.Eval(e.frames[i])
 	if err == nil && v.Kind() == row.IsFloat && !finite(v.Float()) {
-		_, err = v.AppendJSON(nil) // otherwise a table would hold a row that no sink can write
+		// AppendJSON is called only for its error, since JSON has no such number. Without the
+		// error, a table would hold a row that no sink can write.
+		_, err = v.AppendJSON(nil)
 	}
 	return v, err
 }

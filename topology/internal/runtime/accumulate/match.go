@@ -13,7 +13,8 @@ import (
 // plan.
 //
 // A call is a function with its arguments, such as sum(amount). A formula computes a field from
-// calls, such as sum(amount) / count(). Only its calls have accumulators.
+// calls, such as sum(amount) / count(). Only its calls have accumulators. Each of them is a Field,
+// whose UsedBy names the output fields whose formulas use it.
 
 // Match returns, for each field, the index of the stored field whose accumulator it would continue,
 // or -1. Fields match by their call, and else by name. A new field that repeats the call of an
@@ -33,8 +34,8 @@ func (fs Fields) source(is Field, stored Fields) int {
 		// The field is unchanged.
 		func(was Field) bool { return was.Name == is.Name && was.SameCall(is) },
 		func(was Field) bool {
-			// A formula used the stored call, and a formula uses the new one or the stored name is
-			// gone.
+			// The stored call was part of a formula. The new one is part of a formula too, or it is
+			// a plain field and no new field has the stored name.
 			return was.UsedBy != "" && (is.UsedBy != "" || fs.Index(was.Name) < 0) && was.SameCall(is)
 		},
 		// A field that was one call has become a formula over that call.
@@ -43,7 +44,8 @@ func (fs Fields) source(is Field, stored Fields) int {
 		func(was Field) bool { return is.UsedBy != "" && was.SameCall(is) },
 		// The field was renamed: no new field has both the stored name and the call.
 		func(was Field) bool { return was.SameCall(is) && !fs.has(was) },
-		// The comparison of the plans has paired two fields with other names and arguments.
+		// The edit has changed both the name and the argument, and package migrate has paired the
+		// two fields nevertheless.
 		func(was Field) bool { return was.Successor != "" && was.Successor == is.Name },
 	} {
 		if i := slices.IndexFunc(stored, matches); i >= 0 {
@@ -94,7 +96,8 @@ func (f Field) Dropped() string {
 	return fmt.Sprintf("the aggregate no longer has this field; it was %s", f)
 }
 
-// Requote replaces the text of each argument.
+// Requote replaces the text of each argument by the result of replace. The comparison of plans uses
+// it to give equivalent expressions the same spelling, so that they match.
 func (fs Fields) Requote(replace func(string) string) {
 	for i := range fs {
 		fs[i].Argument = replace(fs[i].Argument)

@@ -7,8 +7,8 @@ import (
 )
 
 // Project converts a stored accumulator after an edit has added, removed or retyped aggregates.
-// from describes the stored fields, and acc is the stored accumulator. Project appends the
-// accumulator for the fields of a to dst.
+// The receiver describes the new fields, and the parameter from the stored ones. acc is the stored
+// accumulator. Project appends the converted accumulator to dst.
 //
 // sources has, for each new field, the index of the stored field that it continues, or -1 if it
 // starts empty. A field and its source must fit; see aggregate.Field.Fits.
@@ -23,6 +23,7 @@ func (a *Accumulators) Project(dst []byte, from *Accumulators, acc []byte, sourc
 			continue
 		}
 		c := from.cells[sources[i]]
+		// argument is the type of the function's argument, which the edit may have changed.
 		if source := &from.fields[sources[i]]; source.argument != f.argument {
 			var err error
 			if c, err = retype(c, source, &f); err != nil {

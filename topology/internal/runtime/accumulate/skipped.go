@@ -25,7 +25,7 @@ func (s Skipped) HasAll(fields []int) bool {
 	return !slices.ContainsFunc(fields, func(field int) bool { return !s.has(field) })
 }
 
-// CutSkipped removes that header from r, and returns its content.
+// CutSkipped removes skippedHeader from r, and returns its content, or nil if r has no such header.
 func CutSkipped(r *record.Record) Skipped {
 	for i, h := range r.Headers {
 		if h.Internal() && bytes.Equal(h.Key, skippedHeader) {
@@ -36,8 +36,9 @@ func CutSkipped(r *record.Record) Skipped {
 	return nil
 }
 
-// HeaderAfter returns the header after an edit, whose new accumulators skip the record too. sources is
-// the result of Fields.Match.
+// HeaderAfter returns the header for a record that waits through an edit. The accumulators that
+// skipped the record still do, and those that the edit adds skip it too. sources is the result of
+// Fields.Match.
 func (s Skipped) HeaderAfter(sources []int) record.Header {
 	next := make(Skipped, len(sources))
 	for i, source := range sources {

@@ -28,7 +28,8 @@ func (c *compiler) deadline() {
 	}
 }
 
-// Undescribed reports whether the stored description of the join leaves an option out. In an
+// Undescribed implements dag.Abridger. It reports true for the options that the stored description
+// of the join leaves out, so that an edit can change them without affecting the state. In an
 // interval join, final_at only tells which new records are late, as the disorder of a source does.
 // left_rest is left out so that the description equals the one that earlier releases have stored
 // for the same join.
@@ -56,7 +57,9 @@ func (h *regularJoin) setDeadline(c *keyed.Call, r *record.Record, final bool) (
 		return false, err
 	}
 
-	// A record that began before an edit added final_at must finish its results.
+	// A record with many matches takes several calls, and has a cursor after the first. If an edit
+	// has added final_at in between, the record must still emit its remaining results, so it does
+	// not count as late. Nor does a final change, which brings no new row.
 	if cause := expiry.Late(r, last); cause != nil && !final && c.Cursor == nil {
 		return false, step.Fatal(h.unwrapping(h.ctx.Late)(r, cause))
 	}

@@ -11,30 +11,35 @@ import (
 // The order should still find the cart. recent.go remembers the last changes of the table, and this
 // file undoes those that were written after a record, for that record only.
 //
-// Only Kafka timestamps tell whether a change was written after a record. To undo an earlier change
-// is worse than to show a later one. So an update is undone only if both timestamps are credible,
-// which means that they agree with the times of their fetches (record.Record.Dated). A deletion
-// needs no such proof, because an inner join would drop the record.
+// Only Kafka timestamps tell whether a change was written after a record, and they can be wrong.
+// Wrongly undoing an update shows the record an outdated row, which is worse than showing it a row
+// that is too new. So an update is undone only if both timestamps are credible, which means that
+// they agree with the times of their fetches (record.Record.Dated). A deletion is undone without
+// that proof, because a record that misses its row would be dropped by an inner join.
 
 // These are in milliseconds.
 const (
-	// updateMargin is by how much an update must follow a record. Synchronized clocks differ by less.
+	// updateMargin is how much later than a record an update must be in order to be undone.
+	// Synchronized clocks differ by less.
 	updateMargin = 20
-	// deletionReach is by how much a deletion may follow a record. An older record is part of a backlog,
-	// or its timestamp is not the time of its write.
+	// deletionReach is how much later than a record a deletion can be and still be undone. With a
+	// larger gap, the record is part of a backlog, or its timestamp is not the time of its write.
 	deletionReach = 30_000
-	// clockError is by how much a change may be ahead of both the job's clock and the record.
+	// clockError is how far a change may be ahead of both the job's clock and the record. Beyond
+	// that, its timestamp counts as wrong, and the change is not undone.
 	clockError = 1000
 )
 
 // pastRow is a row that has changed since a record was written.
 type pastRow struct {
-	// half is the version that the record finds. Without a Value, it finds the current one. If the row
-	// was inserted later, that is its first version.
+	// half is the version that the record finds. If its Value is nil, the record finds the current
+	// version. If the row was inserted after the record, half is the row's first version.
 	half
-	// then is the value that the row had by the timestamps, or nil if it did not exist.
+	// then is the value that the row had when the record was written, if all timestamps are
+	// believed. It is nil if the row did not exist at that time.
 	then []byte
-	// deleted is true if the row does not exist now, or has certainly returned only after the record.
+	// deleted is true if the row does not exist now, or was certainly inserted only after the
+	// record.
 	deleted bool
 }
 
@@ -50,7 +55,7 @@ type moment struct {
 	written int64
 	// horizon is the greatest timestamp of a change that can be undone.
 	horizon int64
-	// dated is true if that timestamp is credible enough to undo an update.
+	// dated is true if the record's timestamp is credible enough to undo an update.
 	dated bool
 }
 
@@ -72,11 +77,12 @@ func (m *recentChanges) pastOf(lookupKey []byte, r *record.Record) past {
 	return undo(changes[first:], moment{written: written, horizon: horizon, dated: m.isDated(r)})
 }
 
-// undo goes back through changes. It stops for each row at a change that was not written after the
-// record, because the earlier versions lack that change.
+// undo takes back the changes that were written after the record, newest first. For each row, it
+// stops at the first change that was not, because going further back would hide a change that the
+// record must see.
 //
-// If one of the later changes is a deletion, all later changes are taken back. Otherwise only those
-// are that certainly follow the record.
+// If one of the later changes is a deletion, all later changes are taken back. Otherwise a change
+// is taken back only if credible timestamps show that it follows the record.
 func undo(changes []*recentChange, at moment) past {
 	place := placeInTie(changes, at.written)
 	// follows reports whether the change i counts as written after the record, and can be undone.
@@ -115,9 +121,10 @@ func (p *past) goBefore(ch *recentChange, at moment) {
 	}
 	row.then = ch.row.Value
 
-	// The record finds the deleted version if the deletion is the row's last change. It also does
-	// if the deletion has a later timestamp than the record, and the row is gone or has certainly
-	// returned only after the record. The version before an update needs credible timestamps.
+	// The record finds the version from before a deletion in two cases. Either the deletion is the
+	// row's last change. Or the deletion has a later timestamp than the record, and the row is gone
+	// or was certainly inserted again only after the record. The record finds the version from
+	// before an update only if both timestamps are credible.
 	undoesDeletion := ch.deletes && (isLast || ch.written > at.written && row.deleted)
 	if ch.row.Value != nil && (undoesDeletion || at.precedesUpdate(ch)) {
 		row.Value = ch.row.Value
@@ -173,9 +180,11 @@ func (p past) visitFormer(existed bool, f visitor) error {
 	return nil
 }
 
-// placeInTie returns the index from which the changes with a record's timestamp count as later than
-// the record. That is the first deletion after the last return of a deleted row. An earlier place
-// could show a version that was replaced before the record was written.
+// placeInTie orders a record among the changes that have exactly its timestamp. It returns the
+// index from which those count as later than the record. That is the index of the first deletion
+// among them, so that the record still finds the deleted row. But if a deleted row is inserted
+// again with that timestamp, only deletions after that insertion count. Otherwise the record could
+// find a version that was replaced before it was written.
 func placeInTie(changes []*recentChange, timestamp int64) int {
 	place, deleted := len(changes), map[string]bool{}
 	for i, ch := range changes {

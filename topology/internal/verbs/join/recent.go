@@ -11,15 +11,17 @@ import (
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
 )
 
-// A service writes an order and then closes or deletes its cart. The order waits until the table is
-// current, so the change often reaches the lookup first. A lookup therefore remembers the recent changes
-// of its table, and past.go undoes them for earlier records. Checkpoints do not store them.
+// A service writes an order and then closes or deletes its cart. The order waits until the lookup
+// has read the table of carts to its end, so the change of the cart often reaches the lookup first.
+// A lookup therefore remembers the recent changes of its table, and past.go undoes them for earlier
+// records. Checkpoints do not store them.
 
 const (
-	// recentPeriod is how long a change is remembered. A wrong clock can hide a change for that long.
+	// recentPeriod is how long a change is remembered. If a producer's clock is wrong, a change can
+	// be undone by mistake, but only for that long.
 	recentPeriod = time.Second
 	// recentBytes limits the memory of each changeQueue, and recentPerKey the changes of a lookup key.
-	// The oldest changes give way, with a notice if they are deletions.
+	// At either limit the oldest changes are forgotten, with a notice if they are deletions.
 	recentBytes, recentPerKey = 4 << 20, 1024
 	// recentOverhead estimates the memory of a change beside its keys and its row.
 	recentOverhead = 192
@@ -67,11 +69,12 @@ type recentChanges struct {
 	clock   func() time.Duration
 	now     func() time.Time
 	notices *notice.Counters
-	// eachChange is true if each record of the join stands for one input record. Otherwise only
-	// deletions are undone.
+	// eachChange is true if each record of the join stands for one input record, and has its Kafka
+	// timestamp. Without that, the timestamps cannot justify undoing an update, and only deletions
+	// are undone.
 	eachChange bool
-	// deletions also has the changes that follow a deletion in their lookup key. others has the rest,
-	// so that a flood of updates displaces no deletion.
+	// The queue deletions has the deletions, and the later changes of their lookup keys. others has
+	// the rest. The queues are separate so that a flood of updates displaces no deletion.
 	deletions, others changeQueue
 	byKey             map[string]keyChanges
 }
@@ -93,12 +96,13 @@ func newRecentChanges(out *output) *recentChanges {
 // not remembered.
 func (m *recentChanges) wants(c *keyed.Call) bool { return m != nil && !c.Loading() }
 
-// isDated reports whether the timestamp of a record or a change can decide about an update.
+// isDated reports whether the Kafka timestamp of a record or a change is credible enough to decide
+// whether an update is undone.
 func (m *recentChanges) isDated(r *record.Record) bool { return m.eachChange && r.Dated }
 
-// needsUpdate reports whether the update r must be remembered. It must if its timestamp allows
-// undoing it. It also must if its lookup key has remembered changes, because undoing those relies
-// on a list without gaps.
+// needsUpdate reports whether the update r must be remembered. There are two reasons: its timestamp
+// allows undoing it, or its lookup key has remembered changes, which can be undone only from a list
+// without gaps.
 func (m *recentChanges) needsUpdate(lookupKey []byte, r *record.Record) bool {
 	return m.isDated(r) || len(m.of(lookupKey)) > 0
 }
@@ -148,9 +152,9 @@ func (m *recentChanges) expire(since time.Duration) {
 	}
 }
 
-// forgetThrough removes the change last and all earlier ones from their lookup key, whose list must
-// not have gaps. A deletion that arrived at the time since or later is forgotten too early, and is
-// counted in a notice.
+// forgetThrough removes the given change and all earlier ones from their lookup key, whose list
+// must not have gaps. since is the start of recentPeriod. A deletion that arrived within that
+// period is forgotten too early, and is counted in a notice.
 func (m *recentChanges) forgetThrough(last *recentChange, since time.Duration) {
 	changes := m.byKey[last.lookupKey]
 	for !last.forgotten {

@@ -11,7 +11,8 @@ import (
 // A join whose keys never match, such as 7 on the left and "shop-7" on the right, fails silently:
 // it just has no results. This file counts the records of each side until the first match, and the
 // records that find no match. It keeps some keys as examples. Package notice turns those counts
-// into warnings for the user.
+// into warnings for the user. Notices.Count returns true when it wants an example, which
+// Notices.Keep then stores.
 
 // open returns the envelope of a record that a handler receives. Until the first match it counts the
 // records of each side and keeps a key, which serves to report a join that never matches.
@@ -36,7 +37,8 @@ func (o *output) openInto(e *envelope, r *record.Record) error {
 	return nil
 }
 
-// watchFile counts the rows of a file as right records. Every subtask has them all, so one counts.
+// watchFile counts the rows of a file as right records. Every subtask has all those rows, so only
+// the owner of key group 0 counts them.
 func (o *output) watchFile() {
 	if !o.File || !o.ctx.Owns(0) {
 		return
@@ -71,7 +73,9 @@ func (o *output) tracksMatches(side uint8) bool {
 
 // countUnmatched counts a record that has had no match. Its key is the join key, and nil for null.
 func (o *output) countUnmatched(r *record.Record) {
-	if o.Kind == interval && o.filters() { // such a join exists to tell which records have a match
+	// A semi or an anti join is meant to tell records with a match from those without, so an
+	// unmatched record is no sign of a mistake.
+	if o.Kind == interval && o.filters() {
 		return
 	}
 

@@ -31,8 +31,8 @@ func Verb() verb.Verb {
 }
 
 // compile compiles last_row. Several rows of the input may get the same new key. The operator,
-// which is in package latest, stores them all as candidates and emits the latest. When that row
-// leaves, the next one takes its place.
+// which is in package latest, stores them all as candidates and emits the latest. When that row is
+// deleted or moves to another key, the latest of the remaining candidates takes its place.
 func compile(c *verb.Compiler) verb.Compiled {
 	if !c.In.Table {
 		c.Errorf(c.Args.Get(Name), `needs a table; for the last record of each key of a stream, `+
@@ -40,8 +40,8 @@ func compile(c *verb.Compiler) verb.Compiled {
 	}
 
 	return verb.Compiled{
-		// The description says "true" also for unique, so that an edit between the two does not
-		// change it.
+		// Instances compare Does to find out whether they run the same pipeline. It says "true"
+		// also for unique, so that both settings count as the same pipeline.
 		Does:         args.Describe(Name, verb.Arg{Items: []verb.Arg{{Name: Name, Text: "true"}}}),
 		State:        &State{Form: 1, Timed: c.In.Timed, Input: keyed.ValuesOf(&c.In)},
 		PassesValues: true, Tables: verb.Changes, MakesTable: true, MakesFinal: c.In.Final,
@@ -78,7 +78,8 @@ func (s *State) Tables() []verb.TableSpec {
 	}, latest.SavedTables()...)
 }
 
-// Waiting tells whether records wait for the watermark.
+// Waiting returns which records wait for the watermark: all if the input has event time, and
+// otherwise none.
 func (s *State) Waiting() ordering.Waiting { return ordering.Always.If(s.Timed) }
 
 // Recomputable reports whether the current rows of the table determine the state.
@@ -90,7 +91,9 @@ func (*State) CompareArgument(path, _, _ string, _ scriptnames.Terms) (verb.Comp
 	return verb.Comparison{}, path == Name
 }
 
-// CarryFinal converts a stored final row, and returns the result that it gives.
+// CarryFinal converts a stored final row to the new input columns after an edit of the pipeline. It
+// returns the row to store and the row to emit. They are the same, because last_row emits rows
+// unchanged.
 func (*State) CarryFinal(in *keyed.Reshaping, stored []byte) (converted, result []byte, err error) {
 	converted, err = in.Row(stored)
 	return converted, converted, err
@@ -117,7 +120,7 @@ func (s *State) render(e verb.Entry, _ verb.GroupValues) (verb.Rendered, error) 
 // form stores and emits rows unchanged.
 type form struct{ id []byte }
 
-// Store implements latest.Form.
+// Store implements latest.Form. The ID is a digest of the row, so identical rows count as equal.
 func (f *form) Store(_ *record.Record, row []byte) (id, stored []byte, err error) {
 	f.id = latest.AppendDigest(f.id[:0], row)
 	return f.id, row, nil

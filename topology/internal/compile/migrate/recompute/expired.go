@@ -25,6 +25,7 @@ import (
 const recomputedStateNeedsNoExpiredRows decision.Rule = "RecomputedStateNeedsNoExpiredRows"
 
 // forgetter is a verb.State that tells whether rows leave its stored table while readers keep them.
+// planner.forgets tests for it. A state without the method counts as keeping all its rows.
 type forgetter interface {
 	Forgets() bool
 }
@@ -57,14 +58,16 @@ func (p *planner) forgets(o *blueprint.OperatorBlueprint) bool {
 	if o == nil {
 		return false
 	}
-	state, _ := blueprint.StateOf(blueprint.VerbsOf(p.now), o) // the table would not continue after an error
+	// The error can be ignored: a table whose stored description cannot be read does not keep its
+	// state, and so is not scanned.
+	state, _ := blueprint.StateOf(blueprint.VerbsOf(p.now), o)
 	f, ok := state.(forgetter)
 	return ok && f.Forgets()
 }
 
-// dropsExpired reports whether o is a lookup that has been told of each expired row of a stream,
-// and so lacks that row too. A scan then loses nothing. That does not hold for the results of a
-// regular join (table.Pairs), which may expire without a message to the readers.
+// dropsExpired reports whether o is a lookup that removes a row when it expires from the table of
+// the given stream. A scan then lacks only rows that o lacks too. That does not hold for the
+// results of a regular join (table.Pairs), which may expire without a message to the readers.
 func (p *planner) dropsExpired(o *dag.OperatorNode, stream string) bool {
 	table, stored := p.storedState(p.list.To(inspect.TableOf(p.now, stream)).From).(*stage.State)
 	return stored && !table.Pairs && p.kindOf(p.now, o.Name) == action.Lookup

@@ -38,9 +38,10 @@ func mayShareKeys(o *dag.OperatorNode) bool {
 	return o.Compiled.Traits.LatestWins && !o.Compiled.Traits.UniqueKey && o.Key != nil
 }
 
-// keepOrder lets the rows of a computed reader keep their places. The reader must not be Empty for
-// that: the restore reads the places from its entries, and then drops the entries. keepOrder warns
-// if the job lacks the order.
+// keepOrder lets the rows of a computed last_row operator keep their places. The restore reads the
+// places from the operator's stored entries, and drops the entries only afterwards. So keepOrder
+// clears Transition.Empty, which would discard them unread. It warns if the stored places are
+// missing or do not apply, because an older row may then win.
 func (p *planner) keepOrder(o *dag.OperatorNode) {
 	if !mayShareKeys(o) {
 		return
@@ -143,9 +144,11 @@ func warnOfDatedPairs(t *decision.Transition, o *dag.OperatorNode) {
 }
 
 // changesClock reports whether the edit gives the records of a stream their timestamps from another
-// clock. A source "shows" its event time if results have that time as their Kafka timestamp. The
-// loss of an event time counts even if the results never showed that time, because the waiting
-// records then count as older than all new ones.
+// clock. A source "shows" its event time if results have that time as their Kafka timestamp.
+//
+// It is also true if a source loses an event time that it never showed. The records that have
+// waited since before that edit are aged when they are processed (latest.Version.Of). If the stored
+// rows were not aged too, they would win over those newer records.
 func changesClock(before, now *blueprint.Blueprint, stream string) bool {
 	return slices.ContainsFunc(blueprint.GraphOf(now).Sources, func(s dag.SourceNode) bool {
 		had, known := blueprint.ShowedEventTime(before, s.Name)

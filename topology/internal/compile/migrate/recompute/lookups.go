@@ -12,9 +12,10 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// The rule key_lookup stores the table of a broadcast lookup under the columns of its ON condition.
-// The stream records that wait in the lookup have such keys too. An edit from ON shop = code to ON
-// branch = city makes all those keys wrong, so package rules gives the state up.
+// The optimizer's rule key_lookup stores the table of a broadcast lookup under the columns of its
+// ON condition. The stream records that wait in the lookup have such keys too. An edit from ON shop
+// = code to ON branch = city makes all those keys wrong. Package rules, which judges the edit
+// before this package does, therefore marks the lookup's state as lost.
 //
 // This file avoids that loss. The waiting records reenter: the restore passes them through the new
 // key step; see ../inflight/forward_lookup.go. The table comes back in one of two ways:
@@ -22,8 +23,10 @@ import (
 //	from a scan                 normally; see reenterStream
 //	from the lookup's own copy  if rows expire from the table, so a scan may lack some; see rekey
 //
-// History.ApartFromPairs is the transition from before the loss. It is set only if the stored
-// records have passed all other rules. inspect.RekeyerOf is nil for all but broadcast lookups.
+// History.ApartFromPairs is the lookup's transition as it was before package rules marked the state
+// as lost. It is set only if the stored records have passed all other rules. inspect.RekeyerOf
+// returns the code that turns a lookup's state back into input records, and is nil for all but
+// broadcast lookups.
 //
 // ../../doc.go defines "shortcut".
 
@@ -39,8 +42,8 @@ func (p *planner) needsOwnRows(o *dag.OperatorNode, table string) bool {
 }
 
 // losesOnlyHeld reports whether t is or was a broadcast lookup that would lose only its waiting
-// records by starting empty. Usually none waits, so the edit is accepted, and the restore checks
-// that.
+// records by starting empty. Usually no record waits, so the edit is accepted, and the restore
+// fails if it finds one.
 //
 // It is false if rows of the table may have expired, because the scan would lack them. It is also
 // false with --drop-state (Dropping), where the start must not fail.
@@ -49,9 +52,10 @@ func (p *planner) losesOnlyHeld(t *decision.Transition) bool {
 	return broadcasts && !p.followsExpiry(p.before, t.From) && !slices.Contains(p.before.Dropping, t.To)
 }
 
-// rekey withdraws the loss of a lookup. Its own rows and its waiting records enter it again, with
-// new keys. WithTable asks for the rows. DropEntries removes the entries under the old keys, after
-// the restore has read them.
+// rekey lets a lookup keep the state that package rules has marked as lost. Its own rows and its
+// waiting records enter it again, with new keys. WithTable asks for the rows. DropEntries removes
+// the entries under the old keys, after the restore has read them. History.Broken, the list of
+// rules that the edit breaks, is kept although the loss is avoided.
 func (p *planner) rekey(o *dag.OperatorNode) {
 	t := p.list.To(o.Name)
 	again := p.newReentry(o, t)
@@ -67,7 +71,8 @@ func (p *planner) rekey(o *dag.OperatorNode) {
 }
 
 // reenterStream returns the action that gives new keys to the records that wait in a computed
-// lookup. If they may lack a column that is now read, the action has an obstacle, and the restore
+// lookup. They cannot continue if o has no way to turn them back into input records (Join is nil),
+// or if they may lack a column that is now read. The action then has an obstacle, and the restore
 // fails if it finds such a record.
 func (p *planner) reenterStream(o *dag.OperatorNode, t *decision.Transition) *action.Reenter {
 	again := p.newReentry(o, t)
@@ -85,7 +90,8 @@ func (p *planner) reenterStream(o *dag.OperatorNode, t *decision.Transition) *ac
 // steps. The conversions of their columns come from the transition before the loss, if there is
 // one.
 //
-// Scattered tells the restore that only the offsets of the records show their order.
+// Scattered is set if the stored stream was routed by its lookup key. Records with the same Kafka
+// key may then wait under different lookup keys, so the restore must order them by offset.
 func (p *planner) newReentry(o *dag.OperatorNode, t *decision.Transition) *action.Reenter {
 	again := new(action.Reenter)
 	again.Join, _ = o.Compiled.State.(inspect.Rekeyer)

@@ -24,7 +24,8 @@ import (
 // ../../doc.go defines "backfill", "transition" and "stage".
 
 // reconcileTables makes the state of each reader agree with its tables. If a backfill cannot
-// compute a new or changed reader, its tables start empty with it. The result has those readers.
+// compute a new or changed reader, its tables start empty with it. reconcileTables returns the
+// readers that could not be computed, each with the reason.
 func reconcileTables(before, now *blueprint.Blueprint, list decision.List) Obstacles {
 	// The checkpoint may be from the middle of an earlier backfill; see unfinished.go.
 	if resumeBackfill(before, now, list) {
@@ -34,14 +35,15 @@ func reconcileTables(before, now *blueprint.Blueprint, list decision.List) Obsta
 
 	planned, blocked := bestBackfill(before, now, list, nil)
 	if blocked == nil {
+		// Joins that share their state as a star must be computed together; see stars.go.
 		copy(list, withWholeStars(before, now, list, planned))
 		keepTablesWhole(before, now, list)
 		return nil
 	}
 
-	// Give up only the steps that are tied to an obstacle, and plan a backfill for the others. If
-	// that fails too, compute no operator at all. whole_tables.go has spreadEmptiness and
-	// keepTablesWhole.
+	// An obstacle is a reader that cannot be computed. It starts empty, and so must its tables and
+	// their other readers (tiedSteps). Plan a backfill for the remaining steps. If that fails too,
+	// compute no operator at all. whole_tables.go has spreadEmptiness and keepTablesWhole.
 	spreadEmptiness(diff.NamesOf(before, now), list, blocked.tiedSteps(now))
 	rest, further := bestBackfill(before, now, list, nil)
 	if further != nil {
@@ -203,8 +205,9 @@ func (p *planner) continues(o *dag.OperatorNode) bool {
 	return o.Keyed && !slices.ContainsFunc(p.stepsOf(o), func(t *decision.Transition) bool { return !t.Continues() })
 }
 
-// outdated reports whether p.refresh applies to o, which continues: o makes a table of tables, and
-// now computes other results, as when a join selects another column.
+// outdated reports whether p.refresh applies to o, which could keep its state. It does if the
+// inputs and the results of o are all tables (TableMaker), and o now computes other results, as
+// when a join selects another column.
 func (p *planner) outdated(o *dag.OperatorNode) bool {
 	was := p.before.Operator(p.list.To(o.Name).From)
 	return p.refresh && p.kindOf(p.now, o.Name) == action.TableMaker &&
@@ -222,6 +225,7 @@ func (p *planner) scan(stream string) string {
 	t := p.list.To(table)
 	t.Do(action.Backfill{Work: p.work})
 	p.work.Tables = dag.AppendNew(p.work.Tables, table)
+	// The restore marks the stored rows, so that the scan knows which rows it has to send.
 	if p.tables[table] == keptTable {
 		t.Do(action.MarkRows{Marking: stage.MarkRows})
 	}
