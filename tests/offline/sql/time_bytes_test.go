@@ -109,6 +109,20 @@ func TestBinaryHeadersAndRawValuesAreCopiedExactly(t *testing.T) {
 	}
 }
 
+func TestAHeaderThatLooksInternalIsNotDroppedSilently(t *testing.T) {
+	job := startWithSchemas(t, `SET pipeline.name=types;
+		CREATE TABLE i (b BYTES) WITH ('connector' = 'kafka', 'topic' = 'in', 'format' = 'raw');
+		CREATE TABLE o (n INT, headers MAP<STRING, BYTES> METADATA)
+		  WITH ('connector' = 'kafka', 'topic' = 'out', 'format' = 'json');
+		INSERT INTO o SELECT 1, MAP['copy', b] FROM i`)
+	_, err := job.Append("in", record.Record{Value: []byte(record.InternalPrefix + "x")})
+	must(t, err)
+
+	if err := job.Commit(t.Context()); err == nil || !strings.Contains(err.Error(), `header "copy"`) {
+		t.Errorf("the error is %v, and the output is %v", err, job.Output("out"))
+	}
+}
+
 func TestBytesAreOrderedAsUnsignedNumbers(t *testing.T) {
 	linesOf := func(values [][]byte) (lines string) {
 		for _, b := range values {

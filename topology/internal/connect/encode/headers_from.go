@@ -39,12 +39,6 @@ func (s *Setter) spreadHeaders(b *record.Batch, headers []record.Header) ([]reco
 		if count > maxHeadersFrom {
 			return fmt.Errorf("the object has more than %d members", maxHeadersFrom)
 		}
-		// This is meant to refuse a header that Weir would take for an internal one. But those are
-		// recognized by their value (record.Header.Internal), which h does not have yet, so no name
-		// is refused.
-		if len(record.PublicHeaders([]record.Header{h})) == 0 {
-			return fmt.Errorf("the header name %.64q is reserved", name)
-		}
 		headers = slices.DeleteFunc(headers, func(old record.Header) bool { return bytes.Equal(old.Key, name) })
 		v, err := row.FromJSON(member)
 		if err != nil || v.IsNull() {
@@ -56,6 +50,10 @@ func (s *Setter) spreadHeaders(b *record.Batch, headers []record.Header) ([]reco
 			member = v.Text()
 		}
 		h.Value = format.Copy(b, member)
+		if h.Internal() { // it would be removed before the record is written
+			return fmt.Errorf("the value of the header %.64q begins with bytes that Weir reserves for itself; "+
+				"encode the value, for example as base64", name)
+		}
 		headers = append(headers, h)
 		return err
 	})
