@@ -13,8 +13,8 @@ type Compiler struct {
 	WholeLists     bool `key:"whole_lists" default:"false" doc:"Let collect and its variants with the highest limit, 1000, keep any number of values up to 2 MiB."`
 }
 
-// resolveCompiler gives the unset keys of c.Compiler the defaults of optimizer.sql_rules, and passes
-// the section on to c.Spec.
+// resolveCompiler gives the unset keys of c.Compiler their defaults, and passes the section on to
+// c.Spec. The defaults depend on optimizer.sql_rules, the version of the rules that translate SQL.
 func (c *Config) resolveCompiler() {
 	defaults := topology.DefaultCompilerSettings(c.Optimizer.SQLRules)
 	resolve := func(key string, value *bool, fallback bool) {
@@ -29,7 +29,7 @@ func (c *Config) resolveCompiler() {
 	resolve("share_operators", &c.Compiler.ShareOperators, defaults.ShareOperators)
 	resolve("whole_lists", &c.Compiler.WholeLists, defaults.WholeLists)
 
-	// Spec.Compiler stays nil for the defaults.
+	// A nil Spec.Compiler stands for the defaults, so it is set only if a key differs from them.
 	if settings := topology.CompilerSettings(c.Compiler); settings != defaults {
 		c.Spec.Compiler = &settings
 	}

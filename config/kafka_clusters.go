@@ -151,7 +151,8 @@ func (c *Config) validateRemoteSource(check checker, s *topology.SourceSpec) {
 	if in == nil || len(in.SchemaRegistry.URL) > 0 {
 		return
 	}
-	// A schema ID means something else in the job's registry, so there is no fallback to it.
+	// The entry has no registry. The job's own registry cannot stand in for it, because the same
+	// schema ID would name another schema there. So the source needs a local schema.
 	keys := verb.Arg{Items: s.Decoding}
 	needs := func(format, section string) bool {
 		local := keys.Get(section).Get("file").Text + keys.Get(section).Get("text").Text

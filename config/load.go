@@ -184,9 +184,9 @@ type layers struct {
 	viper *viper.Viper
 	flags *pflag.FlagSet
 	keys  []Key
-	// foreign is the section kafka.properties, whose settings have the names of Kafka clients, or
-	// nil. It is read after the rest of the file, to detect a setting that is given under both
-	// names.
+	// foreign is the section kafka.properties, or nil. There, settings have the property names that
+	// other Kafka clients use. It is read after the rest of the file, to detect a setting that is
+	// given both as such a property and under Weir's own key.
 	foreign *yaml.Node
 	// faulty marks the keys that already have an error, to suppress follow-up errors.
 	faulty map[string]bool
@@ -422,8 +422,8 @@ func (l *layers) secret(k *Key, c *Config) {
 	c.origins[k.Path] = origin
 }
 
-// fault reports an invalid value at its origin. A key that is not a setting has no layer, and is
-// located in the file.
+// fault reports an invalid value at its origin. Unless that is a variable or a flag, the error is
+// located in the file. That includes the keys of sources, operators and sinks, which have no origin.
 func (l *layers) fault(path string, origin Origin, message string) {
 	if origin.Layer != "environment" && origin.Layer != "flag" {
 		l.doc.faults = append(l.doc.faults, l.doc.locate(located(path, message)))

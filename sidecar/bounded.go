@@ -19,7 +19,8 @@ import (
 
 const (
 	// boundPoll is the time between two checks of a bounded run's progress. Once the input is read,
-	// it is also the time between two checkpoints, for finishHaste at most.
+	// it is also the time between two checkpoints, so that the run ends sooner. finishHaste limits
+	// how long each phase of the run gets such frequent checkpoints.
 	boundPoll   = 250 * time.Millisecond
 	finishHaste = 30 * time.Second
 	// progressEvery is the time between two log lines about the progress.
@@ -38,8 +39,9 @@ func ParseUntil(text string) (string, error) { return bounded.Parse(text, time.N
 // has returned.
 func (j *Job) Finished() bool { return j.completion != nil && j.completion.found.Load() }
 
-// checkBound returns errFinished if the bounded run has finished before, and refuses to bound a
-// live job. It uses only the checkpoint store.
+// checkBound returns errFinished if the bounded run has finished before. It refuses the run if the
+// stored checkpoints do not fit its bound, as when they belong to a job that runs without --until.
+// It uses only the checkpoint store, so a refused run has not fenced that job.
 func (j *Job) checkBound(ctx context.Context) error {
 	if j.settings.Until == "" {
 		return nil
@@ -86,7 +88,9 @@ func (c *completion) await(ctx context.Context, run func(context.Context) error)
 	defer c.cancel(nil)
 	polling.Go(func() {
 		for c.settings.Cluster != nil && sleep.For(ctx, completionPoll) == nil {
-			if err := c.check(ctx); errors.As(err, new(*bounded.RefusedError)) { // checkpoints report a failing store
+			// A RefusedError means that the job has finished with another bound or pipeline. Errors
+			// of the store are ignored here, because they also make checkpoints fail, which is reported.
+			if err := c.check(ctx); errors.As(err, new(*bounded.RefusedError)) {
 				c.cancel(err)
 			}
 		}
@@ -141,7 +145,8 @@ func (a *attempt) watchBound(ctx context.Context) error {
 			a.status.NoteDrain(a.Number, "the bounded run has reached its end")
 			a.drain()
 			return nil
-		// All input is read, and the phase or the checkpoint to flush is new to the workers.
+		// All input is read, and the run has entered another phase (reading, closing or delivering),
+		// or must now flush the results up to a later checkpoint. The workers have to be told.
 		case now.Remaining == 0 && (now.Phase != before.Phase || now.Flush > before.Flush):
 			for _, w := range a.team.Workers {
 				w.Flush(now.Flush)

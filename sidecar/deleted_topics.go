@@ -18,16 +18,16 @@ const deletionChecks = 12
 // lastCheckTimeout limits the check for deleted topics at the end of an attempt.
 const lastCheckTimeout = 2 * time.Second
 
-// matchedTopic is a topic that a pattern has selected.
+// matchedTopic is a topic that a source reads because its name matches the source's topic pattern.
 type matchedTopic struct {
 	name     string
 	deletion inputs.Deletion
-	// noted is true while the topic is gone and deletion is in the checkpoint store.
+	// noted is true while the topic is gone and the field deletion is saved in the checkpoint store.
 	noted bool
 }
 
-// watchDeletions drains the attempt when a topic of a pattern is deleted. It first notes where the
-// topic ended, so that the next attempt can tell whether records are lost.
+// watchDeletions drains the attempt when a matched topic is deleted. It first saves the topic's
+// last known end offsets, so that the next attempt can tell whether unread records were lost.
 func (a *attempt) watchDeletions(ctx context.Context) {
 	s := a.settings
 	if !s.Graph.HasPatterns() {
@@ -63,13 +63,14 @@ func (a *attempt) watchDeletions(ctx context.Context) {
 }
 
 // noteLastDeletions checks once more when ctx ends. The attempt may end for any reason just after a
-// deletion, and the next one cannot know where the topic ended.
+// deletion. Without this check, the next attempt would not know the end offsets of that topic.
 func (a *attempt) noteLastDeletions(ctx context.Context, topics []*matchedTopic, names []string) {
 	<-ctx.Done()
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), lastCheckTimeout)
 	defer cancel()
 
-	for range 2 { // the first call may only wait for a request that is older than the deletion
+	// The first call may share a metadata request that was sent before the deletion, so call twice.
+	for range 2 {
 		_ = a.kafka.Look(ctx, names...) // checkDeleted finds out which topics an error concerns
 	}
 
@@ -133,6 +134,8 @@ func (a *attempt) checkDeleted(ctx context.Context, t *matchedTopic) error {
 }
 
 // lastEnds returns the high watermarks that the instances have last seen in the partitions of a source.
+// It leaves out a partition whose high watermark is behind its position, and so is outdated or not
+// known yet (-1).
 func (a *attempt) lastEnds(source string) map[int32]int64 {
 	ends := map[int32]int64{}
 	for _, p := range a.job.Status().Sources {

@@ -15,9 +15,10 @@ import (
 )
 
 // Kafka ends a transaction by writing a marker, commit or abort, to each of its partitions. A
-// broker can lose such a marker. The records then hang: consumers stop before them, and the next
-// transaction of the same ID would decide them. This file detects that before a transactional ID, a
-// slot, is used again, and writes the missing marker.
+// broker can lose such a marker. The records then hang: they are undecided, so read_committed
+// consumers stop before them. The marker of the next transaction with the same ID would commit or
+// abort them too. This file detects hanging records before a transactional ID, called a slot, is
+// used again, and writes the missing marker.
 //
 // The ledger is the job's commit-log topic, and a witness is the commit record of a checkpoint
 // there.
@@ -25,7 +26,7 @@ import (
 // Release makes sure that the last transaction of a slot, committed under id, has its marker in
 // every partition, so that the slot may be used again. Kafka 4.3 can complete a transaction without
 // the marker of a partition that has no leader at that moment (KAFKA-20734): its records stay
-// undecided, and the next transaction of the id would decide them, perhaps the other way.
+// undecided, and the next transaction of the id would abort them if it were itself aborted.
 func (t *Transactions) Release(ctx context.Context, i int, id record.Identity) error {
 	defer t.took(StepMarkers, time.Now())
 	s := &t.slots[i]
@@ -47,7 +48,8 @@ func (t *Transactions) Release(ctx context.Context, i int, id record.Identity) e
 func (t *Transactions) verifyMarkers(
 	ctx context.Context, s *slot, id record.Identity, written map[kafka.TopicPartition]int64,
 ) error {
-	// After the last epoch, no repair is possible, so the markers must be there beforehand.
+	// If the epochs are used up, initialise gets a new producer ID, which cannot repair the
+	// transactions of the old one. So the markers must be there before that call.
 	if id.Epoch >= lastEpoch {
 		if err := t.awaitMarkers(ctx, id, written); err != nil {
 			return err
@@ -98,8 +100,8 @@ func (t *Transactions) AwaitEnd(ctx context.Context, i int) {
 // identity has a new producer ID, which cannot write a missing marker of the old one.
 const lastEpoch = 32766
 
-// awaitMarkers waits until the last stable offset of each partition has passed the given one, or
-// only other producers hold it back.
+// awaitMarkers waits until the last stable offset of each partition has passed its offset in
+// written, or is held back only by producers other than id.
 func (t *Transactions) awaitMarkers(
 	ctx context.Context, id record.Identity, written map[kafka.TopicPartition]int64,
 ) error {
@@ -124,7 +126,7 @@ func (e *undecidedError) Error() string {
 	return fmt.Sprintf("a transaction is undecided in %v", e.partitions)
 }
 
-// behind returns the partitions whose last stable offset has not passed the given offset.
+// behind returns the partitions whose last stable offset has not passed their offset in past.
 func (t *Transactions) behind(
 	ctx context.Context, past map[kafka.TopicPartition]int64,
 ) ([]kafka.TopicPartition, error) {
@@ -202,8 +204,9 @@ func (t *Transactions) repair(
 	return nil
 }
 
-// repairOne ends the hanging transaction id in p. The intent of a commit is in the ledger from before
-// the first request until the partition has the marker.
+// repairOne ends the hanging transaction id in p. A repair that commits could itself be aborted,
+// and committed records would be lost without a trace. So it first writes an intent to the ledger
+// (intent.go), and withdraws the intent once p has the marker. An abort needs no such protection.
 func (t *Transactions) repairOne(
 	ctx context.Context, s *slot, id record.Identity, p kafka.TopicPartition, commit bool,
 ) error {
@@ -301,16 +304,16 @@ func slotOfProducer(of []*slot, pid int64) *slot {
 // openProducers returns the producers that have an unfinished transaction in p. The identities lack
 // their transactional IDs.
 //
-// DescribeProducers needs the Read ACL on the topic. Without that ACL the result is empty. Unless a
-// marker was lost, the transactions then belong to other producers, and the job must not wait for
-// them.
+// DescribeProducers needs the Read ACL on the topic. Without that ACL, or with brokers that lack
+// the API, the result is empty. Callers then assume that the unfinished transactions in p belong to
+// other producers, and neither wait for them nor repair them. That is right unless a marker was lost.
 func (t *Transactions) openProducers(ctx context.Context, p kafka.TopicPartition) ([]record.Identity, error) {
 	var open []record.Identity
 	err := kafka.Repeat(ctx, "ask for the producers of "+p.String(), func() (err error) {
 		open, err = t.askProducers(ctx, p)
 		return err
 	}, func(err error) bool { return t.again(ctx, kafka.ListOffsets, err, p.Topic) })
-	if kafka.Unsupported(err) { // the job has warned at its start
+	if kafka.Unsupported(err) { // the job logs at its start that it cannot repair on these brokers
 		return nil, nil
 	}
 	if errors.Is(err, sarama.ErrTopicAuthorizationFailed) {

@@ -9,8 +9,8 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
-// After an edit, a job may still have to write to, or recover in, a topic that its pipeline no
-// longer has. This file adds such topics to the transactions.
+// An edit of the pipeline can remove an output topic. The job may still have to write to that
+// topic, or to resolve an earlier transaction in it. This file adds such topics to the transactions.
 
 func (o Output) partitions() (list []kafka.TopicPartition) {
 	for p := range o.Partitions {
@@ -28,8 +28,9 @@ func (t *Transactions) include(out Output) {
 	}
 }
 
-// RecoverWith resolves the in-doubt transactions of an earlier attempt that had further outputs.
-// New transactions do not include those. Recover describes prepared and the result.
+// RecoverWith is Recover for a job whose earlier attempts wrote to topics that are no longer
+// outputs. The parameter further lists those topics. They count as outputs during the recovery, but
+// new transactions do not include them. See Recover for the parameter prepared and the result.
 func (t *Transactions) RecoverWith(ctx context.Context, prepared []Witness, further []Output) (*Witness, error) {
 	outputs, partitions := t.opts.Outputs, t.partitions
 	defer func() { t.opts.Outputs, t.partitions = outputs, partitions }()
@@ -40,8 +41,9 @@ func (t *Transactions) RecoverWith(ctx context.Context, prepared []Witness, furt
 	return t.Recover(ctx, prepared)
 }
 
-// AddOutput adds a topic to all transactions, of which none may have begun. After Recover, it also writes the
-// markers that the topic has missed.
+// AddOutput adds a topic to all future transactions. It must be called before the first Open. If
+// TopicIDs already has an ID for the topic, that ID stays. If Recover has run, AddOutput also
+// repairs the job's transactions that hang in the topic because a broker lost their markers.
 func (t *Transactions) AddOutput(ctx context.Context, out Output, id record.TopicID) error {
 	ids := map[string]record.TopicID{out.Topic: id}
 	maps.Copy(ids, t.opts.TopicIDs)

@@ -13,20 +13,25 @@ import (
 // Takeover is how many of an attempt's transactional IDs another process has taken.
 type Takeover int
 
-// A starting instance takes all IDs before it opens a transaction.
+// The results of TakenOver. A successor, the instance that takes over the job, takes all IDs before
+// it opens a transaction. So a complete takeover shows on every ID.
 const (
-	// TookNone does not rule out a takeover that has just begun. The successor first commits the
-	// prepared checkpoints, and its first InitProducerId for an open transaction only aborts it.
+	// TookNone means that no ID shows another owner. A takeover may still have just begun: the
+	// successor first commits the prepared checkpoints, under their old identities. And if an ID has
+	// an open transaction, the successor's first InitProducerId only aborts that transaction, which
+	// looks like a timeout.
 	TookNone Takeover = iota
-	// TookSome may be the attempt's own doing: the response to InitProducerId was lost with a
-	// coordinator that moved, and the next coordinator does not recognize the retry.
+	// TookSome means that only some IDs have an epoch that this attempt did not ask for. The attempt
+	// may have fenced itself: if a response to InitProducerId is lost while Kafka's transaction
+	// coordinator moves to another broker, the new coordinator does not recognize the retry.
 	TookSome
 	// TookAll means that every ID has an epoch that this attempt did not ask for.
 	TookAll
 	// TookBack means that every ID has an epoch that this attempt did not ask for, but that this
 	// attempt may since have fenced its successor on some IDs. The cause is a conditional
-	// InitProducerId that arrives after the takeover. Kafka aborts an open transaction before it
-	// compares the request's epoch, and kfake accepts any older epoch.
+	// InitProducerId (one that names the caller's epoch) that arrives after the takeover. It should
+	// have no effect, but Kafka aborts an open transaction before it compares the epochs. kfake, the
+	// in-process broker of franz-go, even accepts any older epoch.
 	TookBack
 )
 

@@ -34,13 +34,15 @@ type TransactionOptions struct {
 	// TopicIDs holds the IDs of the outputs and the ledger at the start of the attempt. A commit
 	// fails with *RecreatedError if one has changed. Topics that are not listed are not checked.
 	TopicIDs map[string]record.TopicID
-	// Ledger is the topic of the witness. Group, if not empty, is where offsets are committed for ordinary tools to see.
+	// Ledger is the topic of the witness. Group, if not empty, is the consumer group to which the
+	// job commits its offsets, so that ordinary Kafka tools can show them.
 	Ledger, Group string
-	// GroupHistory helps to decide whether Group belongs to the job. It may be nil.
+	// GroupHistory helps to detect that another application uses Group, whose offsets the job must
+	// not overwrite (group_ownership.go). It may be nil.
 	GroupHistory GroupHistory
 	// AcceptLoss names the output topics for which Recover only logs a *LostResultsError.
 	AcceptLoss []string
-	// Timeout is that of a transaction on the broker.
+	// Timeout is the producer's transaction.timeout.ms, after which the broker aborts a transaction.
 	Timeout        time.Duration
 	RequestTimeout time.Duration
 	// LastOffsets combines the results of Writer.LastOffsets for all writers and lanes. It is nil
@@ -60,7 +62,7 @@ type Step string
 const (
 	// StepOffsets puts the offsets into the consumer group.
 	StepOffsets Step = "offsets"
-	// StepWitness writes the witness and looks for leaders.
+	// StepWitness writes the witness, and waits until every partition has a leader.
 	StepWitness Step = "witness"
 	// StepEndTxn commits the transaction.
 	StepEndTxn Step = "end_txn"
@@ -68,9 +70,9 @@ const (
 	StepMarkers Step = "markers"
 )
 
-// Transactions opens, commits and recovers the transactions of one job. Nothing else sends the
-// requests that it sends. The coordinator of an attempt calls it, for one slot from one goroutine
-// at a time.
+// Transactions opens, commits and recovers the transactions of one job. It alone sends the job's
+// requests to Kafka's transaction coordinators. The coordinator of an attempt calls it. Calls for
+// the same slot must not run concurrently.
 type Transactions struct {
 	cluster *kafka.Cluster
 	opts    TransactionOptions
@@ -81,7 +83,8 @@ type Transactions struct {
 	group  *kafka.Coordinator
 	// ownership is what is known about whether the group belongs to the job.
 	ownership groupOwnership
-	// asNobody is set once the brokers have refused the sentinel member in a group without members.
+	// asNobody is true if offset commits carry an empty member ID. It is set once the brokers have
+	// refused the usual ID, sentinelMember (offsets.go), although the group has no members.
 	asNobody atomic.Bool
 	// hidden rate-limits the warning that offsets could not be committed to the group.
 	hidden seldom.Log
@@ -114,7 +117,7 @@ type slot struct {
 	witness int64
 }
 
-// NewTransactions makes the transactions of a job; Recover comes first.
+// NewTransactions returns the Transactions of a job. Call Recover before opening a transaction.
 func NewTransactions(cluster *kafka.Cluster, o TransactionOptions) *Transactions {
 	if o.RequestTimeout == 0 {
 		o.RequestTimeout = DefaultRequestTimeout
@@ -173,15 +176,16 @@ func (t *Transactions) triedInTime(err error) {
 	}
 }
 
-// noIdentity asks InitProducerId unconditionally.
+// noIdentity is what a new producer sends in InitProducerId. Kafka then assigns a new identity,
+// whichever producer holds the transactional ID.
 //
 //nolint:gochecknoglobals // a constant that the language cannot write
 var noIdentity = record.Identity{ProducerID: -1, Epoch: -1}
 
-// initialise obtains the next identity of a slot with InitProducerId. The request is conditional on
-// from being current, unless from is noIdentity, which fences any current producer. It returns once
-// the markers of the last transaction are written. Until then Kafka responds with
-// CONCURRENT_TRANSACTIONS (51).
+// initialise obtains the next identity of a slot with InitProducerId. If from is noIdentity, the
+// request fences any current producer. Otherwise the request is conditional: it fails with
+// ErrFenced if from is no longer the slot's identity. initialise returns once the markers of the
+// last transaction are written. Until then Kafka responds with CONCURRENT_TRANSACTIONS (51).
 func (t *Transactions) initialise(ctx context.Context, s *slot, from record.Identity) error {
 	req := &sarama.InitProducerIDRequest{
 		Version: 4, TransactionalID: &s.id, TransactionTimeout: t.opts.Timeout, ProducerID: from.ProducerID,
@@ -196,7 +200,9 @@ func (t *Transactions) initialise(ctx context.Context, s *slot, from record.Iden
 		if err != nil {
 			return 0, err
 		}
-		if req.Version < conditionalInit().Version { // lowered for a broker that joined after CheckAPIs
+		// sarama lowers req.Version for an old broker, which may have joined after CheckAPIs ran. Such
+		// a request omits from, so it would give a fenced instance a new epoch.
+		if req.Version < conditionalInit().Version {
 			return 0, conditionalInit().Unmet()
 		}
 		if resp.Err == sarama.ErrNoError {
@@ -323,7 +329,7 @@ func (t *Transactions) slotOf(id record.Identity) *slot {
 }
 
 // end retries EndTxn until it gets a definite response. Only success proves the outcome of the
-// transaction.
+// transaction. The errors of the class kafka.Witness leave it in doubt, and become ErrUndecided.
 func (t *Transactions) end(ctx context.Context, s *slot, id record.Identity, commit bool) error {
 	req := &sarama.EndTxnRequest{
 		Version: 3, TransactionalID: id.TransactionalID, ProducerID: id.ProducerID, ProducerEpoch: id.Epoch,
@@ -358,8 +364,8 @@ func (t *Transactions) Abort(ctx context.Context, i int) error {
 
 // AbortOpen aborts the open transactions of all slots, as far as Kafka responds before ctx ends. It
 // must not run concurrently with other methods. A transaction that is already committed or aborted
-// is unaffected. An unfinished repair stays open, because its abort would also abort the hanging
-// records.
+// is unaffected, and the ErrUndecided that its abort may return is ignored. An unfinished repair
+// stays open, because its abort would also abort the hanging records.
 func (t *Transactions) AbortOpen(ctx context.Context) error {
 	g, ctx := errgroup.WithContext(ctx)
 	for i := range t.slots {

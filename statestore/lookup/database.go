@@ -18,8 +18,8 @@ type database struct {
 	stored *lazy[openDatabase]
 }
 
-// openDatabase is an *lsm.Stored. It keeps Pebble's generic types out of the packages that use a
-// Cache, which would compile them again.
+// openDatabase is always an *lsm.Stored. The interface only saves build time: with the concrete
+// type, each package that uses a Cache would compile Pebble's generic types again.
 type openDatabase interface {
 	Get(table string, group record.KeyGroup, key []byte) (value []byte, found bool, err error)
 	Scan(table string, group record.KeyGroup, prefix []byte, visit func(key, value []byte) error) error
@@ -62,7 +62,7 @@ func (d *database) open(context.Context) (*openDatabase, error) {
 // close closes the database. No read may be in progress.
 func (d *database) close() {
 	if s := d.stored.value.Load(); s != nil {
-		if err := (*s).Close(); err != nil { // nothing was written
+		if err := (*s).Close(); err != nil { // the database was only read, so no data is at risk
 			d.cache.log.Debug("cannot close a state database after reading it", "error", err)
 		}
 	}

@@ -3,10 +3,11 @@
 //
 // This package is part of Weir's implementation. Programs that embed Weir use package weir.
 //
-// The state of a subtask is a list of snapshot files, usually deltas, over Pebble databases. A read
-// tries the snapshot files from the newest on, and then the database of the key group. Stored files
-// never change, and consecutive checkpoints share most of them. A Cache therefore keeps what it
-// learns about a file for as long as an open State names that file:
+// The state of a subtask consists of Pebble databases, and a list of snapshot files, usually deltas,
+// whose entries override those of the databases. A read tries the snapshot files, newest first, and
+// then the database of the key group. Stored files never change, and consecutive checkpoints share
+// most of them. A Cache therefore keeps what it learns about a file for as long as an open State
+// names that file:
 //
 //   - A snapshot file is unsorted. It is read once, divided into pages, and each page gets a hash
 //     index of five bytes per entry (index.go).
@@ -21,8 +22,8 @@
 //
 // # Trap
 //
-// Nothing here keeps a checkpoint from being collected. A read that needs a deleted file fails with
-// the error of Files.
+// Nothing here keeps the job from deleting the files of an old checkpoint while it is being read. A
+// read that needs a deleted file fails with the error that the Cache's [Files] returns for it.
 //
 // # Terms
 //

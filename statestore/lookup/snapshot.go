@@ -20,14 +20,15 @@ import (
 const pageSize = 32 << 10
 
 // snapshotFile is a delta, a part of a tail, or the whole state of a subtask with the fs or memory
-// backend. A tail is the newest small changes of a store, which have no delta file of their own. A
-// part of a tail is either a range of a journal file, which the stores of a job share
-// (layout.Extent), or the bytes inside the handle. It consists of blocks only, without a file
-// header.
+// backend. A tail is the newest changes of a state store, while they are too few for a delta file of
+// their own. A part of a tail is either a range of a journal file, which the state stores of a job
+// share (layout.Extent), or bytes that are embedded in the handle. It consists of blocks only,
+// without a file header.
 type snapshotFile struct {
 	cache    *Cache
 	operator Operator
-	// blob is the file in the store. It is zero for a file inside a handle, which is in inline.
+	// blob is the file in the checkpoint store. It is zero if the content is embedded in the handle
+	// instead. inline then has that content.
 	blob   record.Blob
 	inline []byte
 	// tail is the range that holds the part of a tail. It is zero for a whole file.

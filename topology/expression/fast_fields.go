@@ -14,8 +14,9 @@ import (
 // The instructions of the fast path read fields from slots called registers; see package typed.
 // This file fills those registers from the frame's record, which is JSON or a row.
 
-// Behind returns the fast path for a step that sees the record of first, with the same value. Both
-// steps then share one scan and their registers. It must be called before first loads a record.
+// Behind returns the fast path for a later step that gets the record of the frame first with its
+// value unchanged, as a step after a filter does. Both steps then share one scan and their
+// registers. Behind must be called before the frame first loads a record.
 func (x *fastPath) Behind(b *typed.Builder, first *Frame) any {
 	f, isJSON := x.frame, x.Shape().Format == format.JSON
 	b.Emit("", func(*typed.Register) typed.Instruction {
@@ -30,14 +31,14 @@ func (x *fastPath) Behind(b *typed.Builder, first *Frame) any {
 }
 
 // Verbatim returns a register that keeps the text of a JSON member, and avoids parsing it. It
-// returns nil unless p only copies a member of type t, which is Any or Int.
+// returns nil unless the whole expression p is the read of one member of type t, and t is Any or Int.
 func (x *fastPath) Verbatim(b *typed.Builder, p *Program, t row.Type) *typed.Register {
 	if p.code == nil || p.code.Copies == nil || t != row.Any && t != row.Int {
 		return nil
 	}
 	c, l := p.code.Copies, typed.Load{Type: t}
-	// SQL (Foreign) can read a member without a declared type as an integer. If a record has
-	// something else than an int there, p itself converts the value.
+	// Foreign is set for a SQL expression, which can read a member without a declared type as an
+	// integer. If a record has something other than an int there, p itself converts the value.
 	if p.code.Foreign != nil && c.Type == row.Any && t == row.Int {
 		l.Convert = func() (row.Value, error) { return p.Eval(x.frame) }
 	}

@@ -18,8 +18,9 @@ import (
 // only with Go's ints and floats. Records can have three further kinds of number: ints of more than
 // 64 bits (json.Number), floats with their source text (row.Literal) and decimals
 // (row.DecimalNumber). For a record that has one, a second version of the program runs, called the
-// careful one. This file makes that version. It converts a number only where the number is
-// calculated with, so a copy keeps its digits.
+// careful one. This file makes that version. It converts such a number only where an operator or a
+// function calculates with it. A number that the expression merely copies to its result keeps all
+// its digits.
 
 const (
 	roundedName, floatsName, numericName = "$rounded", "$floats", "$numeric"
@@ -155,14 +156,17 @@ func (c convertNumbers) Visit(node *ast.Node) {
 			wrapInFloats(n.Arguments[1:])
 		}
 	case *ast.BuiltinNode:
-		if len(n.Arguments) > 0 { // expr does not check the calls in the arguments of an unknown method
+		// convertArguments needs an argument. A call without one can get here, because expr does not
+		// check calls that stand in the arguments of an unknown method.
+		if len(n.Arguments) > 0 {
 			c.convertArguments(node, n)
 		}
 	}
 }
 
 // convertOperands rewrites a binary operator so that it takes the numbers that expr does not know.
-// It leaves out +, - and *, which checkInts has replaced already.
+// The map plainly lists the comparisons, / and %. The operators +, - and * are left out, because the
+// patch checkInts has replaced them already.
 func convertOperands(node *ast.Node, n *ast.BinaryNode) {
 	switch {
 	case plainly[n.Operator] != nil:
@@ -220,8 +224,9 @@ func wrapInFloats(nodes []ast.Node) {
 }
 
 // numeric calls the numeric function or operator that its first parameter names, with the other
-// parameters as arguments. It calculates with decimals if an argument is one, and for int() of a
-// literal, whose digits may not fit a float. Otherwise it calls expr's implementation.
+// parameters as arguments. It calculates with decimals if an argument is one. It also does so for
+// int() of a literal, whose digits may not fit a float, unless the literal is between -1 and 1,
+// where the result is 0 anyway. Otherwise it calls expr's implementation.
 func numeric(params ...any) (any, error) {
 	name, arguments := params[0].(string), params[1:]
 	if err := checkRange(name, arguments[0]); err != nil {
@@ -258,7 +263,8 @@ func callBuiltin(name string, arguments ...any) (any, error) {
 }
 
 // groupKey returns the value that all spellings of a literal or a decimal share. 1.5 and 1.50 thus
-// fall into one group of groupBy.
+// fall into one group of groupBy. A literal that loses no digits as a float becomes that float, so
+// that it also equals a calculated value. Any other is read again from its canonical text.
 func groupKey(x any) any {
 	if !isLiteral(x) && !isDecimal(x) {
 		return x

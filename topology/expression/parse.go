@@ -7,8 +7,9 @@ import (
 	"github.com/weirstream/weir/topology/internal/eval/scalar"
 )
 
-// Parse returns the tree of source over JSON values without declared fields, or nil after a syntax
-// error. It checks neither names nor types. It is for Weir's compiler.
+// Parse returns the tree of the expression source, or nil after a syntax error. It assumes that the
+// records are JSON without declared fields, and checks neither names nor types. It is for Weir's
+// compiler.
 func Parse(source string) scalar.Node {
 	tree, err := parser.Parse(source)
 	if err != nil {
@@ -27,7 +28,8 @@ func SQLText(source string) (text string, isSQL bool) {
 	return sqlText(tree.Node).Value, true
 }
 
-// CallsSQL reports whether source calls sql anywhere, as sum(sql("n")) does. It is for Weir's messages.
+// CallsSQL reports whether source calls sql anywhere, as sum(sql("n")) does. It is exported only
+// for Weir's package config.
 func CallsSQL(source string) bool {
 	return FindCalls(source, func(c CallSite) bool { return c.Name == "sql" }) != nil
 }

@@ -45,7 +45,9 @@ func (s *Scope) isSimpleCall(calls library, c scalar.Call) bool {
 	switch c.Fn {
 	case "and", "or", "not", "if", "??", "shared":
 		known = true
-	case "chain": // qualify has made every access of the chain optional
+	// A chain is a series of member accesses with ?., as in a?.b.c. It is simple only in a scope with
+	// known objects, where the patch qualify has made every access of the chain optional.
+	case "chain":
 		known = s.hasObjects()
 	case "member", "member?":
 		name, _ := c.Args[1].(scalar.Const)
@@ -88,7 +90,8 @@ func (s *Scope) simpleEvaluator(code *typed.Code) evaluator {
 	}
 }
 
-// roundedIf returns read, with its floats rounded if rounds is true, as the legacy rules demand.
+// roundedIf returns read itself if rounds is false. Otherwise the result rounds the numbers that
+// it reads to the nearest float64 (row.Value.Rounded), as the legacy rules demand.
 func roundedIf(rounds bool, read evaluator) evaluator {
 	if !rounds {
 		return read

@@ -75,13 +75,13 @@ func requireSecrets(cmd *cobra.Command) {
 	cmd.Annotations[needsSecrets] = "true"
 }
 
-// load reads the configuration of a command that has the flags of the settings.
+// load calls loadWith with the command's own flags, which must include the setting flags.
 func load(cmd *cobra.Command, file string) (*config.Config, error) {
 	return loadWith(cmd, file, cmd.Flags())
 }
 
 // loadWith loads a pipeline file. The environment and flags override its settings. Every error is a
-// usage error.
+// usage error. If the user cannot create the default state.dir, one in the home directory is used.
 func loadWith(cmd *cobra.Command, file string, flags *pflag.FlagSet) (*config.Config, error) {
 	c, err := config.Load(config.Options{
 		File: file, Flags: flags, Verbs: programOf(cmd.Context()).Verbs,

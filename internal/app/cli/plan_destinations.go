@@ -9,8 +9,9 @@ import (
 // This file shows in weir plan the destinations to which sinks copy their topics. plan_tables.go
 // does the same for database tables.
 
-// plannedDestination is a sink whose destination describes itself in one line, which is To. It is
-// not part of topology.Description, for the reason that plannedTable gives.
+// plannedDestination is a sink with a destination. To is the destination's one-line summary. The
+// type is not part of topology.Description, because the instances of a cluster compare their
+// descriptions, and a destination may change in a rolling restart.
 type plannedDestination struct {
 	Sink  string `json:"sink"`
 	Topic string `json:"topic"`

@@ -110,13 +110,15 @@ type Class uint8
 const (
 	// OK is no error.
 	OK Class = iota
-	// Retry: the same request, to the same broker, a little later.
+	// Retry: send the same request to the same broker a little later.
 	Retry
-	// Refresh: the same request after a new look at metadata or coordinator.
+	// Refresh: reload the metadata or look the coordinator up again, then repeat the request.
 	Refresh
-	// Fenced: a newer owner has taken over; stop and learn what it did.
+	// Fenced: a newer producer has taken the transactional ID. Stop, and find out what it has
+	// committed.
 	Fenced
-	// Witness: the transaction is in doubt, and only the ledger shows its outcome.
+	// Witness: the transaction is in doubt. Only its commit record, the witness, shows whether it
+	// was committed; see package txsink.
 	Witness
 	// Stop: repeating cannot help.
 	Stop

@@ -6,8 +6,10 @@ import (
 	"sync/atomic"
 )
 
-// franzConn is a connection of franz-go with SASL or TLS. That client gives up at a refused login,
-// so franzConn reads the response first, and returns the error that logins.judge makes of it.
+// franzConn is a connection of franz-go with SASL or TLS. That client gives up at any refused
+// login, although some refusals are temporary. So franzConn reads the login response before franz-go
+// does. It passes a refusal to logins.judge (logins.go), which tells the temporary ones from the
+// final ones, and Read returns the resulting error.
 //
 // franz-go writes each request with one call, and has no other request in flight during a login.
 type franzConn struct {

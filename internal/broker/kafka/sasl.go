@@ -18,8 +18,8 @@ import (
 
 // This file configures sarama's SASL login, and caches the tokens of OAUTHBEARER.
 
-// saslSettings puts a login into the settings of connections. All connections share it, and so the
-// token of OAUTHBEARER.
+// saslSettings adds the SASL login to the configuration of a connection. All connections use the
+// same function, so that they share one OAUTHBEARER token.
 type saslSettings func(*sarama.Config)
 
 // settings returns the function that configures the login of s. For the two mechanisms with tokens,
@@ -98,7 +98,7 @@ const (
 	tokenTimeout = 5 * time.Second
 	// tokenLeft ensures that a token is used only while at least 1/tokenLeft of its lifetime
 	// remains. A SASL session lasts as long as its token, and sarama re-authenticates only near the
-	// end.
+	// end of the session. It must then get a new token, and not the one that is about to expire.
 	tokenLeft = 5
 	// tokenRetry is the least time between two fetches that refused logins cause. A token may have
 	// been revoked, but a broker also refuses good ones when it is busy.

@@ -30,7 +30,8 @@ type Gaps struct {
 type gapShape uint8
 
 const (
-	// beforeTransaction is a single offset before records of a transaction.
+	// beforeTransaction is a single missing offset directly before records of a transaction. It is
+	// the only shape of unused offsets that Lag.RuleOut accepts from Apache Kafka itself.
 	beforeTransaction gapShape = iota + 1
 	// betweenBatches is any other gap between two record batches.
 	betweenBatches
@@ -47,7 +48,8 @@ func (c *Cursor) MayHaveUnused(partition int32) bool {
 	return c.gaps[partition].Compacted > 0 && c.gaps[partition].shape < inBatch
 }
 
-// BeginFrom reports whether compaction may have removed records, but none before an offset.
+// BeginFrom reports whether there is a gap that compaction may have caused, and the first such gap
+// begins at or after offset.
 func (g *Gaps) BeginFrom(offset int64) bool { return g.Compacted > 0 && g.first >= offset }
 
 // The places of the fields in the header of a record batch.
@@ -93,10 +95,11 @@ func (g *Gaps) add(gap Span, shape gapShape) {
 	g.Compacted, g.shape = gap.To, max(g.shape, shape)
 }
 
-// skipKnown removes the first batches that are from known producers, and moves the offset past
-// them.
+// skipKnown drops the leading record batches whose producer ID is in known, and moves the offset past
+// them. known is Cursor.Known, the producers whose records the caller does not need, so those batches
+// need not be decoded.
 func skipKnown(batches []byte, offset int64, known []int64) (rest []byte, next int64) {
-	const withProducer = 2 // the format of a batch
+	const withProducer = 2 // the magic byte of the batch format that has a producer ID
 	rest, next = batches, offset
 	for len(rest) >= batchHeaderBytes && rest[magicAt] == withProducer {
 		size := batchBodyAt + int64(binary.BigEndian.Uint32(rest[batchLengthAt:]))

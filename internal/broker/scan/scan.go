@@ -42,7 +42,8 @@ type Client struct {
 
 	// fetchers has a client for each cluster, by kafka.Cluster.Name.
 	fetchers map[string]*kgo.Client
-	// waits has at most one entry for each partition. It outlasts a cursor, which may fetch only once.
+	// waits remembers which partitions need a longer wait in their fetch requests (package fetchwait).
+	// It is kept here and not in the Cursor, because a cursor may be used for only one fetch.
 	waits map[kafka.TopicPartition]fetchwait.Partition
 }
 

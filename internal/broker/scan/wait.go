@@ -9,8 +9,10 @@ import (
 	"github.com/weirstream/weir/internal/broker/kafka"
 )
 
-// wait returns how long a leader may wait for records of its partitions. The leaders are asked one
-// after another, so they share fetchWait. Client.Poll does not wait for new records.
+// wait returns the maximum wait of a fetch request to the leader of the given partitions. The
+// leaders are asked one after another, so each gets an equal share of fetchWait. A cursor that serves
+// Client.Poll, and so has c.progress, does not wait for new records. In both cases, a partition that
+// may be read from tiered storage can get a longer wait; see package fetchwait.
 func (c *Cursor) wait(partitions []int32, leaders int) (wait time.Duration) {
 	if c.progress == nil {
 		wait = fetchWait / time.Duration(leaders)

@@ -12,8 +12,8 @@ import (
 // zero value is a key about which nothing is known.
 type Key struct {
 	Type types.Type
-	// IsColumn is true for a column of a source's primary_key. Such a column has the type as which
-	// it is read, so reading it never counts as a lossy conversion.
+	// IsColumn is true for a column of a source's primary_key. Such a column is taken to have
+	// whichever type a query reads it as, so reading it never counts as a lossy conversion.
 	IsColumn bool
 	// Parts has the members by name, or the elements by their position from 1. It is nil if they are
 	// unknown, and empty for a constant.
@@ -92,15 +92,17 @@ func (k Key) Judge(reads ...Read) Verdict {
 	return max(verdict, worstPart)
 }
 
-// readAs judges a read of the whole of k that converts it to t. The kind Invalid means no
-// conversion in t, and an unknown type in k.Type.
+// readAs judges a read of the whole of k that converts it to t. If t has the kind Invalid, the
+// read converts nothing. If k.Type has that kind, the type of the key is unknown.
 func (k Key) readAs(t types.Type) Verdict {
 	switch {
 	case k.IsColumn, t.Kind == types.Invalid, KeepsApart(k.Type, t):
 		return Distinct
 	case k.Type.Kind != types.Invalid:
 		return Merges
-	case t.IsInteger(): // a fraction is an error, and is not rounded
+	// The key's type is unknown. Reading it as an integer still merges no keys, because a value with
+	// a fraction causes an error instead of being rounded.
+	case t.IsInteger():
 		return Distinct
 	}
 	return Unknown

@@ -33,7 +33,8 @@ func Unquote(dst, quoted []byte) ([]byte, error) {
 // unescapes text eight bytes at a time, and stops at any other escape sequence or near the end. It
 // returns the extended dst and the rest of text.
 func unescapeQuotes(dst, text []byte) (_, rest []byte) {
-	// This much text gives at least eight bytes, so no word is written beyond the final result.
+	// The loop always writes eight bytes to dst, and may keep fewer. Text of this length unescapes to
+	// at least eight bytes, so the excess never reaches beyond the end of the final result.
 	const least = 8 * len(`\u0000`)
 	for len(text) >= least {
 		w := binary.LittleEndian.Uint64(text)
@@ -52,7 +53,8 @@ func unescapeQuotes(dst, text []byte) (_, rest []byte) {
 	return dst, text
 }
 
-// unescape appends what the escape sequence at the start of text stands for and returns its length, 0 if it is none.
+// unescape appends the character for the escape sequence at the start of text. It also returns the
+// length of that sequence, or 0 if the sequence is invalid.
 func unescape(dst, text []byte) ([]byte, int) {
 	if len(text) < 2 {
 		return dst, 0
@@ -70,8 +72,8 @@ func unescape(dst, text []byte) ([]byte, int) {
 	return dst, 0
 }
 
-// unescapeUnicode appends r, with whose escape sequence text starts, and returns the length that it
-// has read. It joins a surrogate pair.
+// unescapeUnicode appends r, the value of the \uXXXX at the start of text, and returns the number of
+// bytes that it has read. It joins a surrogate pair.
 func unescapeUnicode(dst, text []byte, r rune) ([]byte, int) {
 	if utf16.IsSurrogate(r) {
 		if low, ok := unicodeEscape(text[6:]); ok {

@@ -60,9 +60,10 @@ func NewClient(e Endpoint, conns int, stats *Stats) *Client {
 // Close closes the connections. Calls in progress end through their contexts, and should end first.
 func (c *Client) Close() { c.transport.CloseIdleConnections() }
 
-// Partial reports whether the reply to the last successful Probe said "partial". Such a service can
-// stop in the middle of an entry if a timer is due before the next event, and say how many events
-// it has handled. Its entries may therefore have records of different times.
+// Partial reports whether the reply to the last successful Probe said "partial". While it handles
+// one record, a service may set a timer that must fire before the key's next record. A "partial"
+// service then stops in the middle of the entry, and says how many events it has handled. Only for
+// such a service may Weir put records with different times into one entry.
 func (c *Client) Partial() bool { return c.partial.Load() }
 
 // Probe makes the JSON call with no keys, and records what the service accepts.
@@ -158,8 +159,8 @@ func (c *Client) exchange(ctx context.Context, call *Call, traceparent []byte, e
 	return nil
 }
 
-// replyEncoding returns the encoding that the reply names. Many servers add a default Content-Type
-// such as text/html, which counts as none.
+// replyEncoding returns the encoding that the Content-Type of the reply names, or else that of the
+// request. An unknown type is no error, because many servers add a default such as text/html.
 func replyEncoding(resp *http.Response, ofRequest *encoding) *encoding {
 	name, _, _ := strings.Cut(resp.Header.Get("Content-Type"), ";")
 	for _, enc := range []*encoding{jsonEncoding, protobufEncoding} {

@@ -253,7 +253,8 @@ func (s *jsonScanner) object(member func(name []byte) error) error {
 }
 
 // fields reads an object whose members are among known, each at most once. It calls field at the
-// start of each value. A null counts as absent, except in the first known field.
+// start of each value. A null counts as absent, except in known[0]. That null reaches field, which
+// can reject it or give it a meaning, as it does for the member state of an outcome.
 func (s *jsonScanner) fields(known []string, field func(name string) error) error {
 	var seen uint
 	return s.object(func(name []byte) error {

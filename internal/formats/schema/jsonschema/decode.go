@@ -9,7 +9,8 @@ import (
 	"github.com/weirstream/weir/internal/formats/schema"
 )
 
-// The limits of a number that is validated. The library computes with exact fractions.
+// The limits of a number that is validated. The library computes with exact fractions, so a number
+// such as 1e999999999 would take too much time and memory.
 const (
 	maxNumberBytes    = 1000
 	maxExponentDigits = 3
@@ -28,8 +29,8 @@ type decoder struct {
 	project bool
 	// names are the members to look for. The other slices have an element for each.
 	names []string
-	// labels are the quoted names with a colon. defaults are the reader's defaults, or nil. found
-	// has the values in the current payload, or nil.
+	// labels are the quoted names with a colon. defaults has the defaults of the reader schema
+	// (schema.DecodeOptions.Reader), or nil. found has the values in the current payload, or nil.
 	labels, defaults, found [][]byte
 	// decimals is nil if there are none to convert. converted holds a payload after that conversion.
 	decimals  *decimals
@@ -39,6 +40,7 @@ type decoder struct {
 // NewDecoder implements schema.Message.
 func (m *message) NewDecoder(o schema.DecodeOptions) (schema.Decoder, error) {
 	d := &decoder{project: o.Fields != nil}
+	// Decimals in a key stay in base64. State is stored under the text of a key, which must not change.
 	if !o.Key {
 		d.decimals = m.newWalker().decimalsOf(nil, all{m.selected}, 0)
 	}
@@ -56,7 +58,8 @@ func (m *message) NewDecoder(o schema.DecodeOptions) (schema.Decoder, error) {
 	return d, nil
 }
 
-// addedDefaults returns the top-level properties that only reader declares and that have a default.
+// addedDefaults returns the top-level properties with a default that the reader schema declares and
+// the writer schema m does not. Expressions were checked against the reader schema, and expect them.
 // A reader with several event types has none, because a payload does not tell its type.
 func (m *message) addedDefaults(reader schema.Message) (names []string, defaults map[string][]byte) {
 	r, ok := reader.(*message)
@@ -140,8 +143,9 @@ func (d *decoder) appendMembers(dst []byte) []byte {
 	return append(dst, '}')
 }
 
-// appendCompact appends valid JSON without its white space, and checks its depth. text may begin
-// where dst ends. boundNumbers also checks the size of numbers.
+// appendCompact appends valid JSON without its white space, and checks its depth. text may lie in
+// the same array directly after dst, and is then compacted in place. If boundNumbers is true, it also
+// checks the size of numbers.
 func appendCompact(dst, text []byte, boundNumbers bool) ([]byte, error) {
 	depth, copied := 0, 0
 	for at := 0; at < len(text); at++ {

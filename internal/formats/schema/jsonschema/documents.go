@@ -129,8 +129,9 @@ func (d *documents) find(address string) (schema.Source, error) {
 	return found, nil
 }
 
-// texts holds the text of each JSON object by its location. A compiled schema lacks the order of
-// its properties, unknown keywords, and the keywords beside $ref.
+// texts holds the text of each JSON object by its location. The library's compiled schema lacks the
+// order of its properties, unknown keywords, and the keywords beside $ref, so those are read from
+// these texts.
 type texts map[string][]byte
 
 var pointerEscaper = strings.NewReplacer("~", "~0", "/", "~1")
@@ -157,7 +158,7 @@ func (t texts) add(location string, text []byte) error {
 	})
 }
 
-// keyword returns the value that the first of schemas gives a keyword, or nil.
+// keyword returns the value of the keyword called name in the first schema that has it, or nil.
 func (t texts) keyword(schemas []*validator.Schema, name string) []byte {
 	for _, s := range schemas {
 		if value := member(t[s.Location], name); value != nil {

@@ -11,7 +11,11 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 )
 
-// Fingerprint implements schema.Lossy. Every message is lossy, because it may have unknown fields.
+// A payload can hold more than its JSON form, so decoding it and encoding it again can change it.
+// Such a message is called lossy. This file keeps the original bytes of all that a job has not edited.
+
+// Fingerprint implements schema.Lossy. It hashes the fields of m and of all nested messages. ok is
+// always true, because any Protobuf payload may have unknown fields, which JSON loses.
 func (m *message) Fingerprint() (sum uint64, ok bool) {
 	h := fnv.New64a()
 	seen := map[protoreflect.FullName]bool{m.descriptor.FullName(): true}
@@ -51,7 +55,9 @@ func merge(dst []byte, m protoreflect.MessageDescriptor, original, before, after
 	slices.Sort(numbers)
 	for _, n := range slices.Compact(numbers) {
 		switch f := m.Fields().ByNumber(n); {
-		case is[n] == nil && oneofOf(f) != nil: // original may have a member that a later one displaced
+		// A member of a oneof that the result lacks is dropped, even if it was not edited. original may
+		// have it only because a later member overrode it, and a copy could override the result's.
+		case is[n] == nil && oneofOf(f) != nil:
 		case bytes.Equal(was[n], is[n]):
 			dst = append(dst, had[n]...)
 		case f.Kind() == protoreflect.MessageKind && f.Cardinality() != protoreflect.Repeated &&

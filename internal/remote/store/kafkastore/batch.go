@@ -8,11 +8,12 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
-// recordOverhead is more than a record takes in a batch besides its key and value.
+// recordOverhead is an upper bound on the bytes of a record in a batch, apart from its key and value.
 const recordOverhead = 16
 
-// appender writes to one entry partition. The calls that arrive during a request share the next
-// one, because a broker handles the requests of a connection one after the other.
+// appender writes to one entry partition. A broker handles the requests of a connection one after
+// the other, so concurrent appends would each wait for all earlier ones. The appender therefore
+// combines the calls that arrive during a request into one next request.
 type appender struct {
 	log       topicLog
 	partition int32

@@ -21,8 +21,9 @@ func chunkKey(upload id, number int) []byte {
 	return binary.BigEndian.AppendUint32(upload[:], uint32(number))
 }
 
-// chunkCodec compresses the value of a chunk. A compressed record batch would cost the broker a
-// decompression at the write and at each compaction. Any goroutine may use it.
+// chunkCodec compresses the value of a chunk. Kafka's own compression of record batches is not used,
+// because the broker would decompress each batch at the write and at each compaction. Any goroutine
+// may use a chunkCodec.
 type chunkCodec struct {
 	encoder *zstd.Encoder
 	decoder *zstd.Decoder

@@ -11,12 +11,13 @@ import (
 )
 
 // refuseForeign fails if a partition of the topic begins with the records of another program. It
-// writes nothing, and must precede the advice to compact the topic, which would delete such records.
+// writes nothing. It must run before the check of the topic's settings, whose error advises the user
+// to turn compaction on. Compaction would delete the other program's records.
 //
 // A topic that has the files of a store is accepted, whatever its settings and its other records are.
 //
-// fit means that the topic's settings and partitions suit a store. If such a topic begins with a
-// store's records in partitions 0 and 1, the chunk partitions are not read.
+// A topic is fit if its settings and partitions suit a store. If a fit topic begins with a store's
+// records in partitions 0 and 1, the chunk partitions are not read.
 func (s *Store) refuseForeign(ctx context.Context, topic *topicInfo) error {
 	fit := topic.refusal() == nil
 	for partition := range int32(topic.partitions) { //nolint:gosec // Kafka has the same type
@@ -35,7 +36,9 @@ func (s *Store) refuseForeign(ctx context.Context, topic *topicInfo) error {
 
 		// There is a foreign record. The topic is accepted all the same if a store already uses it.
 		used, err := s.hasEntries(ctx, topic)
-		if !fit && errors.As(err, new(*damagedError)) { // retention deletes the start of an ordinary topic
+		// hasEntries reports damage if the start of the log is gone. In a topic that is not fit, that is
+		// just ordinary retention, and no sign of a damaged store.
+		if !fit && errors.As(err, new(*damagedError)) {
 			err = nil
 		}
 		if used || err != nil {
@@ -58,8 +61,8 @@ func (s *Store) firstRecords(ctx context.Context, partition int32) ([]record.Rec
 	}
 }
 
-// fetchFrom reads a page of the log from offset on, and retries after errors. Before the start of
-// the log, it returns an empty page that leads there.
+// fetchFrom reads a page of the log from offset on, and retries after errors. If offset is before the
+// start of the log, it returns an empty page whose field next is that start.
 func (s *Store) fetchFrom(ctx context.Context, partition int32, offset int64, maxBytes int32) (p page, err error) {
 	err = retry(ctx, func() (err error) {
 		p, err = s.log.fetch(ctx, partition, offset, maxBytes)
@@ -72,8 +75,9 @@ func (s *Store) fetchFrom(ctx context.Context, partition int32, offset int64, ma
 	return p, err
 }
 
-// isOwn reports whether a store could have written r to a partition. That is a marker, an entry or
-// its removal in an entry partition, or a chunk or its tombstone in a chunk partition.
+// isOwn reports whether a store could have written r to a partition. That is a sync record or the
+// record of a sweep (sweep.go) anywhere, an entry or its removal in an entry partition, or a chunk or
+// its tombstone in a chunk partition.
 func isOwn(partition int32, r *record.Record) bool {
 	switch key := string(r.Key); {
 	case key == syncKey, key == sweptKey:

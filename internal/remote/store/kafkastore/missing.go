@@ -66,7 +66,8 @@ func (s *Store) Missing(ctx context.Context, names []string) (missing []string, 
 	return missing, nil
 }
 
-// chunkAudit has the files of one chunk partition that were seen before, and those to check now.
+// chunkAudit lists files of one chunk partition. seen has those that earlier calls of Missing have
+// found whole, and wanted has those that this call must check.
 type chunkAudit struct{ seen, wanted []*entry }
 
 // audit returns the names of the wanted files that have lost chunks. It adds the files that are
@@ -101,9 +102,10 @@ func (s *Store) audit(ctx context.Context, partition int32, a chunkAudit, seen s
 	return lost, nil
 }
 
-// confirm adds a.seen to seen, unless the partition has lost its end. Without wanted files it
-// leaves that check to a later call. If the chunk with the highest offset among those files still
-// exists, no truncation has reached any of them.
+// confirm adds the files of a.seen to seen, unless a truncation may have removed their chunks. It
+// fetches only the chunk with the highest offset among them: if that still exists, no truncation has
+// reached any of them. If a.wanted is empty, the answer is not needed yet, so confirm adds the files
+// unchecked and leaves the fetch to a later call.
 func (s *Store) confirm(ctx context.Context, a chunkAudit, seen seenFiles) error {
 	if len(a.seen) > 0 && len(a.wanted) > 0 {
 		last := slices.MaxFunc(a.seen, func(x, y *entry) int {

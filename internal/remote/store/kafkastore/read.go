@@ -81,7 +81,8 @@ type cachedChunk struct {
 // Close implements io.Closer.
 func (*file) Close() error { return nil }
 
-// ReadAt implements io.ReaderAt. It fetches only the chunks of the range.
+// ReadAt implements io.ReaderAt. It fetches only the chunks of the range. A file of up to maxInline
+// bytes has no chunks, because its content is in its entry.
 func (f *file) ReadAt(p []byte, offset int64) (int, error) {
 	if f.entry.Size <= maxInline {
 		return bytes.NewReader(f.entry.inline).ReadAt(p, offset)
@@ -189,8 +190,10 @@ func (s *Store) fetchChunk(ctx context.Context, e *entry, number int) ([]byte, e
 	return p.records[0].Value, nil
 }
 
-// fetchAtEnd repeats the fetch of an offset that a broker did not have. The broker may be a deposed
-// leader, or a new one whose high watermark lags. Only a write tells those from a truncated log.
+// fetchAtEnd repeats the fetch of an offset that a broker did not have. Either the log was truncated,
+// or the broker is a deposed leader, or a new one whose high watermark lags. Only the offset of a new
+// write proves where the log ends, so a store in the mode Deciding first writes a sync record. A
+// store in the mode Inspecting writes nothing for a read, and only looks the leader up again.
 func (s *Store) fetchAtEnd(ctx context.Context, partition int32, offset int64) (page, error) {
 	var end int64
 	var err error

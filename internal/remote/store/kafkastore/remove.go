@@ -33,9 +33,9 @@ func (s *Store) RemoveAll(ctx context.Context, names []string) error {
 	return nil
 }
 
-// removeEntries removes the entries before their chunks (rule 6). In partition 1 a removal is a
-// tombstone. In partition 0 it is a value that never expires, because a replica that missed a
-// tombstone would bring the file back.
+// removeEntries removes the entries first and their chunks afterwards, so that no file ever exists
+// without its content (rule 6). In partition 1 a removal is a tombstone. In partition 0 it is a value
+// that never expires, because a replica that missed a tombstone would bring the file back.
 func (s *Store) removeEntries(ctx context.Context, partition int32, entries []*entry) error {
 	removals := make([]record.Record, len(entries))
 	for i, e := range entries {
@@ -70,7 +70,8 @@ func (s *Store) removeChunks(ctx context.Context, entries ...*entry) error {
 // removalsPerBatch keeps a batch of removals smaller than a chunk.
 const removalsPerBatch = 4096
 
-// appendRepeatable writes records whose duplicates do no harm: removals and markers.
+// appendRepeatable writes records whose duplicates do no harm, so that it can retry: removals, and
+// the bookkeeping records that the function marker makes.
 func (s *Store) appendRepeatable(ctx context.Context, partition int32, records ...record.Record) error {
 	for batch := range slices.Chunk(records, removalsPerBatch) {
 		err := retry(ctx, func() (err error) {

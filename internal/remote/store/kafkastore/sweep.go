@@ -31,8 +31,9 @@ type sweep struct {
 	last int64
 }
 
-// Sweep implements checkpoint.Store (rule 8). Chunks have no names, so it covers the whole topic. It
-// goes by the brokers' clocks and not by the caller's, and looks for chunks once a day.
+// Sweep implements checkpoint.Store (rule 8). A chunk does not tell its file's name, so Sweep covers
+// the whole topic and not only folder. It goes by the brokers' clocks and ignores the caller's time.
+// It looks for chunks at most once a day.
 func (s *Store) Sweep(ctx context.Context, folder string, _ time.Time) error {
 	if err := s.begin(ctx, folder); err != nil {
 		return err
@@ -64,8 +65,8 @@ func (s *Store) Sweep(ctx context.Context, folder string, _ time.Time) error {
 			return err
 		}
 	}
-	// A void entry has lost the race for its offset, and may take a tombstone: it is still void on
-	// a replica that misses the tombstone.
+	// A void entry has lost the race for its offset. Unlike other entries of partition 0, it can be
+	// removed with a tombstone, because a replica that misses the tombstone brings no file back.
 	if err := s.appendRepeatable(ctx, sharedPartition, w.void...); err != nil {
 		return err
 	}

@@ -18,7 +18,8 @@ import (
 
 const (
 	checkInterval = time.Minute
-	// rateWindow is long enough that one large checkpoint causes no warning.
+	// rateWindow is the period over which the upload rate is averaged. It is long enough that one
+	// large checkpoint causes no warning about that rate.
 	rateWindow = 10 * time.Minute
 	// leaderLag is how long the high watermark of a new leader may take to catch up.
 	leaderLag = 5 * time.Second
@@ -79,14 +80,14 @@ func (s *Store) load(ctx context.Context) error {
 	return s.loadShared(ctx, sharedEnd)
 }
 
-// loadShared reads partition 0, and fails if Kafka has lost its last changes. known is the highest
-// sharedEnd among the entries of partition 1, so the changes must reach that offset. A new leader
-// gets leaderLag to catch up.
+// loadShared reads partition 0, and fails if Kafka has lost its last changes. Each entry of
+// partition 1 notes in sharedEnd how far its writer had seen changes in partition 0. known is the
+// highest such offset, so the changes must still reach it. A new leader gets leaderLag to catch up.
 //
 // The ledger shows the loss of a checkpoint, but only this check shows the loss of an entry in
 // partition 0, such as a rollback request, or of its removal. Running instances notice a truncation
-// when a write lands below the end that they know. Sync records of repeated starts would fill that
-// gap, so loadShared writes none.
+// when a write lands below the end that they know. If each failed start wrote a sync record, the
+// log would grow back to that end and hide the truncation from them. So loadShared writes none.
 func (s *Store) loadShared(ctx context.Context, known int64) error {
 	for began := time.Now(); ; {
 		var changed int64
@@ -152,7 +153,8 @@ func (s *Store) check(ctx context.Context) error {
 		if first.outOfRange {
 			return s.condemn(lostStart(s.name, v.partition))
 		}
-		// An instance without subtasks stays ready to take over, and reports current sizes.
+		// Bring the view up to date. An instance without subtasks may read nothing else, and would
+		// otherwise report old sizes, and have much to read when it takes over.
 		if err := s.read(ctx, v.partition, ownWrites, Deciding, func(*index) {}); err != nil {
 			return err
 		}

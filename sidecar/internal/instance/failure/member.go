@@ -22,8 +22,8 @@ func (e *RemoteError) Error() string {
 }
 
 // Redacted implements redact.Redacter: it returns the message without the contents of records. An
-// instance of an earlier release sends no redacted text. Its whole message is then hidden if errors
-// with that cause may quote records.
+// instance of an earlier release sends no redacted text. Its whole message is then hidden if
+// Fault.Cause is an operator, the data or the state, because such errors may quote records.
 func (e *RemoteError) Redacted() string {
 	text := e.Fault.Text
 	if slices.Contains([]jobstatus.Cause{jobstatus.CauseOperator, jobstatus.CauseData, jobstatus.CauseState},
@@ -122,7 +122,7 @@ func (e *OtherPipelineError) Error() string {
 		"all instances of a job must run the same file and version", e.Instance)
 }
 
-// OtherKafkaError says that this instance has its brokers in another Kafka cluster than the coordinator.
+// OtherKafkaError says that this instance and the coordinator connect to different Kafka clusters.
 type OtherKafkaError struct {
 	// Own and Coordinator identify the Kafka clusters of this instance and of the coordinator.
 	Own, Coordinator string
@@ -140,7 +140,7 @@ func (e *OtherKafkaError) Error() string {
 // OperatorDecides reports that a restart cannot fix the error: an administrator must act.
 func (e *OtherKafkaError) OperatorDecides() bool { return true }
 
-// OtherStoreError says that this instance has its checkpoints elsewhere than the coordinator.
+// OtherStoreError says that this instance and the coordinator use different checkpoint stores.
 type OtherStoreError struct {
 	// Store is that of this instance.
 	Store string

@@ -57,7 +57,8 @@ type NewerResultsError struct {
 	Job, Savepoint string
 	// Committed is the last checkpoint of the job.
 	Committed record.CheckpointID
-	// Replay is the value of --replay if it is not the last checkpoint, and 0 if it was not given.
+	// Replay is the value of --replay, or 0 without that option. It differs from Committed, since
+	// --replay with the last checkpoint would have allowed the restore.
 	Replay record.CheckpointID
 	// fork is the name by which another job can refer to the savepoint.
 	fork string
@@ -79,8 +80,9 @@ func (e *NewerResultsError) Error() string {
 // OperatorDecides reports that a restart cannot fix the error: an administrator must act.
 func (e *NewerResultsError) OperatorDecides() bool { return true }
 
-// Option is the option of weir run that writes the results again. It holds for this one checkpoint,
-// so a restart does not repeat it.
+// Option returns the option of weir run that restores the savepoint and writes the results again.
+// The option applies only while the checkpoint that it names is the job's last one. So a later
+// restart with the same command line does not go back to the savepoint a second time.
 func (e *NewerResultsError) Option() string { return fmt.Sprintf("--replay=%d", e.Committed) }
 
 // NewerResults returns a *NewerResultsError. fork is the name under which another job finds the
@@ -119,9 +121,9 @@ func (e *RestoredError) Unwrap() error { return e.Loss }
 // OperatorDecides reports that a restart cannot fix the error: an administrator must act.
 func (e *RestoredError) OperatorDecides() bool { return true }
 
-// Option returns the option of weir run that rolls back to the savepoint. If the pipeline is
-// incompatible with the savepoint too, it was changed again and not reverted, and the option
-// continues from the last checkpoint instead.
+// Option returns the option of weir run that rolls back to the savepoint. If the pipeline cannot
+// keep the state of the savepoint either, the user has evidently made a new change and does not want
+// a rollback. The option then drops the state in question and continues from the last checkpoint.
 func (e *RestoredError) Option() string {
 	if !e.fits {
 		return e.Loss.Option()

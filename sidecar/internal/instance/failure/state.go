@@ -20,11 +20,12 @@ type StateLossError struct {
 	// reason.
 	Operators []string
 	Changes   []topology.Change
-	// keys names those of Operators that only have another key expression, as --same-keys takes
-	// them.
+	// keys names those of Operators that would lose their state only because their key expression
+	// has changed. The names are spelled as --same-keys expects them.
 	keys []string
-	// resuming names the sources and operators that continue upstream of a table among Operators,
-	// and so will not send its rows again.
+	// resuming is set if one of Operators is a table that would start empty. It names the sources
+	// and operators upstream of that table which resume from their checkpointed position, and so
+	// would never send the table's earlier rows again.
 	resuming []string
 	// Remedy tells the user how to avoid a loss, or is empty. It is the first such advice that any
 	// of Operators has.
@@ -115,7 +116,8 @@ func (e *StateLossError) keep() string {
 // OperatorDecides reports that a restart cannot fix the error: an administrator must act.
 func (e *StateLossError) OperatorDecides() bool { return true }
 
-// Option returns the option of weir run that drops the state. It is empty if a table would lose its rows.
+// Option returns the option of weir run that drops the state. It is empty if a table would lose its
+// rows, because the job would then run with an incomplete table. Rebuild has the advice for that case.
 func (e *StateLossError) Option() string {
 	if len(e.resuming) > 0 {
 		return ""
@@ -155,7 +157,8 @@ func (e *StateValueError) Unwrap() error { return e.Cause }
 // OperatorDecides reports that a restart cannot fix the error: an administrator must act.
 func (e *StateValueError) OperatorDecides() bool { return true }
 
-// PlanError says that the job cannot be laid out over its topics as they are now.
+// PlanError says that no execution plan can be made from the pipeline, its current topics and its
+// stored state.
 type PlanError struct{ Cause error }
 
 // Error is the text of the cause, which the planner words for a person.

@@ -25,7 +25,8 @@ func NewCheckpoints(tracer *tracing.Tracer, attempt record.Attempt, next coordin
 	return &Checkpoints{next: next, tracer: tracer, attempt: attempt, open: map[record.CheckpointID]*tracing.Span{}}
 }
 
-// Phase implements coordinator.Observer.
+// Phase implements coordinator.Observer. The coordinator reports the pseudo-phase "total" once a
+// checkpoint is committed, so that ends the trace. Any other phase becomes a span.
 func (c *Checkpoints) Phase(n record.CheckpointID, phase string, took time.Duration) {
 	c.next.Phase(n, phase, took)
 	switch {
@@ -45,7 +46,8 @@ func (c *Checkpoints) Abandon(open []coordinator.Open) {
 		return
 	}
 	for _, o := range open {
-		if o.Checkpoint > c.committed { // the coordinator's status may lack its last event
+		// open can be slightly out of date, and list a checkpoint that has been committed since.
+		if o.Checkpoint > c.committed {
 			c.addPhase(o.Checkpoint, o.Phase, o.Since, outcome)
 			c.end(o.Checkpoint, outcome)
 		}

@@ -32,9 +32,13 @@ func (j *Job) eventTimes() map[string]checkpoint.EventTime {
 }
 
 // cut returns the end of the replay for each partition of the plan, in their order. If r has a cut
-// already, its offsets stay. If the repair is exact, or the replay discards records or counts rows,
-// it ends where the last checkpoint is. Otherwise it ends at the ends of the topics, so that no
-// partition lags another.
+// already, its offsets stay. Otherwise the replay usually ends at the ends of the topics, so that no
+// partition lags another. It ends at the offsets of the last checkpoint in three cases:
+//   - The repair is exact.
+//   - The replay discards records, such as dead letters. Beyond that checkpoint, it would discard
+//     some that the job has never written.
+//   - The row counts of the replay's tables will be compared with the job's (r.JobRows), which
+//     requires the same input.
 func (j *Job) cut(ctx context.Context, r *checkpoint.Repair) (cut []record.Position, err error) {
 	known, keepsOffsets := r.Cut, true
 	if known == nil {
@@ -58,8 +62,9 @@ func (j *Job) cut(ctx context.Context, r *checkpoint.Repair) (cut []record.Posit
 			// hasRead is false for a source that is new in this pipeline. Its replay ends at the end of
 			// its topic.
 			hasRead := len(earlier) > 0 || resuming[name]
-			// The job's own watermark replaces the idle mark of endsOf. Without such a watermark, the
-			// mark is still removed if the job had records left to read in the partition.
+			// endsOf may have marked the partition as idle. If the job had a usable watermark there,
+			// that watermark applies instead. If not, the partition still is not idle if the job had
+			// records left to read in it, and the empty clock removes the mark.
 			if clock := j.clockAfter(was, times[name]); clock.Timed || hasRead && was.Offset < p.Offset {
 				p.Clock = clock
 			}
@@ -72,7 +77,8 @@ func (j *Job) cut(ctx context.Context, r *checkpoint.Repair) (cut []record.Posit
 	return cut, nil
 }
 
-// discards reports whether a replay drops records that no correction restores, such as dead letters.
+// discards reports whether the replay has a silent topic that is not corrected afterwards, such as
+// a topic of dead letters. The replay's records for that topic are never written.
 func discards(r *checkpoint.Repair) bool {
 	return slices.ContainsFunc(r.Silent, func(topic string) bool {
 		return !slices.ContainsFunc(r.Outputs, func(c checkpoint.Correction) bool { return c.Topic == topic })

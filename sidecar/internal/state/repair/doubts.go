@@ -18,8 +18,10 @@ import (
 const (
 	// Late means that the replay has dropped many more records as late than the job did.
 	Late = "late"
-	// Redriven means that the replay has left out the copy of a dead letter, which weir dlq redrive
-	// had written to another topic than that of the original.
+	// Redriven concerns the copies of dead letters that weir dlq redrive writes to an input. A replay
+	// skips such a copy, because it also reads the original. Redriven means that it has skipped a
+	// copy whose original is in another topic. That record now counts only if the pipeline accepts
+	// the original.
 	Redriven = "redriven"
 )
 
@@ -88,7 +90,8 @@ func (e *DoubtError) Error() string {
 	return strings.Join(texts, "; ")
 }
 
-// OperatorDecides reports that another replay would end in the same way.
+// OperatorDecides reports that an administrator must act, because another replay would show the
+// same risks. Package failure describes this method and Option.
 func (e *DoubtError) OperatorDecides() bool { return true }
 
 // Option is the flag of weir rebuild that accepts the risks.
@@ -110,7 +113,8 @@ func (o Orders) Doubt(r *checkpoint.Repair) error {
 	return CheckReplay(r, slices.Concat(o.Request.Accepted, o.acceptedLater))
 }
 
-// mayCorrect reports whether the phase of r is done, and the next one may begin.
+// mayCorrect reports whether the corrections may begin after the replay r: it is done, it is not
+// canceled, and no doubt holds it up.
 func (o Orders) mayCorrect(r *checkpoint.Repair) bool {
 	return r.Done && !o.cancels(r) && o.Doubt(r) == nil
 }
@@ -124,8 +128,9 @@ func rollbackRisks(r *checkpoint.Repair) []Risk {
 	return replayRisks(r, nil)
 }
 
-// consents returns the notes that hold the risks which the user has accepted during a rebuild. They
-// are stored apart, because the request itself cannot change.
+// consents returns the entries in the checkpoint store that list the risks which the user has
+// accepted while the rebuild id was running. They are separate from the rebuild's stored request,
+// because that cannot be changed.
 func consents(catalog *checkpoint.Catalog, id string) checkpoint.Notes {
 	return catalog.Notes("accepted-" + id)
 }

@@ -20,8 +20,9 @@ import (
 )
 
 // This file finds the input that a replay can no longer read, because retention or compaction has
-// removed it, a topic was replaced, or the source starts later. For each source, it estimates the
-// latest event time of a missing record. decision.go then tells which results that can affect.
+// removed it, a topic was replaced, or the source has a start time that skips it. For each source,
+// it estimates the latest event time of a missing record. decision.go then tells which results that
+// can affect.
 //
 // The deleted records cannot be read, so the estimate starts from the remaining ones. The event
 // times that the job noted while it ran improve it; see quiet.go and unsorted.go.
@@ -46,7 +47,7 @@ func (l *losses) add(source string, latest int64, format string, args ...any) {
 	}
 }
 
-// remove notes that a source of the graph lacks nothing.
+// remove notes that a source of the pipeline lacks nothing, in any of the topics that it reads.
 func (l *losses) remove(name string) {
 	delete(l.latest, name)
 	maps.DeleteFunc(l.starts, func(source string, _ []int64) bool { return subscription.SourceOf(source) == name })
@@ -68,9 +69,10 @@ func (e *edit) lossesOf(t *sinkTopic, shared *losses, from *checkpoint.Savepoint
 	}
 
 	for _, former := range e.formerInputs(topic) {
-		// The savepoint has the records that the query had read from a former input by then. They are
-		// lost without that state, or if the query went on reading the topic. Nothing is lost if the
-		// new query reads the topic again.
+		// former is a topic that this query once read. The savepoint's state includes what the query
+		// had read from it by then. So records are missing if the replay does not start from that
+		// state, or if the query went on reading the topic after the savepoint. Nothing is missing if
+		// the new query reads the topic again.
 		isLost := !isRestored || former.IsLostAfter(from.Checkpoint, from.Positions)
 		if !isLost || slices.Contains(e.inputsOf(topic), former.Topic) || planted.Is(planted.ForgetFormerInput) {
 			continue
@@ -82,11 +84,14 @@ func (e *edit) lossesOf(t *sinkTopic, shared *losses, from *checkpoint.Savepoint
 	return l
 }
 
-// addInputBefore adds the records before a savepoint that lacks the query of a topic.
+// addInputBefore handles a topic whose query was added after the savepoint from. The replay starts
+// at the savepoint's offsets, without state for that query, so all earlier input is added to l.
 func (e *edit) addInputBefore(from *checkpoint.Savepoint, topic string, l *losses) {
 	upstream := topology.StreamsBefore(e.Settings.Graph, topic)
 	for _, s := range e.Settings.Graph.Sources {
-		if !upstream[s.Name] || s.Shape.Table && e.canUseRows(s.Name) { // a backfill gives the query those rows
+		// Nothing is missing from a table source whose stored rows can be used, because the query is
+		// recomputed from those rows.
+		if !upstream[s.Name] || s.Shape.Table && e.canUseRows(s.Name) {
 			continue
 		}
 		for _, p := range from.Positions {
@@ -119,7 +124,7 @@ func (j *Job) findLosses(ctx context.Context, from *checkpoint.Savepoint) (*loss
 
 	for _, i := range j.startingOver(from) {
 		s := &j.Sources[i]
-		policy, _ := j.cleanupPolicy(ctx, s.Topic) // historyRisks reports an error
+		policy, _ := j.cleanupPolicy(ctx, s.Topic) // if this fails, historyRisks reports a risk
 		switch name := subscription.SourceOf(s.Name); {
 		// Records of any time may be missing in the first two cases, so the loss lasts until EndOfTime.
 		case slices.Contains(lost, name):

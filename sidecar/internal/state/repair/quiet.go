@@ -18,7 +18,7 @@ import (
 // before it. missing.go reads the marks.
 
 const (
-	// quietPeriod is the least step in the event time of a partition that gets a mark.
+	// quietPeriod is the smallest gap in the event time of a partition that gets a mark.
 	quietPeriod = 10 * time.Minute
 	// maxMarks limits the marks of a job, in memory and in the store.
 	maxMarks = 1024
@@ -79,7 +79,8 @@ func (q *QuietPeriods) Store(ctx context.Context, catalog *checkpoint.Catalog) {
 	q.mu.Unlock()
 
 	add := func(marks []checkpoint.TimeMark) []checkpoint.TimeMark { return thin(append(marks, added...)) }
-	if len(added) > 0 && catalog.UpdateTimeMarks(ctx, add) != nil { // checkpoints report a failing store
+	// The error need not be reported: a failing store also shows in the errors of checkpoints.
+	if len(added) > 0 && catalog.UpdateTimeMarks(ctx, add) != nil {
 		q.mu.Lock()
 		defer q.mu.Unlock()
 		q.unstored = add(q.unstored)
@@ -94,7 +95,8 @@ func thin(marks []checkpoint.TimeMark) []checkpoint.TimeMark {
 	})
 }
 
-// worthiest returns up to limit elements, those with the greatest size for their age.
+// worthiest returns up to limit elements, those with the highest ratio of size to age. measure
+// returns an element's size, and the event time from which its age counts.
 func worthiest[T any](list []T, limit int, measure func(T) (size, eventTime int64)) []T {
 	if len(list) <= limit {
 		return list

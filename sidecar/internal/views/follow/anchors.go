@@ -68,8 +68,10 @@ func (r *replica) checkAnchors(ctx context.Context) error {
 	return err
 }
 
-// recheckAnchors runs after each restart of the job, which a loss of records usually causes, and hourly.
-// A replica that read on would skip records, and its snapshots would pass that on to every load.
+// recheckAnchors calls checkAnchors once an hour, and whenever run shows that the job has restarted,
+// because a loss of records in Kafka usually restarts the job. Without the check, the replica would
+// continue from its old offsets and miss the new records before them. Its snapshots would then pass
+// the wrong rows on to every later load.
 func (r *replica) recheckAnchors(ctx context.Context, run string) error {
 	if run == r.run && time.Since(r.checked) < time.Hour {
 		return nil

@@ -18,7 +18,8 @@ import (
 const (
 	// quickLoad is the duration up to which a load does not check the retention of tombstones.
 	quickLoad = time.Minute
-	// maxClockSkew is how far the coordinator's clock may be ahead.
+	// maxClockSkew is how far the coordinator's clock, which dates the checkpoints, may be ahead of
+	// this instance's clock.
 	maxClockSkew = 30 * time.Second
 )
 
@@ -39,8 +40,9 @@ type gaps struct {
 	stable []scan.Span
 }
 
-// lagFromNow returns the compaction lag of a topic for the offsets after its present ends. Earlier
-// ones may have been compacted with a lower lag. An unknown lag is 0.
+// lagFromNow returns the topic's min.compaction.lag.ms, the time for which compaction leaves a new
+// record alone. The result applies only to offsets after the topic's present ends, because the
+// setting may have been lower when earlier ones were compacted. An unknown lag is 0.
 func (f *follower) lagFromNow(ctx context.Context, topic string) scan.Lag {
 	millis := scan.CurrentLags(ctx, f.client.Cluster, topic)[topic]
 	if millis <= 0 {
@@ -84,7 +86,7 @@ func (r *replica) noteGaps(ctx context.Context, cursor *scan.Cursor, partitions 
 		if found.Compacted <= r.next[p] && !found.Trimmed {
 			continue
 		}
-		if r.log != nil {
+		if r.log != nil { // the replica is published
 			return errGap
 		}
 		if r.restored != nil {
@@ -99,7 +101,7 @@ func (r *replica) noteGaps(ctx context.Context, cursor *scan.Cursor, partitions 
 // has trimmed the topic, because a new replica would lack those rows. Nor is it so if r is still
 // loading and has passed gaps: r must then catch up with a later cut, and so would every new one.
 func (r *replica) replaceable(ctx context.Context) bool {
-	if r.log == nil && !r.gaps.last.IsZero() {
+	if r.log == nil && !r.gaps.last.IsZero() { // log is nil until the replica is published
 		return false
 	}
 	now, err := r.client.Describe(ctx, r.topic.Name)
@@ -138,7 +140,8 @@ func (r *replica) checkGaps(ctx context.Context, cut commits.Cut) error {
 	return r.checkNoTransaction(ctx, above)
 }
 
-// checkNoTransaction returns errCompacted if the spans have a committed transaction, or may have had one.
+// checkNoTransaction returns errCompacted if the spans have a record of a committed transaction, or
+// a gap where compaction may have removed one.
 func (r *replica) checkNoTransaction(ctx context.Context, spans []scan.Span) error {
 	cursor := r.client.Cursor(r.topic, spans)
 	err := cursor.Each(ctx, func(fetched *scan.Record) error {

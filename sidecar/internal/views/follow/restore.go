@@ -30,7 +30,9 @@ type snapshotError struct {
 func snapshotName(def *viewdef.View) string { return snapshots.Digest(def.Name, def.Topic) }
 
 // snapshotScope returns a digest of everything that must be unchanged for a snapshot to be valid.
-// It returns "" if offsets do not determine the rows, so that no snapshot may be used.
+// It returns "", so that no snapshot is used, if equal offsets need not mean equal rows. That is so
+// without a topic ID, since the topic may have been recreated, and after a change of the encoding or
+// the partitioning of the keys (Rekeyed).
 func snapshotScope(def *viewdef.View, cut commits.Cut) string {
 	if cut.TopicID.IsZero() || cut.Rekeyed {
 		return ""
@@ -39,7 +41,8 @@ func snapshotScope(def *viewdef.View, cut commits.Cut) string {
 		def.Decoding, def.Retention.Period, def.Retention.Columns)
 }
 
-// restore fills a new replica from a snapshot, if there is one. It returns a cut that the replica precedes.
+// restore fills a new replica from a snapshot, if there is one. It returns the cut up to which the
+// replica must then read. That may be later than the given cut, since the snapshot may be newer.
 //
 // A failure is a snapshotError, unless the snapshot is not to blame: the local index is broken, or
 // the anchors (anchors.go) could not be read from Kafka.
@@ -49,7 +52,7 @@ func (f *follower) restore(ctx context.Context, cut commits.Cut) (commits.Cut, e
 	if err != nil {
 		f.Logger.Warn("the snapshots of a view cannot be listed; reading its whole topic", "error", err)
 	}
-	if info.Scope == "" {
+	if info.Scope == "" { // there is no snapshot to use
 		return cut, nil
 	}
 
@@ -102,7 +105,8 @@ func (f *follower) awaitCommit(ctx context.Context, cut commits.Cut, wanted reco
 	}
 }
 
-// header describes the replica, which has reached the cut. resume reverses it.
+// header returns the header for a snapshot of the replica, which has reached the cut. The method
+// resume reads such a header back.
 func (r *replica) header(cut commits.Cut, rows int64) snapshots.Header {
 	return snapshots.Header{
 		Checkpoint: cut.Checkpoint, Rows: rows, Ends: cut.Ends, Anchors: slices.Clone(r.anchors),

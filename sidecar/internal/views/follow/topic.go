@@ -10,8 +10,9 @@ import (
 	"github.com/weirstream/weir/internal/formats/duration"
 )
 
-// A topic that deletes old records can lose rows that its view should have, which shows only at the
-// next load. This file polls the topic's retention, and warns of such a loss.
+// A topic that deletes old records can lose rows that its view should have. The loss goes unnoticed
+// until the view is next loaded from the topic, as after a restart. This file polls the topic's
+// retention, and warns of such a loss in advance.
 
 // The retention of a view's topic is read once in retentionPoll, within retentionTimeout.
 const retentionPoll, retentionTimeout = time.Minute, 5 * time.Second
@@ -41,14 +42,16 @@ func (f *follower) watchRetention(ctx context.Context) {
 	})
 }
 
-// outlasts reports whether Kafka deletes by time, and only after a row has expired. Kafka goes by
-// the timestamp of a record, and the view by the time in its row, which is later by at most e.Lead.
+// outlasts reports whether Kafka keeps each record at least until the view's own retention, e.Period,
+// has expired its row. Kafka goes by the timestamp of a record, and the view by the time in its row,
+// which is later by at most e.Lead. A view without a retention needs its rows forever.
 func (t *topicRetention) outlasts(e *expiry) bool {
 	return e.Period > 0 && t.Age.Milliseconds() >= e.Period.Milliseconds()+e.Lead
 }
 
-// warnOfTopic warns if Kafka will delete rows that the view should have, because of their age. A limit of
-// bytes may never be reached, so Version.Incomplete reports it only once it is.
+// warnOfTopic warns if the topic's retention.ms will delete rows that the view should have. It does
+// not warn of retention.bytes, because that limit may never be reached. Once Kafka has deleted records
+// because of it, Version.Incomplete reports that.
 func (f *follower) warnOfTopic() {
 	if f.replica != nil {
 		f.view.topicWarning.set(f.Logger, f.describeLoss())

@@ -1,4 +1,5 @@
-// Package borrowed reads a table whose rows are stored only in the packed lists of its top.
+// Package borrowed reads a borrowed table: the result table of a top (a top-N operator) whose rows
+// are stored only in the state of that top.
 //
 // A top-3 can store the three rows of a key as one entry, called a packed list. Its table NAME.rows
 // then has no entries of its own; see dag/ranked.go. Code that needs the rows of that table from a
@@ -20,7 +21,7 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// IsTable reports whether a step of b is a table whose rows are in its top.
+// IsTable reports whether a step of b is a borrowed table.
 func IsTable(b *blueprint.Blueprint, step string) bool {
 	var state stage.State
 	o := b.Operator(step)

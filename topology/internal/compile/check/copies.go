@@ -22,8 +22,9 @@ func connectCopies(g *dag.Graph) {
 	}
 }
 
-// connectCopy tells each source of k the schema of k, for the keys or else for the values. It does
-// nothing if an operator in between replaces them.
+// connectCopy passes the schema of the sink k to the decoders of the sources that feed it. That is
+// the key schema if keys is true, and the value schema otherwise. It does nothing if an operator in
+// between replaces those keys or values.
 func connectCopy(g *dag.Graph, k *dag.SinkNode, keys bool) {
 	// from is the lineage of the sink's inputs. Computed is true if an operator such as map has
 	// replaced the values, and Rekeyed if one has replaced the keys.

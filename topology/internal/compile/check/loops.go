@@ -41,9 +41,11 @@ func (c *compilation) refuseReaders(path, topic string, closesLoop func(source s
 	}
 }
 
-// watermarkLoops refuses a topic that the job both writes and reads, if the writer would pause for
-// the watermark of the reader; see dag/intermediate.go. The reader would then become idle, and its
-// next records would be late. Graph.Complete must have run.
+// watermarkLoops refuses a topic that the job both writes and reads, if the job would wait for
+// itself; see dag/intermediate.go. A source pauses while it is ahead of the watermark of another
+// source with which it is joined. If the paused source is the one that feeds the topic, the source
+// that reads the topic gets nothing and becomes idle. Its next records would then be late.
+// Graph.Complete must have run.
 //
 // A job that writes clean from raw, and also joins raw with clean by event time, is such a case.
 // AwaitedBy returns the streams for which the writers of a topic may pause.

@@ -21,10 +21,10 @@ func (c *compilation) warnOfMixedTimes(path string) {
 	c.graph.Warnings = append(c.graph.Warnings, written.Fault{Path: path, Message: mixedTimes})
 }
 
-// refusedAsText reports whether a comparison would be wrong as one of texts, as for timestamps with
-// different numbers of digits. Release 049076b refuses such a pipeline. No job depends on the
-// textual result, so the operands can be compared as times. sides has the two operands, and its
-// Path is the compared field.
+// refusedAsText reports whether comparing two operands as texts would give wrong results, as for
+// timestamps with different numbers of digits. The expression's scope then compares them as times.
+// That changes the results of no existing job, because release 0.2.0 refused such a pipeline. sides
+// has the two operands, and its Path is the compared field.
 func (v *verbCompilation) refusedAsText(sides expression.Comparison) bool {
 	return len(v.faults) == 0 && sides.Path != "" && textMismatch(copiedTypesOf(v.graph), v.node, sides) != ""
 }

@@ -11,8 +11,8 @@ import (
 // convert the row after an edit, the comparison needs the SQL type. This file walks upstream
 // through the steps that pass a column on unchanged, to the expression that has computed it.
 
-// Definition returns an expression that has the SQL type of a column of in. It is zero if the streams do
-// not state one type.
+// Definition returns the expression that computes the given column of the input, and so has its SQL
+// type. The result is zero unless all streams of the input state the same type.
 func (in Input) Definition(column string) (definition steps.Tree) {
 	// A step such as a filter keeps the fields of its input (Passes), and edits none
 	// (Origins.Fields). Skipping returns the nearest streams upstream of such steps. A union gives
@@ -43,8 +43,8 @@ func definitionIn(b *blueprint.Blueprint, o *blueprint.OperatorBlueprint, column
 	}
 
 	t := o.Step.Column(column).Tree
-	// field is "" if t is more than a copy. side is negative if the name has neither left nor
-	// right.
+	// field is "" if t does more than copy a field. In a join, side is negative if the field's name
+	// lacks the prefix left or right. In both cases, t itself is the definition.
 	side, field := verb.Left, t.Copied()
 	if joins(o) {
 		side, field = expression.SideOf(field)

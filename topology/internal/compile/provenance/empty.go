@@ -7,10 +7,11 @@ import (
 	"github.com/weirstream/weir/topology/expression"
 )
 
-// An edit may add COUNT(x) to an aggregate while records wait that lack x. The new accumulator can
-// skip them, but their rows then have the count 0, and a later total / count would fail. A new SUM
-// would be null, which the division passes on. This file predicts such outcomes, so that
-// migrate/waiting can tell whether skipping is safe.
+// An edit may add COUNT(x) to an aggregate while records that lack x wait in the checkpoint. The new
+// accumulator can skip those records. But the aggregate then emits rows with the count 0, and a
+// later total / count would fail. A new SUM would be null instead, and a division by null only
+// gives null. This file predicts such outcomes, so that package migrate/waiting can tell whether
+// skipping is safe.
 
 // Emptiness tells what becomes of a value while an accumulator has no records.
 type Emptiness uint8
@@ -19,7 +20,7 @@ type Emptiness uint8
 const (
 	Unaffected Emptiness = iota
 	BecomesNull
-	// BecomesDefault is a value that no record needs to have given, such as the count 0.
+	// BecomesDefault means a non-null value that may not stem from any record, such as the count 0.
 	BecomesDefault
 	Failing
 )
@@ -64,7 +65,8 @@ func (f EmptyFields) ofSQL(e *expr.Expr) Emptiness {
 	switch {
 	case worst == Unaffected, worst == Failing, onlyOverflows(e):
 		return worst
-	// last is the outcome of the divisor. Only a default, such as the count 0, makes a division fail.
+	// The division cannot newly fail. It could only if its divisor, whose outcome is last, became a
+	// default such as the count 0, and were not guarded by NULLIF(x, 0).
 	case e.Calls("/", "%") && (last != BecomesDefault || excludesZero(e.Args[1])):
 		return worst
 	// The operation cannot fail, but may turn a null into a value, as COALESCE(total, 0) does.

@@ -12,7 +12,7 @@ import (
 
 // If an edit changes a filter from price > 100 to price > 200, a count downstream continues, and
 // mixes both. The user should get a warning, even if a join lies in between. A wrong guess here
-// costs or adds a warning, and never any state.
+// only causes a missing or a needless warning. It never decides whether state is kept.
 //
 // The results of an aggregate, a flat_map or a join have no exact term, except for the left fields
 // that a lookup copies. Their terms list what they depend on, so that a change upstream of the
@@ -25,13 +25,14 @@ type Input struct {
 	Streams  []string
 }
 
-// HasOtherRecords reports whether the input seems to get other records of the sources than its
-// earlier version (was) did.
+// HasOtherRecords reports whether the input seems to receive a different subset of the sources'
+// records than before the edit, as after a change of a filter. was is the input before the edit.
 func (in Input) HasOtherRecords(was Input) bool {
 	return differs(in.tracer().selection(in.Streams), was.tracer().selection(was.Streams))
 }
 
-// HasOtherValues reports whether an expression seems to give other values over in than over was.
+// HasOtherValues reports whether the expression e seems to give different values for this input
+// than for was, the input before the edit.
 func (in Input) HasOtherValues(was Input, e steps.Tree) bool {
 	return differs(in.tracer().value(in.Streams, e), was.tracer().value(was.Streams, e))
 }
@@ -120,7 +121,7 @@ func (r *tracer) guessSelection(o *blueprint.OperatorBlueprint) *Term {
 // Any other is taken for the input field of that name, unless o makes new rows without it.
 func (r *tracer) guessResult(o *blueprint.OperatorBlueprint, name, as string) *Term {
 	switch s, c := o.Step, o.Step.Column(name); {
-	// The verb set (OnlyEdits) leaves this field alone.
+	// o has the verb `set`, which edits only some fields (OnlyEdits), and this is not one of them.
 	case s.OnlyEdits() && !c.Given():
 		return r.field(o.From, name, as)
 	// A set or a map computes the field, and it is read without a SQL type.
@@ -128,8 +129,8 @@ func (r *tracer) guessResult(o *blueprint.OperatorBlueprint, name, as string) *T
 		return r.value(o.From, c.Tree)
 	case s.Kind == steps.FlatMap:
 		return dependsOn("", r.value(o.From, element(s, name)))
-	// The new rows lack the field, as with shop after a count by shop, where the name reads the
-	// key.
+	// o makes new rows that lack the field. After a count by shop, for example, the rows have no
+	// column shop, and that name reads the record's key.
 	case !c.Given() && s.Columns != nil && !s.PassesOn(""):
 		return dependsOn("")
 	// o does not compute the field, so it is taken for the input field of that name.

@@ -2,7 +2,8 @@
 // Two pipelines can then be compared whatever views, aliases and lookups lie on the way.
 //
 // Suppose that sum(p) after map: {p: price} becomes sum(cost) after map: {cost: price}. Both have
-// the [Term] "price of orders", so the stored sums continue. There are three kinds of answer:
+// the [Term] "price of orders", so the stored sums continue. There are three kinds of answer. To "pass"
+// a verb is to follow a value upstream through an operator with that verb.
 //
 //	an exact Term   proves equal values, but passes only maps, filters and lookups
 //	a guessed Term  passes all verbs, and is only good for warnings (guesses.go)
@@ -45,8 +46,9 @@ const maxSteps = 1024
 
 // Value returns what an expression computes from the records of the streams.
 //
-// Only SQL states the types of fields. Other equal terms give equal values if the sources declare the
-// same types. A changed declaration shows in the stored type of an accumulator.
+// Only the terms of SQL expressions include the types of their fields. For any other expression,
+// equal terms mean equal values only if the sources still declare the same types. A changed
+// declaration is detected elsewhere, because it changes the stored type of an accumulator.
 func Value(b *blueprint.Blueprint, streams []string, e steps.Tree) *Term {
 	t := (&tracer{pipeline: b}).value(streams, e)
 	// The mark storedName matters only for an operand, so it is dropped from the outermost term.
@@ -69,6 +71,7 @@ func KeyValue(b *blueprint.Blueprint, o *blueprint.OperatorBlueprint) *Term {
 			return nil
 		}
 	}
+	// Decimal is part of the term, because the string "1.50" and the decimal 1.50 are different keys.
 	key := o.Step.Keys[verb.Left]
 	return call(fmt.Sprint("key with decimals: ", key.Decimal), Value(b, blueprint.Sides(o)[verb.Left], key.Tree))
 }
@@ -189,8 +192,10 @@ func readsBeyondFields(e steps.Tree) bool {
 	return e.Op == steps.NamedKey || e.Op == steps.Variable || e.Op == steps.Unchecked
 }
 
-// storedName marks a computed column. As an operand, that column can differ from its expression: 0.1
-// is a decimal beside a decimal, and a float in a column.
+// storedName is the name of a made-up call that wraps the term of a column that a map has computed.
+// Without it, reading the column would equal writing its expression in place, although the results
+// can differ. In price * 0.1 with a decimal price, 0.1 is an exact decimal. But if a map first puts
+// 0.1 into a column, it is a float.
 const storedName = "stored"
 
 // field returns the Term of a field that is read as the given SQL type, if any.
@@ -266,7 +271,7 @@ func (r *tracer) selection(streams []string) *Term {
 	})
 }
 
-// joinState is the verb.State of a join.
+// joinState is implemented by the verb.State of a join. tracer.lookup tests for it.
 type joinState interface {
 	// LooksUp reports whether each result stems from a record of the left side.
 	LooksUp() bool

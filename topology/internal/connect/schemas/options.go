@@ -18,7 +18,7 @@ import (
 // IsFormat reports whether name is a format with schemas.
 func IsFormat(name string) bool { return slices.Contains(serde.Formats(), name) }
 
-// BytesKey is the format of a binary key. Inside the pipeline, the key is its text in base64.
+// BytesKey is the format of a binary key. Inside the pipeline, such a key is base64 text.
 const BytesKey = "bytes"
 
 // KeyFormats lists the values of key_format.
@@ -27,8 +27,8 @@ func KeyFormats() []string {
 		[]string{"raw", "string"}, fixedwidth.Formats(), []string{"json", "csv", BytesKey}, serde.Formats())
 }
 
-// commonKeys returns the keys that the sections of sources and sinks share. version and framing are
-// the documentation of those two keys, which differs between them.
+// commonKeys returns the YAML keys that the schema sections of sources and sinks share. The
+// parameters are the help texts of the keys version and framing, which differ for sources and sinks.
 func commonKeys(version, framing string) []verb.Property {
 	return []verb.Property{
 		{Name: "subject", Doc: "Subject in the registry, instead of the one that the strategy gives."},
@@ -117,16 +117,17 @@ func (r *Resolver) Report(section verb.Arg, err error) (ok bool) {
 	return false
 }
 
-// Part is the keys or the values of a source or a sink.
+// Part describes either the record keys or the record values of a source or a sink.
 type Part struct {
 	Topic, Format string
-	// Key is true for the keys.
+	// Key is true for the record keys.
 	Key bool
 	// Section is schema or key_schema. Its Path is set even if the file lacks it.
 	Section verb.Arg
 }
 
-// Options checks the section of p against keys. ok is false if the format has no schemas.
+// Options checks that p.Section has only the given YAML keys, and returns the options that it
+// sets. ok is false if the format has no schemas.
 func (r *Resolver) Options(p *Part, keys []verb.Property) (o serde.Options, ok bool) {
 	if !IsFormat(p.Format) {
 		if p.Section.Given() {
@@ -147,7 +148,7 @@ func (r *Resolver) Options(p *Part, keys []verb.Property) (o serde.Options, ok b
 	return o, true
 }
 
-// FormatKey returns the name of the key that sets p.Format.
+// FormatKey returns the name of the YAML key that sets p.Format.
 func (p *Part) FormatKey() string {
 	if p.Key {
 		return "key_format"

@@ -79,7 +79,8 @@ func propertyNames(list []verb.Property) (names []string) {
 	return names
 }
 
-// Describe returns the default of verb.Compiled.Does: the verb, its value, and its options.
+// Describe returns the text that describes an operator in plans, unless its verb sets another in
+// verb.Compiled.Does. It lists the verb called name, the verb's value, and the other options.
 func Describe(name string, args verb.Arg) string {
 	does := name
 	if own := describeValue(args.Get(name)); own != "" {
@@ -110,7 +111,9 @@ func WithoutSecrets(section verb.Arg, keys []verb.Property) verb.Arg {
 }
 
 // describeValue returns an argument on one line, such as "size: 1h, tls: {ca: root.pem}".
-// Checkpoints store this text, so expressions get the form of implied.Described.
+// Checkpoints store this text, and a changed text counts as an edit of the pipeline. So
+// implied.Described replaces a few internal function names with the ones that checkpoints have
+// always stored.
 func describeValue(a verb.Arg) string {
 	if len(a.Items) == 0 {
 		return implied.Described(a.Text)

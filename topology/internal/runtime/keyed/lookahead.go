@@ -14,8 +14,9 @@ import (
 // keys of the next items before it takes them from the queue, and the handler prefetches their
 // state.
 
-// TimerPrefetcher is a Handler whose timers name their state in their tags. For the items of the
-// queue, AheadOfTimers is called instead of Ahead.
+// TimerPrefetcher is a Handler that needs the tag of a timer, and not only its key, to know which
+// state the timer will read. The tag of a window's timer, for example, identifies its panes. For the
+// items of the queue, the operator calls AheadOfTimers instead of Ahead.
 type TimerPrefetcher interface {
 	// AheadOfTimers receives a record with Key and Group for each item. Value is the tag of a timer,
 	// and nil for any other item. keys is empty scratch memory.
@@ -24,7 +25,8 @@ type TimerPrefetcher interface {
 
 // lookahead takes due items from a queue, and first shows their keys to the handler.
 type lookahead struct {
-	// handler and timers are nil unless the Handler implements them.
+	// handler and timers are the operator's Handler. Each is nil if the Handler does not implement
+	// that interface.
 	handler step.Ahead
 	timers  TimerPrefetcher
 	keys    tables.Keys
@@ -52,7 +54,8 @@ func (l *lookahead) pop(q *queue.Queue, limit int64) (*queue.Item, error) {
 
 // prepare lets q sort its next items before limit, and fills l.shadows with their keys if the
 // handler prefetches. A TimerPrefetcher is shown all of them at once, with the tag of each timer as
-// the value. Any other handler is shown them by pop, as many at a time as it takes.
+// the value. Any other handler is shown them by pop, in portions: each call of Ahead returns how
+// many records it has inspected.
 func (l *lookahead) prepare(q *queue.Queue, limit int64) (err error) {
 	l.reset()
 	l.prepared, err = q.Prepare(limit)

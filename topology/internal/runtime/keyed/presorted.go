@@ -8,13 +8,16 @@ import (
 )
 
 // An Ordered operator normally queues each record until the watermark passes it. That is wasted
-// work if the step before it already emits its results in the order of the queue, which
+// work if the upstream operator already emits its results in the order of the queue, which
 // verb.Context.Presorted declares.
 //
-// A record that is due at t then acts as the watermark t. It goes straight to the handler, or
-// bypasses the queue, if no item there is due by t. All other records are buffered as usual, so a
-// restored queue drains first and the state keeps its form. In this file, a step is the records of
-// one key with the same due time.
+// A record that is due at t then acts as the watermark t, since no earlier record can follow. If no
+// item of the queue is due by t, the record bypasses the queue: it goes straight to the handler.
+// All other records are buffered as usual. So the records of a restored queue are handled first,
+// and the stored state has the same format with and without this shortcut.
+//
+// In this file, as in Call.LastOfStep, a step is a run of records with the same key and due time.
+// It is not a step of the plan.
 
 // bypass tells whether the record of a call has bypassed the queue.
 type bypass struct {
@@ -28,10 +31,12 @@ type bypass struct {
 func (o *Operator) catchUp(b *record.Batch, records []record.Record) error {
 	o.bypass = bypass{}
 	due := records[0].Due()
-	// In-flight records, held records and preloaded rows need not be in order. They all precede the
-	// first watermark beyond record.Beginning. A backfill keeps the watermark just beyond that, so
-	// that later changes wait for its scan. A record behind the watermark is buffered too, and so
-	// is any record while the queue is not ready after a restore.
+	// No record bypasses the queue in these cases:
+	//   - The watermark has not passed record.Beginning. Until then, in-flight records, held records
+	//     and the initial rows of tables arrive, and need not be in order.
+	//   - The watermark is record.Beginning+1. A backfill keeps it there, so that later changes wait
+	//     for its scan of the stored rows.
+	//   - The record is behind the watermark, or the queue is not ready after a restore.
 	if w := o.watermark.Time; w <= record.Beginning+1 || due < w || !o.queue.Ready() {
 		return nil
 	}
@@ -43,7 +48,9 @@ func (o *Operator) catchUp(b *record.Batch, records []record.Record) error {
 		}
 		next = o.queue.Next()
 	}
-	// Only the following record tells whether a step ends, so the last record of a batch is buffered.
+	// The handler may ask whether its record is the last of a step, which only the following record
+	// tells. So a record is buffered if it is the last of its batch, or if the following one has no
+	// key and will be rejected.
 	if next > due && len(records) > 1 && records[1].Key != nil {
 		sameStep := records[1].Due() == due && bytes.Equal(records[1].Key, records[0].Key)
 		o.bypass = bypass{active: true, lastOfStep: !sameStep}
@@ -55,11 +62,13 @@ func (o *Operator) catchUp(b *record.Batch, records []record.Record) error {
 // that bypasses it is buffered after all if the handler calls Call.Resume.
 func (o *Operator) arriveOrdered(r *record.Record) error {
 	c := &o.call
+	// The time of a carried record is from a replaced clock, and cannot be sorted with the others.
 	if c.Carried() {
 		return o.buffer(r, carriedPlace, o.arrivalOrder(r))
 	}
 	if o.bypass.active {
 		c.inOrder = true
+		// With NewValues, buffer drops the internal headers. The handler must see the same record here.
 		if o.opts.NewValues {
 			r.Headers = record.PublicHeaders(r.Headers)
 		}

@@ -15,10 +15,11 @@ import (
 
 // Reshaping gives stored rows the columns that their stream has now. It matches columns by name.
 type Reshaping struct {
-	// To describes the results.
+	// To describes the rows after the conversion.
 	To Values
 	// Added, Removed and Retyped name the columns that differ. An added column is null. A column
-	// that has lost its values with its type is both added and removed.
+	// whose stored values are dropped because they cannot have its new type (see Edits.Unread) is
+	// in both Added and Removed.
 	Added, Removed, Retyped []string
 	// Checked names those of Retyped whose new type cannot hold every value of the old one.
 	Checked []string
@@ -26,12 +27,13 @@ type Reshaping struct {
 	Partial []string
 	// Renamed names the columns that get the values of a stored column with another name.
 	Renamed []string
-	// Casts has the columns of Retyped whose stored types do not tell their conversion.
+	// Casts has explicit conversions for those columns of Retyped whose change the column types do
+	// not show, such as another precision of a timestamp.
 	Casts map[string]Cast
 
 	// same is true if the stored rows need no conversion.
 	same bool
-	// sources has the index in from for each column of to, or -1.
+	// sources[i] is the index of the old column that fills the new column i, or -1 if none does.
 	sources []int
 	// from and to are the old and the new columns. A column that stays of type any is a string in
 	// both, so that its bytes are copied.
@@ -42,7 +44,7 @@ type Reshaping struct {
 
 // Cast converts the values of a column.
 type Cast struct {
-	// Apply gets no null.
+	// Apply converts one value. It is never called with null.
 	Apply func(row.Value) (row.Value, error)
 	// MayFail is true if Apply can return an error. The column is then listed in Reshaping.Checked.
 	MayFail bool
@@ -54,8 +56,9 @@ type Edits struct {
 	// Renamed maps the new name of a column to the stored one. AppendObject does not apply it.
 	Renamed map[string]string
 	Casts   map[string]Cast
-	// Unread names the columns that become null if their values cannot have the new type. For any
-	// other column, such a type makes the conversion impossible.
+	// Unread names the columns that the pipeline does not read from the stored rows. Such a column
+	// becomes null if its values cannot have the new type. For any other column, that makes the
+	// conversion impossible.
 	Unread []string
 	// Lenient applies to a column of Unread whose new type holds only some of the old values. A value
 	// that does not fit then becomes null, and does not fail the conversion.
@@ -227,7 +230,8 @@ func (r *Reshaping) AppendObject(dst, stored []byte) ([]byte, error) {
 }
 
 // appendMember appends the converted JSON value of a column. text is the stored member, or nil if
-// the object lacks it. A current column is in r.Removed if it has lost its values with its type.
+// the object lacks it. c is in r.Removed if its stored values cannot have its new type, and is then
+// null.
 func (r *Reshaping) appendMember(dst []byte, c row.Column, text []byte) ([]byte, error) {
 	switch {
 	case text == nil, slices.Contains(r.Removed, c.Name):

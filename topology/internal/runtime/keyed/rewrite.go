@@ -14,8 +14,9 @@ import (
 // queue. This file converts those stored records during the restore. reshape.go converts a single
 // row.
 
-// Reshaper is a verb.State that continues when the columns of its input change. Weir calls both
-// methods on the stored state, with one element for each input.
+// Reshaper is a verb.State whose stored rows can be converted when the columns of an input change.
+// The planning of a restore tests the stored state for this interface, and cannot convert the rows
+// without it. The parameter inputs has one element for each input of the operator.
 type Reshaper interface {
 	// Reshaped describes the state after the migration. It returns nil if the rows cannot be converted.
 	Reshaped(inputs []*Reshaping) verb.State
@@ -23,11 +24,12 @@ type Reshaper interface {
 	Reshape(inputs []*Reshaping) verb.Migration
 }
 
-// Rewrite returns the new value of a stored record, which has no key and is not a tombstone. It may
-// also give r other internal headers, in a new slice.
+// Rewrite returns the new value of the stored record r. r.Key is not set, and r is never a
+// tombstone. The function may also change the internal headers of r, by assigning a new slice.
 type Rewrite func(r *record.Record) ([]byte, error)
 
-// Records returns the Rewrite for records that hold rows or, with changes, the changes of a table.
+// Records returns the Rewrite that applies r to the value of each record. If changes is true, each
+// value is a change of a table, with an old and a new row. Otherwise it is a single row.
 func (r *Reshaping) Records(changes bool) Rewrite {
 	return func(stored *record.Record) ([]byte, error) {
 		if changes {
@@ -44,8 +46,8 @@ func (f Rewrite) Migration(other func(verb.Entry) ([]byte, error)) verb.Migratio
 }
 
 // Redate returns a migration that rewrites the queued records, and also raises the timestamp of
-// each to at least the given time. The due times stay. other rewrites the entries of the other
-// tables, and may be nil.
+// each to at least the given time. A join uses that to restart the TTL of its waiting records. The
+// due times stay. other rewrites the entries of the other tables, and may be nil.
 func (f Rewrite) Redate(at int64, other func(verb.Entry) ([]byte, error)) verb.Migration {
 	return rewriteItems(func(it queue.Item) ([]byte, error) {
 		value, err := f.item(it)
@@ -76,7 +78,8 @@ func withTimes(value []byte, edit func(*Times)) []byte {
 
 // Rewind returns a migration for the calls that a checkpoint has interrupted after Call.Resume.
 // Each such record gets the given cursor in place of its own. A timer of TimerWriter.SetFirst loses
-// its cursor, and so starts again. A join uses this when an edit makes it revise its results.
+// its cursor, and so starts again. A join uses this when an edit changes its filter, because the
+// results that such a call has emitted so far must be checked again (revise.go in package join).
 func Rewind(cursor []byte) verb.Migration {
 	return rewriteItems(func(it queue.Item) ([]byte, error) {
 		_, order := it.Parts()
@@ -130,9 +133,10 @@ func (f Rewrite) item(it queue.Item) ([]byte, error) {
 	return value, nil
 }
 
-// Stored rewrites bytes that end with a result of AppendRecord, which begins at start. It skips a
-// tombstone and a partial result. It replaces only the value at the end, unless the record has
-// internal headers. f may have changed them, so such a record is encoded again.
+// Stored applies f to the record that AppendRecord has encoded in stored[start:], and returns all
+// of stored with the new value. A tombstone and a partial aggregate (record.PartialSide) hold no
+// row, and stay unchanged. Normally only the value at the end is replaced. A record with internal
+// headers is encoded again, because f may have changed them.
 func (f Rewrite) Stored(stored []byte, start int) ([]byte, error) {
 	r, err := ReadRecord(stored[start:], nil)
 	if err != nil || r.Value == nil || r.Side == record.PartialSide {

@@ -8,10 +8,11 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// A final change declares that a row will not change again, so its state can go. A row and its
-// final change can overtake the row that it replaces, which comes from another subtask. The
-// deletion of that row would then delete the key from a sink. So a key whose rows are all final
-// stays until the watermark has passed their final changes.
+// A final change declares that a row will not change again, so its state can be removed. But
+// suppose that row B replaces row A under the same key, and that they come from different subtasks.
+// B and its final change can then arrive before the changes of A. If the key were removed at once, the
+// deletion of A would find no row left, and would delete the key from a sink, although B is its
+// result. So a key whose rows are all final stays until the watermark has passed their final changes.
 
 // waitEntry is the key of the index entry with the greatest time of a final change; see rows.go.
 const waitEntry = 'w'
@@ -34,9 +35,9 @@ func (o *operator) awaitWatermark(c *keyed.Call) error {
 	return c.SetTimer(at, nil)
 }
 
-// Timer implements keyed.Handler. It ends a key whose rows are all final. It does nothing if a
-// later final change has extended the wait, if the key is gone, or if it has got a row that can
-// change.
+// Timer implements keyed.Handler. It removes a key whose rows are all final. It does nothing if a
+// later final change has extended the wait, if the key is gone, or if the key has meanwhile received
+// a row that can change.
 func (o *operator) Timer(c *keyed.Call, _ []byte) error {
 	o.rows.group, o.rows.key = c.Group, c.Key
 	if at, err := o.rows.endOfWait(); err != nil || at > c.Time {
@@ -56,8 +57,9 @@ func (o *operator) end(c *keyed.Call, stored []byte) (err error) {
 		return err
 	}
 
-	// After a rollback, release 0.3.0 may find this record in a checkpoint. That release does not
-	// know FinalSide. The record has the current result, so it passes for the same row again.
+	// The record that declares the result final also carries that result. After a rollback, release
+	// 0.3.0 may find the record in a checkpoint. That release does not know FinalSide, and takes the
+	// record for a harmless update to the same row. Without a value, it would be a deletion.
 	final := c.Blank()
 	if final.Value, err = o.form.Result(c, stored); err != nil {
 		return err

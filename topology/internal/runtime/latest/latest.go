@@ -43,7 +43,7 @@ type operator struct {
 	ctx  *verb.Context
 	form Form
 	rows rows
-	// saved has the places of rows from before a running backfill; see saved.go.
+	// saved has, during a backfill, the places that the rows had before it; see saved.go.
 	saved savedPlaces
 	// shared has the keys that have changed lately, and have several rows.
 	shared map[string]sharedKey
@@ -72,7 +72,9 @@ func New(ctx *verb.Context, table verb.Table, form Form) (_ verb.Operator, err e
 	return o, err
 }
 
-// CatchesUpAtStop reports whether an edit may need a checkpoint in which no change waits.
+// CatchesUpAtStop reports whether a stopping job must apply the queued changes that are due before
+// its final checkpoint. Package task tests for this method. Without it, that checkpoint could still
+// have such changes in the queue, and some edits could not be restored from it.
 func (o *operator) CatchesUpAtStop() bool { return o.sorts() }
 
 // sorts reports whether changes wait for the watermark, instead of being applied on arrival.
@@ -135,7 +137,8 @@ func (o *operator) Record(c *keyed.Call, r *record.Record) error {
 	return step.Fatal(o.awaitWatermark(c))
 }
 
-// apply changes the stored rows. If on_error takes the new row, the old one is still removed.
+// apply changes the stored rows. If the new row cannot be stored, the on_error policy handles the
+// record, and the old row is still removed.
 func (o *operator) apply(c *keyed.Call, r *record.Record) error {
 	before, after, err := change.Rows(r.Value)
 	if err != nil {
@@ -172,7 +175,8 @@ func (o *operator) remove(r *record.Record, row, origin []byte) (v Version, err 
 		return v, nil
 	}
 
-	// A row that cannot be stored was rejected when it was new.
+	// If Store fails for the old row, it also failed when that row arrived. The row was then never
+	// stored, so there is nothing to remove.
 	if id, stored, cause := o.form.Store(r, row); cause == nil {
 		v, err = o.rows.remove(id, origin)
 		if err == nil && change.IsFinal(r.Value) {

@@ -9,8 +9,8 @@ import (
 )
 
 // The index of a key is a B+ tree with the versions of its rows; see rows.go. Each node of the tree
-// is an entry of the state. An edit needs the index of a key in one piece, so this file joins its
-// leaves.
+// is an entry of the state. The restore after an edit reads those entries one by one, but FinalIn
+// and PlacesIn need the index of a key in one piece. So this file merges its leaves.
 
 // maxMergedEntries limits the entries that WalkMerged holds in memory. It passes a larger index on
 // in several parts. That is safe, because only a key with at most one changing row needs its index
@@ -62,7 +62,9 @@ func (m *indexMerger) add(e verb.Entry) error {
 		return nil
 	}
 
-	m.leaf.Key = e.Key // a part of an index must not have the key of the root
+	// The index is too large, and is passed on in parts. This part must not have the key of the root,
+	// because FinalIn and PlacesIn take a root for the whole index.
+	m.leaf.Key = e.Key
 	return m.flush()
 }
 

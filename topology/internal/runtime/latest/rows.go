@@ -42,7 +42,8 @@ func AppendDigest(dst, row []byte) []byte {
 	return append(dst, sum[:digestBytes]...)
 }
 
-// Stored returns the different rows in an entry of the table.
+// Stored returns the rows in one entry of the step's state table, each only once however many
+// copies it has. An entry that belongs to the index has none.
 func Stored(e verb.Entry) (list [][]byte, err error) {
 	if _, node, _ := verb.SplitKey(e.Key); len(node) > 1 && node[0] == indexTree {
 		return nil, nil
@@ -59,7 +60,8 @@ func Stored(e verb.Entry) (list [][]byte, err error) {
 	return list, err
 }
 
-// rows are the rows of one key. Equal rows without origins share the version of the latest one.
+// rows accesses the rows of one key. Rows with the same ID are told apart by their origins. If they
+// have none, as under a unique key, they share one index entry, with the version of the latest copy.
 type rows struct {
 	tree  *btree.Tree
 	group record.KeyGroup
@@ -110,9 +112,9 @@ func (s *rows) first() ([][]byte, error) {
 // add stores a row, and enters its version into the index. An equal row with the same origin keeps
 // its version if that is later.
 //
-// The only row of a key needs no entry 'o', so it gets one when a second row arrives. A row with a
-// tie from before a backfill gets that entry at once, because a further edit reads the whole tie
-// from there.
+// The only row of a key needs no entry 'o', so it gets one when a second row arrives. The
+// exception is a row to which a backfill has given back its former tie. It gets that entry at once,
+// because a later edit must save the tie again (PlacesIn), and only 'o' always has it in full.
 func (s *rows) add(row placed, stored []byte) error {
 	others, err := s.first()
 	if err != nil {
@@ -197,8 +199,9 @@ func (s *rows) final() (stored []byte, v Version, err error) {
 	return s.value[n:], v, nil
 }
 
-// keepFinal stores a final row unless a later one is final too. That row is the result whenever the
-// key has no later row, so the deletion of another row cannot remove it from a sink.
+// keepFinal stores a row as the key's final row, unless the stored final row has a later version.
+// The final row remains the result whenever the key has no later row. If it were dropped, the
+// deletion of the key's other rows would delete the key from a sink.
 func (s *rows) keepFinal(stored []byte, v Version) error {
 	_, other, err := s.final()
 	if err != nil || other.after(v) {
@@ -208,7 +211,7 @@ func (s *rows) keepFinal(stored []byte, v Version) error {
 	return s.index().PutNext(btree.Entry{Key: []byte{finalEntry}, Value: s.value})
 }
 
-// forget removes what is left of a key without rows that can change.
+// forget deletes the key's index, including its final row. The key must have no row that can change.
 func (s *rows) forget() error { return s.index().DeleteRange(nil, nil) }
 
 // last returns the row with the greatest version, which may be the final one, or nil if the key has

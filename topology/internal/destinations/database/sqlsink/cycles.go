@@ -18,8 +18,8 @@ import (
 // has got its change. So no query sees a loosened row, and a conflict that is not a cycle changes
 // nothing.
 
-// tangle writes parked changes that wait for each other. It is the part of a search (search.go)
-// that runs once all offsets are locked.
+// tangle writes parked changes that wait for each other. It is the second half of a search for
+// cycles (search.go). The first half collects the parked changes and locks their partitions' offsets.
 type tangle struct {
 	*trial
 	// clearable has the columns of each table that may be set to NULL for a moment.
@@ -87,8 +87,10 @@ func (x *tangle) untangle(ctx context.Context, keys []parkedKey) (untangled, err
 	return untangled{left: stuck}, nil
 }
 
-// waitingForOthers leaves out each key that succeeds once its own row is deleted. Such a key is in no
-// cycle: the delete has only cascaded to the rows that it conflicts with.
+// waitingForOthers returns the keys whose change is still refused after only their own row has been
+// deleted. A key that succeeds then is in no cycle: its delete has merely cascaded to the rows that
+// it conflicts with. Writing it that way would lose those rows, so the try is rolled back and the
+// key is left out.
 func (x *tangle) waitingForOthers(ctx context.Context, keys []parkedKey) (waiting []parkedKey, _ error) {
 	for i := 0; i < len(keys) && !x.isLate(); i++ {
 		k := keys[i]
@@ -117,8 +119,9 @@ func (x *tangle) loosen(ctx context.Context, keys []parkedKey, sparing bool) (re
 	if sparing { // deferred constraints may accept all changes together
 		left, err = x.settle(ctx, left)
 	}
-	// The first pass only sets the columns to NULL in the stored rows. The second writes the newest
-	// changes with NULL in those columns, which also inserts rows that do not exist yet.
+	// The first pass only sets the columns to NULL in the stored rows: after batch.clear, a tombstone
+	// does that and deletes nothing. The second pass writes the newest changes with NULL in those
+	// columns, which also inserts rows that do not exist yet.
 	for _, recordOf := range []func(parkedKey) record.Record{tombstoneOf, newestOf} {
 		clearable := slices.DeleteFunc(slices.Clone(left), func(k parkedKey) bool { return x.clearable[k.table] == nil })
 		if err == nil && len(clearable) > 0 {
@@ -191,8 +194,9 @@ func (x *trial) tryVictim(
 }
 
 // replace handles rows that want each other's unique values, and cannot be deleted because other
-// rows refer to them. It deletes and inserts those of each table in one step, which takes at least
-// two rows to make a difference. It then settles keys, and returns those that are left.
+// rows refer to them. It deletes all such rows of a table and inserts them again as one step, so
+// that foreign keys need to hold only afterwards (batch.replaces). A single row gains nothing from
+// that, and is skipped. replace then settles keys, and returns those that are left.
 func (x *tangle) replace(ctx context.Context, keys []parkedKey) ([]parkedKey, error) {
 	replaced := false
 	wanting := slices.DeleteFunc(deletable(keys, nil), func(k parkedKey) bool { return !wantsTakenValue(k) })
@@ -232,9 +236,9 @@ func byTable(keys []parkedKey, recordOf func(parkedKey) record.Record) iter.Seq2
 	}
 }
 
-// settleWithout deletes the rows of victims, settles keys, and returns those that are left. A row
-// whose change wants a unique value that another row holds keeps its children, if the database can
-// do that; see batch.returns.
+// settleWithout deletes the rows of victims, settles keys, and returns those that are left. If a
+// victim waits for a unique value, its delete is marked as temporary (batch.returns). MySQL can
+// then keep the rows that refer to the victim by a foreign key.
 func (x *trial) settleWithout(ctx context.Context, keys, victims []parkedKey) ([]parkedKey, error) {
 	for _, wanting := range []bool{true, false} {
 		part := slices.DeleteFunc(slices.Clone(victims), func(k parkedKey) bool { return wantsTakenValue(k) != wanting })

@@ -15,7 +15,8 @@ import (
 // keeps a few versions of each row, because the table may accept an earlier one before the newest.
 
 const (
-	// maxParkedBytes limits the parked changes of a partition. A change also counts parkedOverhead.
+	// maxParkedBytes limits the size of the parked changes of a partition. Each change counts with
+	// its key, its value and parkedOverhead.
 	maxParkedBytes, parkedOverhead = 32 << 20, 512
 	// maxVersions limits the parked changes of one key, so that a busy key cannot take all the room.
 	maxVersions = 8
@@ -35,7 +36,8 @@ type parkedKey struct {
 	cause error
 	// since is when the key was parked, and tried is when cause occurred.
 	since, tried time.Time
-	// isOutdated is true if a search has found a later change that the writer has not taken yet.
+	// isOutdated is true if the search for cycles (search.go) has found a later change of the key in
+	// the topic, which the writer has not taken yet. The search then leaves the key alone.
 	isOutdated bool
 }
 
@@ -115,7 +117,7 @@ func (p *parkedKeys) put(k parkedKey) {
 
 func (p *parkedKeys) remove(row string) { p.put(parkedKey{row: row}) }
 
-// hasRoomFor reports whether put would keep the limit.
+// hasRoomFor reports whether the changes would stay within maxParkedBytes after put(k).
 func (p *parkedKeys) hasRoomFor(k parkedKey) bool {
 	return p.bytes+k.size()-p.byRow[k.row].size() <= maxParkedBytes
 }

@@ -16,6 +16,10 @@ import (
 //
 // Kafka may have truncated the log meanwhile, so that the skipped offsets now belong to other
 // records. Most of this file detects that case.
+//
+// While changes are parked, a cursor has two offsets. Its Position is the oldest parked change. Its
+// field taken is the offset before which every record is written or parked. The replay runs from
+// the first to the second. In this file, a comparison with "the cursor" means taken.
 
 // resumeParked returns the position at which a partition with parked changes is read. That is its
 // oldest parked change, unless the log was truncated. end is the partition's end offset, as the
@@ -43,7 +47,8 @@ func (w *writer) resumeParked(end int64) (record.Position, error) {
 			at.Partition, w.stored.taken, end, destination.ErrMoved)
 	default:
 		w.parking.isTruncated, w.parking.end = true, end
-		at.Offset = w.stored.taken // which makes the consumer report the gap
+		// This offset is beyond the end of the log, so the Kafka consumer will report the truncation.
+		at.Offset = w.stored.taken
 	}
 	return at, nil
 }
@@ -83,9 +88,10 @@ func (s *Sink) epochEnd(ctx context.Context, at record.Position) (int64, error) 
 	return log.EpochEnd(ctx, at.Partition, at.LeaderEpoch)
 }
 
-// passTruncation takes the first batch after Resume has found a truncated log. If the batch begins before
-// the cursor, an administrator has accepted the loss, and the cursor moves back. The partition is then
-// resumed again, for the parked changes that the log still has.
+// passTruncation handles the first batch after Resume has found a truncated log, and writes none
+// of its records. If the batch begins before the cursor, an administrator has accepted the loss, and
+// the cursor moves back. passTruncation then returns destination.ErrMoved, so that the caller calls
+// Resume again, which replays the parked changes that the log still has.
 func (w *writer) passTruncation(
 	ctx context.Context, c *conn, t *table, b destination.Batch,
 ) (destination.Progress, error) {

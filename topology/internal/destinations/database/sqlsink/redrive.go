@@ -31,7 +31,7 @@ type redrive struct {
 	topicID record.TopicID
 	table   *table
 	store   rejectStore
-	// history has the latest records of the keys in the current page of rejects.
+	// history reads the topic to find the last record of each key in the current page of rejects.
 	history *history
 	report  sqltable.RedriveReport
 }
@@ -49,7 +49,7 @@ var _ sqltable.Redriver = (*Sink)(nil)
 
 // Redrive moves the rejected records of a topic to the sink's table, each in one transaction. That
 // transaction locks the table's offsets, so no writer can apply a newer record between the check for
-// one and the commit. The report is valid also beside an error.
+// one and the commit. Even with an error, the report counts the records handled so far.
 func (s *Sink) Redrive(
 	ctx context.Context, topic record.Position, log sqltable.Log, o sqltable.RedriveOptions,
 ) (sqltable.RedriveReport, error) {
@@ -97,8 +97,9 @@ func (d *redrive) open(ctx context.Context, c *conn, topic record.Position) (err
 	return err
 }
 
-// nextPage returns the rejects that follow the place after. It also reads the history of their
-// keys, so that little is left to read while writers wait.
+// nextPage returns the rejects that follow the place after. It also reads the topic for later
+// records of their keys. checkNewest must read the rest while it holds the lock on the offsets,
+// which blocks the sink's writers, so little should be left by then.
 func (d *redrive) nextPage(ctx context.Context, log sqltable.Log, after place) (page []reject, err error) {
 	err = d.sink.use(ctx, ctx, func(ctx context.Context, c *conn) (err error) {
 		page, err = d.store.page(ctx, c, after)
@@ -130,7 +131,8 @@ func (d *redrive) catchUp(ctx context.Context) error {
 
 // lockProgress reads the offsets, which then stay the same until the transaction ends. Each row has
 // the partition, its offset, whether it belongs to the redriven topic, and whether it has parked
-// changes.
+// changes. With parked changes, that offset is the oldest of them. The writer has got further, so
+// the whole cursor is loaded.
 func (d *redrive) lockProgress(ctx context.Context, c *conn) (progress, error) {
 	o := offsets{conn: c, of: d.table.name, topic: d.store.topic}
 	rows, err := o.query(ctx, `SELECT "partition", next_offset, topic = $3 AND topic_id = $4, partitions < 0 FROM `+
@@ -221,8 +223,8 @@ func (d *redrive) write(ctx context.Context, c *conn, r reject) error {
 
 // checkNewest returns errSuperseded or errUnverified if r must not be written. r is known to be the
 // newest if the last record of its key has the same offset and value, and no other topic writes the
-// table. A record without a row, because the sink appends or the key is invalid, can overwrite
-// nothing, and needs no history.
+// table. If the sink only appends, or the record's key is invalid, the key identifies no row. Such a
+// record can overwrite nothing, so the topic need not be read.
 func (d *redrive) checkNewest(ctx context.Context, c *conn, r reject) error {
 	now, err := d.lockProgress(ctx, c)
 	if err != nil {
