@@ -13,6 +13,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/sr/srfake"
 
+	"github.com/weirstream/weir/internal/app/offline"
 	"github.com/weirstream/weir/internal/app/query"
 	"github.com/weirstream/weir/record"
 )
@@ -110,16 +111,24 @@ func TestBinaryHeadersAndRawValuesAreCopiedExactly(t *testing.T) {
 }
 
 func TestAHeaderThatLooksInternalIsNotDroppedSilently(t *testing.T) {
-	job := startWithSchemas(t, `SET pipeline.name=types;
-		CREATE TABLE i (b BYTES) WITH ('connector' = 'kafka', 'topic' = 'in', 'format' = 'raw');
-		CREATE TABLE o (n INT, headers MAP<STRING, BYTES> METADATA)
-		  WITH ('connector' = 'kafka', 'topic' = 'out', 'format' = 'json');
-		INSERT INTO o SELECT 1, MAP['copy', b] FROM i`)
-	_, err := job.Append("in", record.Record{Value: []byte(record.InternalPrefix + "x")})
-	must(t, err)
+	for name, text := range map[string]string{
+		"job.sql": `SET pipeline.name=j;
+			CREATE TABLE i (b BYTES) WITH ('connector' = 'kafka', 'topic' = 'in', 'format' = 'raw');
+			CREATE TABLE o (n INT, headers MAP<STRING, BYTES> METADATA)
+			  WITH ('connector' = 'kafka', 'topic' = 'out', 'format' = 'json');
+			INSERT INTO o SELECT 1, MAP['copy', b] FROM i`,
+		"job.yaml": `{version: 1, job: j, sources: {i: {topic: in, format: raw}},
+  sinks: {o: {from: i, topic: out, headers: {copy: value}}}}`,
+	} {
+		job, err := offline.Start(load(t, name, text))
+		must(t, err)
+		_, err = job.Append("in", record.Record{Value: []byte(record.InternalPrefix + "x")})
+		must(t, err)
 
-	if err := job.Commit(t.Context()); err == nil || !strings.Contains(err.Error(), `header "copy"`) {
-		t.Errorf("the error is %v, and the output is %v", err, job.Output("out"))
+		if err := job.Commit(t.Context()); err == nil || !strings.Contains(err.Error(), "Weir reserves") {
+			t.Errorf("%s: the error is %v, and the output is %v", name, err, job.Output("out"))
+		}
+		job.Close()
 	}
 }
 

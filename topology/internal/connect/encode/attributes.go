@@ -195,6 +195,9 @@ func (s *Setter) setHeaders(b *record.Batch, r *record.Record) ([]record.Header,
 		if err == nil {
 			s.buf, err = v.AppendText(s.buf[:0])
 		}
+		if err == nil && (record.Header{Value: s.buf}).Internal() {
+			err = errReservedValue
+		}
 		if err != nil {
 			return nil, fmt.Errorf("header %s: %w", h.name, err)
 		}

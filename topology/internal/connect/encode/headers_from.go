@@ -16,6 +16,10 @@ import (
 // maxHeadersFrom limits the members of the object of headers_from.
 const maxHeadersFrom = 1000
 
+// errReservedValue refuses a header that would count as internal (record.Header.Internal), because
+// such a header is removed before its record is written.
+var errReservedValue = errors.New("the value begins with bytes that Weir reserves; encode it, for example as base64")
+
 // spreadHeaders returns headers with a header for each member of the object that headers_from
 // gives. A member replaces the headers of its name, and null removes them. A string gives its text
 // and any other value its JSON, unless headers_from_base64 asks for decoding.
@@ -50,9 +54,8 @@ func (s *Setter) spreadHeaders(b *record.Batch, headers []record.Header) ([]reco
 			member = v.Text()
 		}
 		h.Value = format.Copy(b, member)
-		if h.Internal() { // it would be removed before the record is written
-			return fmt.Errorf("the value of the header %.64q begins with bytes that Weir reserves for itself; "+
-				"encode the value, for example as base64", name)
+		if h.Internal() {
+			return fmt.Errorf("header %.64q: %w", name, errReservedValue)
 		}
 		headers = append(headers, h)
 		return err
