@@ -135,7 +135,8 @@ func (k *Key) values() string {
 	return k.Type.name()
 }
 
-// name returns the term for t that users read. The values of the constants are part of the Go API.
+// name returns the term for t that users read. Some terms differ from the values of the Type
+// constants, which cannot change because they are part of the Go API.
 func (t Type) name() string {
 	switch t {
 	case Text:

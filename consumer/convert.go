@@ -27,8 +27,8 @@ const (
 type fetched struct {
 	partition *partition
 	batches   []encoded
-	// from is the offset that was asked for, next the one after all that was fetched, and epoch
-	// that of the last record batch.
+	// from is the offset that was asked for, and advances as records are decoded. next is the
+	// offset after all that was fetched. epoch is the leader epoch of the last record batch.
 	from, next int64
 	epoch      int32
 	// fromEpoch is the leader epoch of the record before from.
@@ -41,8 +41,9 @@ type fetched struct {
 	// response's buffer, which is then retained whole.
 	bytes int64
 	views bool
-	// memory lists the buffers of the records, which return to the pool afterward. A response that
-	// partition.rest refers to is not listed, and is left to the garbage collector.
+	// memory lists the buffers of the records, which Lane.free returns to the pool of package
+	// reuse. If split has left a part of the response compressed for later (partition.rest), the
+	// response is still in use. It is then not listed, and is left to the garbage collector.
 	memory [][]byte
 }
 
@@ -71,7 +72,7 @@ func (p *partition) convert(r *wire.Fetched, d *wire.Decompressor) (moved bool, 
 	return moved || p.rest != nil, err
 }
 
-// resume queues the data that had stayed compressed in p.rest.
+// resume queues the record batches that split has left compressed in p.rest for lack of room.
 func (p *partition) resume(d *wire.Decompressor) error {
 	f, err := p.split(p.rest, d)
 	if p.next != f.from {
@@ -80,10 +81,10 @@ func (p *partition) resume(d *wire.Decompressor) error {
 	return err
 }
 
-// split parses the record batches in all. Decompression can expand them a hundredfold, so those
-// that exceed the lane's capacity stay compressed in p.rest. It returns the batches that are to be
-// delivered, and advances p.next past all batches that it has handled, including aborted ones and
-// transaction markers.
+// split parses the record batches that a response has for p. Decompression can expand them a
+// hundredfold, so once the lane is over its limit, the remaining batches stay compressed in p.rest.
+// split returns the batches that are to be delivered, and advances p.next past all batches that it
+// has handled, including aborted ones and transaction markers.
 func (p *partition) split(all []byte, d *wire.Decompressor) (f *fetched, err error) {
 	p.rest, f = nil, &fetched{partition: p, from: p.next, fromEpoch: p.epoch, proven: p.provenPeriod()}
 	for data := all; len(data) > 0 && !p.bound.excludes(p.next); {
@@ -92,8 +93,10 @@ func (p *partition) split(all []byte, d *wire.Decompressor) (f *fetched, err err
 			break
 		}
 		p.largestBatch = max(p.largestBatch, len(before)-len(data))
-		// If the first batch has failed to decode before, it is not deferred, or its error would
-		// never be reported.
+		// waits is true if b may be left in p.rest. It is false for the first batch of a retry
+		// after a decoding error (undecodable counts those). Only the handling of a response
+		// reports such an error. If the batch failed in resume again, it would just be fetched once
+		// more.
 		waits := f.bytes > 0 || p.undecodable == 0
 		if b.Compressed() && waits && p.lane.bytes.Load()+f.bytes > p.lane.limit {
 			p.rest = before
@@ -211,7 +214,8 @@ func (f *fetched) dropRead(out *record.Batch, at int) {
 }
 
 // noteProducer calls Options.NewProducer if b has another producer ID or epoch than the records
-// that were polled before. offset is that of the first record that is read from b.
+// that were polled before. offset is that of the first record that is read from b. The reader of an
+// output topic learns from this where a transaction begins.
 func (p *partition) noteProducer(b *wire.Batch, offset int64) {
 	notify := p.lane.consumer.opts.NewProducer
 	producer := wire.Producer{ID: b.ProducerID, Epoch: b.ProducerEpoch}

@@ -7,10 +7,11 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
-// A lookup compares the Kafka timestamps of two topics, but a producer can set any timestamp. The
-// fetches tell when a record really became readable: after the last fetch that found the end of the
-// partition, and before the response that brought it. If the timestamp of a record lies in that
-// period, the consumer sets record.Record.Dated, and a lookup may trust the timestamp.
+// A lookup compares Kafka timestamps to tell whether a change of its table was written after a
+// record of its stream, but a producer can set any timestamp. The fetches tell when a record really
+// became readable: after the last fetch that found the end of the partition, and before the
+// response that brought it. If the timestamp of a record lies in that period, the consumer sets
+// record.Record.Dated, and a lookup may trust the timestamp.
 
 const (
 	// datingSlack is how far a timestamp may precede the last fetch that found the end of the
@@ -22,21 +23,24 @@ const (
 	// distrust is how long no timestamp in a table's partition is trusted after the partition has
 	// delivered a timestamp from the future.
 	distrust = time.Minute
-	// oldestDated is the greatest age of a record at its fetch. A broker responds as soon as it has a record,
-	// so only the pause between two fetches can delay one.
+	// oldestDated is the greatest age that a timestamp may have at its fetch and still be trusted.
+	// A broker responds as soon as it has a record, so only the pause between two fetches can delay
+	// a record.
 	oldestDated = 200 * time.Millisecond
-	// longestDating is the longest time between the fetch that found the end and the one that
-	// brings a record, for which the comparison can still expose a wrong clock. It leaves room for
-	// two waits of an idle job, and for the pause between them.
+	// longestDating limits the time between the fetch that found the end and the response that
+	// brings a record. After a longer gap, the arrival of the record is known too vaguely to expose
+	// a wrong clock, so its timestamp is not trusted. The limit allows for two fetches that the
+	// broker holds for idleWait each, and for the pause between them.
 	longestDating = 3 * idleWait
 )
 
 // period is a range of Kafka timestamps that excludes both ends. The zero value is empty.
 type period struct{ after, before int64 }
 
-// noteReadable remembers when a response had all readable records. sent is the time of the request,
-// maxWait is how long the broker could wait, and took is the time until the response. A broker
-// without records looks once more at the end of its wait, so that later time counts.
+// noteReadable notes in p.readable when a fetch last found the end of the partition, which is its
+// last stable offset. sent is the time of the request, maxWait is how long the broker could wait,
+// and took is the time until the response. If an empty response took all of maxWait, the broker has
+// checked for records again at the end of that wait. The noted time is then sent plus maxWait.
 func (p *partition) noteReadable(got *wire.Fetched, sent time.Time, maxWait, took time.Duration) {
 	// The response lacks the partition, does not tell its end, or has not reached that end.
 	if got == nil || got.LastStable < 0 || p.next < got.LastStable {
@@ -51,6 +55,8 @@ func (p *partition) noteReadable(got *wire.Fetched, sent time.Time, maxWait, too
 // provenPeriod returns the timestamps that are plausible for the records that have just been fetched from
 // p.next on. It is empty in a backlog, after an outage, and in a job without lookups.
 func (p *partition) provenPeriod() period {
+	// An offset below readable.offset follows a rewind. Such records were in Kafka before
+	// readable.sent, so that time tells nothing about them.
 	if p.lane.hold.streams.Load() == nil || p.next < p.readable.offset {
 		return period{}
 	}
@@ -64,8 +70,8 @@ func (p *partition) provenPeriod() period {
 	}
 }
 
-// date marks the records whose timestamps lie in the period of their fetch. It belongs to the goroutine
-// of the lane.
+// date sets Dated in the records whose timestamps lie in proven, the provenPeriod of their fetch.
+// It belongs to the goroutine of the lane.
 func (p *partition) date(records []record.Record, proven period) {
 	if proven == (period{}) {
 		return

@@ -9,7 +9,7 @@ import (
 )
 
 // A record of a stream that is looked up in a table must see all changes that the table had when
-// the record was written. So the subtask works in rounds. It notes how far the streams reach
+// the record was written. So the subtask works in rounds. It notes the end offsets of the streams
 // (NoteStreams), reads the tables to their present ends (TablesRead), and only then takes the noted
 // records (ReleaseNoted). This file holds the fetches of the streams back meanwhile.
 
@@ -18,14 +18,17 @@ import (
 // partition is paused. The fields and the methods in this file belong to the goroutine of the
 // subtask, unless they say otherwise.
 type hold struct {
-	// streams is true for each source that waits. It is nil without lookups. Fetchers read it.
+	// streams is true for each source whose records wait for tables. It is nil without lookups.
+	// Fetchers read it.
 	streams atomic.Pointer[[]bool]
-	// bytes is the size of the waiting fetches. Lane.bytes does not include it, so that the tables have
-	// room. Fetchers read it.
+	// bytes is the size of the waiting fetches. Lane.bytes does not include it, or waiting records
+	// could fill the lane and stop the fetches of the very tables that they wait for. Fetchers read
+	// it.
 	bytes atomic.Int64
 	// lifted is true from ReleaseAll to the next ReleaseNoted.
 	lifted bool
-	// released has the fetches that have waited. They come before the queue.
+	// released has the fetches whose wait is over. Poll takes them before those in the lane's
+	// queue.
 	released fifo.Queue[*fetched]
 }
 
@@ -50,14 +53,15 @@ func (h *hold) allows(f *fetched) bool {
 	return h.lifted || len(f.batches) == 0 || f.next <= f.partition.held.allowed
 }
 
-// HoldStreams makes the records of some sources wait for ReleaseNoted, and selects the sources for
-// TablesRead. Both lists have an element for each source, and are the same for all lanes.
+// HoldStreams turns the hold on. streams marks the sources whose records wait for ReleaseNoted, and
+// tables marks those that TablesRead requires to be read to their ends. Both lists have an element
+// for each source, and are the same for all lanes.
 func (l *Lane) HoldStreams(streams, tables []bool) {
 	l.consumer.tables.sources.Store(&tables)
 	l.hold.streams.Store(&streams)
 }
 
-// HoldsRecords reports whether Poll has met records that must wait.
+// HoldsRecords reports whether any fetch is waiting in the hold. Only Poll puts fetches there.
 func (l *Lane) HoldsRecords() bool { return l.hold.bytes.Load() > 0 }
 
 // HoldsUnnoted reports whether records are held back that came after the last NoteStreams. They
@@ -70,8 +74,9 @@ func (l *Lane) HoldsUnnoted() bool {
 }
 
 // StreamsAhead reports whether released records of streams are queued for Poll. Records of tables
-// may be behind them in the queue, and then cannot be polled first. Fetches of a paused partition
-// and fetches that Poll will only hold back do not count, because they delay no table.
+// that are queued after them cannot be polled first, so the subtask does not count this time
+// towards the timeout of a round. Fetches of a paused partition and fetches that Poll will only
+// hold back do not count, because they delay no table.
 func (l *Lane) StreamsAhead() bool {
 	return slices.ContainsFunc(l.partitions(), func(p *partition) bool {
 		released := l.hold.lifted || p.stats.polled.Load() < p.held.allowed
@@ -84,7 +89,8 @@ func (l *Lane) StreamsAhead() bool {
 func (l *Lane) NoteStreams() {
 	for _, p := range l.partitions() {
 		p.held.noted = max(p.progress.end.Load(), p.stats.fetched.Load())
-		if waiting := p.held.waiting.All(); len(waiting) > 0 { // a rewind lowers the fetch offset
+		// A rewind (pause.go) lowers the fetch offset, so a waiting fetch may end beyond it.
+		if waiting := p.held.waiting.All(); len(waiting) > 0 {
 			p.held.noted = max(p.held.noted, slices.MaxFunc(waiting, byEnd).next)
 		}
 	}
@@ -101,7 +107,8 @@ func (l *Lane) ReleaseNoted() {
 	l.releaseAllowed()
 }
 
-// ReleaseAll lets Poll return all records until the next ReleaseNoted.
+// ReleaseAll lets Poll return all records until the next ReleaseNoted. The subtask calls it when
+// the streams have waited too long for the tables.
 func (l *Lane) ReleaseAll() {
 	l.hold.lifted = true
 	l.releaseAllowed()
@@ -147,8 +154,9 @@ func (l *Lane) nextUnheld() *fetched {
 	return nil
 }
 
-// lacksRoom reports whether backpressure stops the fetches of p. Waiting fetches count only against
-// streams. Any goroutine may call it.
+// lacksRoom reports whether backpressure stops the fetches of p. A full lane stops all its
+// partitions. A full hold stops only those of streams, because the tables must still be read to end
+// the wait. Any goroutine may call it.
 func (p *partition) lacksRoom() bool {
 	l := p.lane
 	return l.Full() || l.full(l.hold.bytes.Load()) && l.hold.covers(p)

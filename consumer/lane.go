@@ -19,7 +19,8 @@ type Lane struct {
 	bytes atomic.Int64
 	// size is the length of the queue.
 	size atomic.Int64
-	// added counts the partitions of the lane.
+	// added counts the partitions of the lane. The subtask compares it with len(listed) to notice a
+	// new partition without taking a lock.
 	added atomic.Int64
 	// The subtask's goroutine owns the following fields. reading is the fetch that Poll is
 	// decoding. out is the batch that Poll has returned and Release has not got back. spare is a
@@ -47,8 +48,8 @@ type Lane struct {
 	}
 }
 
-// outstanding remembers a polled batch and its original length, because operators change its
-// records.
+// outstanding remembers a polled batch and its original length. Operators may shorten the batch,
+// and Release must still clear all the records that it had.
 type outstanding struct {
 	batch   *record.Batch
 	records int
@@ -87,7 +88,8 @@ func (l *Lane) Poll() *record.Batch {
 	return b
 }
 
-// Limit sets the most records of the following batches. It belongs to the goroutine of the subtask.
+// Limit sets the maximum number of records in each batch that Poll returns from now on. It belongs
+// to the goroutine of the subtask.
 func (l *Lane) Limit(records int) { l.most = records }
 
 func (l *Lane) batchLimit() int {
@@ -122,8 +124,8 @@ func (l *Lane) pop() *fetched {
 }
 
 // Release gives a batch back that came from Poll. Its records must not be used any more, nor the
-// bytes that they refer to. It is called before the next Poll, and belongs to the goroutine of the
-// lane's subtask.
+// bytes that they refer to. Any batch but the one from the last Poll is ignored. Release is called
+// before the next Poll, and belongs to the goroutine of the lane's subtask.
 func (l *Lane) Release(b *record.Batch) {
 	o := l.out
 	if o.batch != b {
@@ -131,7 +133,8 @@ func (l *Lane) Release(b *record.Batch) {
 	}
 	l.out = outstanding{}
 	// Also clear the records that an operator has removed, so that the spare batch does not retain
-	// a response. An operator may have replaced the slice, hence the limit of its capacity.
+	// a response. An operator may have replaced the slice by a smaller one, so the new length must
+	// not exceed cap.
 	b.Records = b.Records[:min(max(o.records, len(b.Records)), cap(b.Records))]
 	b.Reset()
 	l.spare = b
@@ -155,10 +158,12 @@ func (l *Lane) vacate(bytes int64) {
 	}
 }
 
-// Position describes a partition of this lane as it was found, before anything was read.
+// Position returns the position at which this consumer started to read a partition of the lane. It
+// does not advance.
 func (l *Lane) Position(at record.SourcePartition) record.Position { return l.consumer.position(at) }
 
-// Bytes returns what the lane holds and its bound, in bytes. Any goroutine may call it.
+// Bytes returns the memory of the lane's fetches, and the limit of that memory. Any goroutine may
+// call it.
 func (l *Lane) Bytes() (held, limit int64) { return l.bytes.Load(), l.limit }
 
 // Unpolled returns the number of offsets that are fetched and that the subtask has not taken. Any

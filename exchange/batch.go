@@ -48,8 +48,9 @@ const (
 	hasSide
 	hasStamp
 	hasWritten
-	// isDated is record.Record.Dated, which lets a lookup trust the Kafka timestamp. It occurs only
-	// on links after Link.SendDated, and never in a file.
+	// isDated is record.Record.Dated, which lets a lookup trust the Kafka timestamp. A peer of an
+	// older release would refuse the flag, so a link sends it only after a call of Link.SendDated.
+	// A checkpoint file never has it.
 	isDated
 )
 
@@ -101,7 +102,8 @@ func checkSize(records []record.Record, size int) error {
 }
 
 // appendBatch encodes records, whose total number of headers is headers. Numeric fields are encoded
-// as deltas from the previous record. It leaves out the flags in omit.
+// as deltas from the previous record. The flags in omit are never set; callers pass isDated if the
+// reader must not get that flag.
 func appendBatch(to []byte, records []record.Record, headers int, omit byte) []byte {
 	to = binary.AppendUvarint(to, uint64(len(records)))
 	to = binary.AppendUvarint(to, uint64(headers)) //nolint:gosec // a number of things

@@ -7,11 +7,11 @@ import (
 
 // half is this process's end of a channel that has its other end at another instance.
 //
-// Credit limits the data in flight. The receiver first grants the channel's window, and later grants
-// what restores that window after its subtask has consumed some bytes.
-// A sender with positive credit may send one frame of
-// records. Barriers need no credit. A full channel therefore blocks no other channel, and neither
-// end of a connection ever waits for a subtask.
+// Credit limits the data in flight. The receiver first grants as much credit as the channel's
+// window. As its subtask consumes records, it grants more, to bring the outstanding credit back up
+// to the window. A sender may send a frame of records whenever its credit is positive, even if the
+// frame takes more than is left. Barriers need no credit. A full channel therefore blocks no other
+// channel, and neither end of a connection ever waits for a subtask.
 type half struct {
 	// number names the channel in frames.
 	number  uint32
@@ -68,7 +68,7 @@ func (h *half) free(m Message) {
 type outbox struct {
 	mu    sync.Mutex
 	ready []*half
-	// filled has room for one signal.
+	// filled wakes the link's writer after a put. It buffers one signal, so put never blocks.
 	filled chan struct{}
 }
 

@@ -45,7 +45,8 @@ func (c *Channel) overtake(n record.CheckpointID) (records []record.Record, foun
 	}
 	barrier := queue[at]
 	// Results of earlier records will follow the barrier, so its checkpoint is not settled. Without
-	// the flag, a receiver on another instance could not tell that the barrier has overtaken any.
+	// the flag, a receiver on another instance could not tell that the barrier has overtaken
+	// records.
 	barrier.Barrier.Unsettled = true
 	copy(queue[first+1:at+1], queue[first:at])
 	queue[first] = barrier
@@ -55,6 +56,8 @@ func (c *Channel) overtake(n record.CheckpointID) (records []record.Record, foun
 // Leaves reports whether the receiver is at another instance.
 func (c *Channel) Leaves() bool { return c.leaves }
 
-// Passed returns the last barrier that was removed from the queue, or 0. If the channel leads to
-// another instance, a change wakes the sender.
+// Passed returns the checkpoint of the last barrier that was removed from the queue, or 0. If the
+// channel leads to another instance, the sender is woken when the value changes. The sender waits
+// for that: until the barrier has left, it may still overtake records, which the sender's
+// checkpoint would have to store.
 func (c *Channel) Passed() record.CheckpointID { return record.CheckpointID(c.passed.Load()) }

@@ -10,6 +10,7 @@ import (
 // last queued batch if there is one, so watermarks add at most one message per barrier to a
 // channel. Like a barrier, a watermark needs neither capacity nor credit.
 func (c *Channel) SendWatermark(w record.Watermark) {
+	// The sender is still filling a batch (open.go), and the watermark must follow its records.
 	if c.open.Batch != nil {
 		c.open.Watermark, c.open.HasWatermark = w, true
 		return
@@ -26,13 +27,15 @@ func (c *Channel) SendWatermark(w record.Watermark) {
 	c.wakeReceiver()
 }
 
-// maxWatermark is the most bytes that a watermark takes in a frame, without its Leads: one byte of
-// flags and ten numbers.
+// maxWatermark is the most bytes that a watermark takes in a frame: one byte of flags and ten
+// numbers. It excludes the list Leads, whose length varies; see appendWatermark.
 const maxWatermark = 1 + 10*binary.MaxVarintLen64
 
-// The flags of a watermark. loadingFlag encodes Watermark.Loading, and roundsLoadingFlag encodes
-// Rounds.Loading. roundsFlag says that the two numbers of Rounds are present. Plan version 2 has
-// only loadingFlag.
+// The flags of a watermark. loadingFlag encodes Watermark.Loading, which is true while a table
+// upstream is still reading its initial rows. roundsLoadingFlag encodes Rounds.Loading, which tells
+// other subtasks the same about the tables of this subtask's lookups. It also covers the reading of
+// stream records that earlier rounds have released. roundsFlag says that the two numbers of Rounds
+// are present. A job whose plan has version 2 (see topology.PlanVersion) sets only loadingFlag.
 const (
 	loadingFlag = 1 << iota
 	roundsFlag

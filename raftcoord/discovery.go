@@ -19,7 +19,8 @@ import (
 // caller opens a new Node, which joins as a new server.
 var ErrRejoin = errors.New("this instance joins again as a new member")
 
-// discovery does for an ephemeral instance what form does for the others. It has three rules:
+// discovery keeps an ephemeral instance in a cluster, as Node.form does for other instances. It has
+// three rules:
 //
 //   - A server without a cluster joins the oldest one that has a leader. If no member of the group
 //     belongs to a cluster, the group's leader bootstraps one.
@@ -76,9 +77,9 @@ func (n *Node) publish() {
 	}.encode())
 }
 
-// round publishes this server's listing, and applies the rules of discovery once. A member then
-// asks the leader for a new address or a vote, if it needs one. An error, such as ErrRejoin, ends
-// the discovery.
+// round publishes this server's listing, and applies the rules of discovery once. If the server is
+// in Raft's configuration, it then asks the leader to update its address there or to promote it to
+// voter, where needed. An error, such as ErrRejoin, ends the discovery.
 func (d *discovery) round(ctx context.Context) error {
 	d.publish()
 	r, invalid := newRoster(d.opts.Group.View())
@@ -87,6 +88,7 @@ func (d *discovery) round(ctx context.Context) error {
 	}
 	server, member := d.membership()
 	_, leader := d.Leader()
+	// lonely is true if there has been no leader for longer than an election should take.
 	lonely := d.leaderless.exceeds(leader == "", d.opts.Heartbeat+d.opts.Election)
 	if err := d.checkQuorum(ctx, r, leader == "", lonely); err != nil {
 		return err
@@ -103,8 +105,8 @@ func (d *discovery) round(ctx context.Context) error {
 	return nil
 }
 
-// needsChange reports whether the configuration lacks this server's address, or a vote that it
-// could have.
+// needsChange reports whether Raft's configuration has an outdated address for this server, or
+// lists it as a non-voter although there is room for another voter.
 func (d *discovery) needsChange(own raft.Server) bool {
 	return own.Address != serverAddress(own.ID, d.opts.Peer.Addr()) ||
 		own.Suffrage != raft.Voter && voters(d.servers()) < d.opts.MaxVoters
@@ -137,6 +139,7 @@ func (d *discovery) enter(ctx context.Context, r roster) error {
 	if now, _ := newRoster(d.opts.Group.View()); !exists && r.stable && now.mayBootstrap(d.self().server()) {
 		return d.bootstrapAlone(ctx)
 	}
+	// No cluster could be joined or formed in this round. Warn if that has lasted for long.
 	if d.leaderless.exceeds(true, lonelyAfter+d.opts.LostAfter) {
 		d.waiting.Warn(d.log, "waiting for a cluster with a leader", "group_members", len(r.listings))
 	}
@@ -165,6 +168,8 @@ func oldestLed(replies []reply) (reply, bool) {
 // bootstrapAlone forms a cluster of this server. The others join it one by one, so its quorum never
 // depends on a server that has not answered.
 func (d *discovery) bootstrapAlone(ctx context.Context) error {
+	// The server may have become bound to another cluster meanwhile. adopt then changes nothing,
+	// and no cluster must be formed.
 	if err := d.adopt(newClusterID(time.Now())); err != nil || d.bound() {
 		return err
 	}
@@ -180,9 +185,9 @@ func (d *discovery) bootstrapAlone(ctx context.Context) error {
 
 // survey asks the members of other clusters for their leader, and returns ErrRejoin if this server
 // should give up its cluster for one of those. adrift is true if this server has had no leader for
-// longer than an election, or is missing from its own configuration. It then also asks the members
-// of its own cluster, because nobody tells a server that it was removed, and applies to their
-// leader.
+// longer than an election, or is missing from its own configuration. It may have been removed,
+// which nobody tells a server. So it then also asks the members of its own cluster for their
+// leader, and asks that leader to admit it.
 func (d *discovery) survey(ctx context.Context, r roster, adrift bool) error {
 	own := d.cluster()
 	others := r.addresses(func(l listing) bool { return d.isOther(l) && l.Cluster != "" && (adrift || l.Cluster != own) })
@@ -191,9 +196,9 @@ func (d *discovery) survey(ctx context.Context, r roster, adrift bool) error {
 		return err
 	}
 	led, found := oldestLed(replies)
-	// Another cluster wins if this server is adrift, or if that cluster is older; cluster IDs sort by
-	// age. The condition must last for three heartbeat timeouts, because after a pause a process
-	// still names its old leader for up to two.
+	// Another cluster wins if this server is adrift, or if that cluster is older; cluster IDs sort
+	// by age. The condition must last for three heartbeat timeouts, because a process that resumes
+	// from a pause may still report its former leader for up to two heartbeat timeouts.
 	if d.outranked.exceeds(found && led.Cluster != own && (adrift || led.Cluster < own), 3*d.opts.Heartbeat) {
 		return fmt.Errorf("%w: cluster %s merges into cluster %s", ErrRejoin, own, led.Cluster)
 	}
@@ -203,9 +208,12 @@ func (d *discovery) survey(ctx context.Context, r roster, adrift bool) error {
 	return nil
 }
 
-// apply asks the leader for a place in the cluster. A server that was removed starts over. A new
-// server is refused if its instance ID is in use. That is final only once the leader has had the
-// time to remove a dead predecessor.
+// apply asks the leader to admit this server, or to update its entry in the configuration.
+//
+// If the leader refuses a server that has been a member before, it has removed that server, and
+// apply returns ErrRejoin. A server that has never been a member (fresh) is refused if another
+// server has its instance ID. That may be a dead process of the same instance, so apply returns the
+// refusal only after the leader has had the time to remove such a server.
 func (d *discovery) apply(ctx context.Context, leader string) error {
 	fresh := d.question().Fresh
 	d.appliedAt = cmp.Or(leader, d.appliedAt)

@@ -4,13 +4,13 @@
 //
 // This package is part of Weir's implementation. Programs that embed Weir use package weir.
 //
-// Nothing here is needed for exactly once. Kafka's fence and the witness in the ledger decide what
-// happened; two coordinators, a lost log or a wiped disk delay a job and never change its results.
-// Raft is here so that there is one coordinator soon, and so that attempts have numbers that only
-// grow.
+// Exactly-once processing does not depend on this package. Kafka fences the transactions of a
+// former attempt, and the commit records in the ledger topic tell which checkpoints are committed.
+// Two coordinators, a lost log or a wiped disk delay a job and never change its results. Raft
+// serves to agree quickly on a single coordinator, and to keep the numbers of attempts increasing.
 //
-// The state machine is pure: a State and a Command give a State (state.go, command.go, step.go),
-// and both have one encoding each (encoding.go). A Node hosts it:
+// The state machine is pure: applying a Command to a State gives a new State (state.go, command.go,
+// step.go), and both have one encoding each (encoding.go). A Node hosts it:
 //
 //	Open                opens the disk, starts Raft                  node.go, disk.go, identity.go
 //	Run                 finds or forms the cluster, has lead         run.go, formation.go, belonging.go
@@ -20,13 +20,13 @@
 //	Status, Remove      are for an administrator                     status.go
 //	Recover             is for when most disks are lost              recover.go
 //
-// The port for peers must be served until Run has returned: a successor needs the vote of the one
-// that leaves.
+// The port for peers must be served until Run has returned, because the next leader needs the vote
+// of the instance that is stopping.
 //
-// An instance belongs to a cluster from the first entry of its log, or its first vote, on. Until
-// then it may learn the ID of a cluster and accept connections from it. It does not pass that ID
-// on, and may switch to another cluster (belonging.go). So a crash while a cluster is formed leaves
-// nothing behind.
+// An instance belongs to a cluster once it has stored a log entry or cast a vote. Until then it may
+// learn the ID of a cluster and accept connections from it. It does not pass that ID on, and may
+// switch to another cluster (belonging.go). So if the instance that bootstraps a cluster crashes at
+// that stage, no other instance stays tied to a cluster that never came to exist.
 //
 // A Raft server is an instance together with its disk. Its ID ends with a random incarnation,
 // generated when the disk was empty. An instance whose disk was wiped has forgotten its votes, and
@@ -38,9 +38,9 @@
 // consumer group (roster.go, discovery.go), leaves the cluster when it stops (departure.go), and
 // discards its log where another instance would need an administrator (ephemeral.go, reform.go).
 //
-// Servers are called at the address that they last advertised (addresses.go). Raft's configuration
-// has addresses too, but only a leader changes those, and there may be none because all instances
-// have moved.
+// A server is dialed at the address that it last advertised (addresses.go). Raft's configuration
+// has addresses too, but only a leader can update those. If all instances restart at new addresses,
+// they could never elect that leader through the old ones.
 //
 // Goroutines of a Node, besides hashicorp/raft's own: Run's, which follows leadership changes; one
 // that runs lead; one that finds the cluster (formation); one that watches the disk (watchDisk);

@@ -71,8 +71,8 @@ func isHostPort(address string) bool {
 	return err == nil && bad == nil && number > 0 && !ip.IsUnspecified() && (ip != nil || isName(host))
 }
 
-// roster holds the valid listings of a group, with that of the group's leader first. If the leader
-// has none, the first other member acts as the leader.
+// roster holds the valid listings of a group, with that of the group's leader first. If the group's
+// leader has no valid listing, the first member that has one counts as the leader.
 type roster struct {
 	listings []listing
 	// connected is true if this process has joined the group, and no request has failed since. stable
@@ -104,7 +104,9 @@ func (r roster) lists(server raft.ServerID) bool {
 	return slices.ContainsFunc(r.listings, func(l listing) bool { return l.Server == string(server) })
 }
 
-// lacksQuorum reports whether the group is known to have no majority of the voters among servers.
+// lacksQuorum reports whether at most half of the voters in servers, a Raft configuration, are
+// members of the group. It reports false while this process is not connected to the group, because
+// the roster may then be out of date.
 func (r roster) lacksQuorum(servers []raft.Server) bool {
 	voters, present := 0, 0
 	for _, s := range servers {

@@ -67,7 +67,8 @@ func (n *Node) takePart(
 	return n.follow(ctx, lead)
 }
 
-// finish closes the Node after Run has ended with err.
+// finish closes the Node at the end of Run, and returns err joined with any error of closing. After
+// ErrDisk it closes the Node in the background, so that Run can return.
 func (n *Node) finish(err error) error {
 	if errors.Is(err, ErrDisk) {
 		go func() { _ = n.shutDown(context.Background()) }() // it may wait for the disk for ever
@@ -88,7 +89,8 @@ func (n *Node) leave() {
 // Close shuts down a Node that is not running, without transferring leadership. It fails with
 // ErrDisk if a write hangs.
 func (n *Node) Close() error {
-	n.settleAnswers() // does not count against the disk timeout
+	// Wait for pending Raft requests first, so that this wait does not count against DiskTimeout.
+	n.settleAnswers()
 	ctx, cancel := context.WithTimeoutCause(context.Background(), n.opts.DiskTimeout, errDiskAtEnd)
 	defer cancel()
 	return n.shutDown(ctx)
@@ -190,7 +192,9 @@ func (n *Node) serve(ctx context.Context, lead func(context.Context) error) {
 	}
 }
 
-// settle waits until everything that was committed is applied here, and names the cluster in the state.
+// settle prepares a new leader for lead. It waits until all committed entries are applied on this
+// server, so that lead sees the current State. It then stores this server's cluster ID in the
+// State, unless the State has it already.
 func (n *Node) settle(ctx context.Context) error {
 	if err := n.request(ctx, func() raft.Future { return n.raft.Barrier(askTimeout) }); err != nil {
 		return err
@@ -215,10 +219,10 @@ func (n *Node) watchDisk(ctx context.Context) {
 	}
 }
 
-// repeated remembers whether a condition held at the last look.
+// repeated remembers whether a condition held at the previous check.
 type repeated bool
 
-// again reports whether the condition holds now and held at the last look.
+// again reports whether the condition holds now and held at the previous call.
 func (r *repeated) again(holds bool) bool {
 	held := bool(*r)
 	*r = repeated(holds)

@@ -67,7 +67,7 @@ type Batch struct {
 	// that Keep has copied.
 	chunks  [][]byte
 	headers []Header
-	// stamps is the newest block of LendStamp.
+	// stamps is the block of memory from which LendStamp allocates the next Stamp.
 	stamps *stampBlock
 	// kept allocates the stamps that Keep copies.
 	kept Stamps
@@ -80,7 +80,8 @@ type SourcePartition struct {
 }
 
 // Each chunk of a batch is twice as large as the previous one, within these bounds. Chunks start
-// small because a channel counts only the used bytes of a queued batch.
+// small because a channel counts only the used bytes of a queued batch against its limit. With large
+// chunks, a queue of small batches would hold far more memory than that limit.
 const leastChunk, mostChunk = 256, 64 << 10
 
 // Alloc returns n uninitialized bytes that are valid until Reset. Operators build new keys and

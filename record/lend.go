@@ -15,7 +15,8 @@ var stampBlocks = sync.Pool{New: func() any { return new(stampBlock) }}
 // LendStamp returns a stamp that is valid until Reset, like the memory of Alloc. The stamp refers to
 // origin, which must not change until then. Keep copies the stamp.
 //
-// Only built-in operators lend stamps, and never to a verb of the application.
+// Only built-in operators lend stamps, and never to a verb that an application has defined, because
+// such a verb might keep the stamp after Reset.
 func (b *Batch) LendStamp(due int64, origin []byte) *Stamp {
 	block := b.stamps
 	if block == nil || block.used == len(block.stamps) {

@@ -38,6 +38,7 @@ type Position struct {
 	// Clock has the partition's watermark and related progress. It is zero unless the source has
 	// event time or is a table.
 	Clock Clock `json:"clock,omitzero"`
-	// ClusterID is the ID of the Kafka cluster if Topic is CLUSTER:TOPIC, and empty otherwise.
+	// ClusterID is empty for a topic of the job's own Kafka cluster. A topic of another cluster is
+	// named in the form CLUSTER:TOPIC, and ClusterID is then the ID of that cluster.
 	ClusterID string `json:"cluster_id,omitempty"`
 }

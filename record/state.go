@@ -1,6 +1,7 @@
 package record
 
-// Blob names a durable, immutable file of a checkpoint store by its content.
+// Blob refers to a durable, immutable file of a checkpoint store. Its size and digest let a reader
+// verify the content.
 type Blob struct {
 	// Name is the path within the store, with forward slashes.
 	Name string `json:"name"`
@@ -17,7 +18,8 @@ type StateHandle struct {
 	Subtask int `json:"subtask"`
 	// Operator is the name of the operator that the state belongs to.
 	Operator string `json:"operator"`
-	// Backend is the back end that wrote the state; Format its version of the layout.
+	// Backend names the state backend that wrote the state. Format is the version of that backend's
+	// storage format.
 	Backend string `json:"backend"`
 	Format  int    `json:"format"`
 	// KeyGroups are the key groups that may hold entries here, ascending; a restore skips handles that share none.

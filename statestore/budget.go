@@ -7,7 +7,8 @@ import (
 )
 
 const (
-	// A store lends its cache down to leastLent bytes, and borrows up to mostBorrowed bytes.
+	// A store that lends cache to others keeps at least leastLent bytes. The cache of a store that
+	// borrows grows to at most mostBorrowed bytes.
 	leastLent, mostBorrowed = 256 << 10, 8 << 20
 	// headroom is the cache that a store asks for, as a multiple of the memory that it uses. By
 	// default a store requests an early checkpoint once its changes fill a quarter of its cache
@@ -18,8 +19,9 @@ const (
 // Budget lets the stores of one subtask lend each other the cache that they do not use. A plan has
 // many stores that stay almost empty, so an equal share can be too small for the busy ones.
 //
-// The sum of the caches never exceeds that of Options.CacheBytes, and a store that needs its own share
-// gets it back at the next checkpoint. Stores with 8 MiB or more take no part.
+// A store's own share is its Options.CacheBytes. All caches together never exceed the sum of these
+// shares, and a store that needs its own share gets it back at the next checkpoint. A store whose
+// share is 8 MiB or more neither lends nor borrows.
 //
 // The zero value is ready for use. It belongs to the goroutine that owns the stores.
 type Budget struct {
@@ -77,10 +79,10 @@ func fairShares(total int64, demands []int64) []int64 {
 
 // demand returns the size of the cache, in bytes, that the store asks for until the next
 // checkpoint. A store that is still loading its restored state (Store.Refill) asks for at least its
-// own share.
+// own share, because that loading stops when the cache is full, and does not resume if it grows.
 func (s *Store) demand() int64 {
 	least := int64(leastLent)
-	if s.cache.WarmingUp() { // a warm-up that runs out of memory does not resume
+	if s.cache.WarmingUp() {
 		least = s.options.CacheBytes
 	}
 	return min(max(headroom*s.cache.Used(), least), mostBorrowed)

@@ -27,7 +27,7 @@ type Metrics struct {
 	// Changed counts the bytes frozen since the store was opened, and Uploaded the bytes written to
 	// the checkpoint store.
 	Changed, Uploaded int64
-	// Freeze and Persist are how long the last of each took.
+	// Freeze and Persist are the durations of the last call of Store.Freeze and of Snapshot.Persist.
 	Freeze, Persist time.Duration
 }
 
@@ -36,7 +36,8 @@ type figures struct {
 	entries, bytes, dirtyBytes, hits, misses, freezeNanos, persistNanos, changed, uploaded atomic.Int64
 
 	cacheBytes atomic.Int64
-	// reloadShare holds the bits of a float64. The owner goroutine computes it with reloads.
+	// reloadShare holds Metrics.ReloadShare as the bits of a float64. The field reloads computes that
+	// value, and only the owner goroutine may use it.
 	reloadShare atomic.Uint64
 	reloads     reloadMeter
 }

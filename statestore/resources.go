@@ -27,8 +27,9 @@ func RemoveFolder(dir string) error { return storedir.Remove(dir) }
 type Pool = storedir.Pool
 
 // NewPool creates a pool in dir, an empty directory on the disk of the stores. Call it before any
-// store is opened. stores are the directories of the stores and of earlier ones. The caller removes
-// dir when all stores are open.
+// store is opened. needed has the handles that will be restored. stores lists the directories of
+// the new and of former stores, in which the pool looks for local copies of their files. The caller
+// removes dir when all stores are open.
 func NewPool(dir string, stores []string, needed []record.StateHandle, fetch Fetcher) *Pool {
 	return storedir.NewPool(dir, stores, needed, fetch)
 }

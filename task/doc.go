@@ -78,8 +78,9 @@
 // ahead of its records.
 //
 // After a restore of such records no source is read until all subtasks have processed theirs
-// (Options.Paused). Otherwise the channels would fill behind them, the next checkpoint would have
-// both, and a job that fails again and again would store more each time.
+// (Options.Paused). Otherwise new records would fill the channels behind them, and the next
+// checkpoint would store both the restored and the new ones. A job that fails again and again would
+// then store more each time.
 //
 // # Settled barriers
 //
@@ -91,8 +92,8 @@
 // Three things wait for a settled barrier: the rows of netted outputs (netted.go), tombstones whose
 // rows may return (tombstones.go), and the errors of a table's rows (failing.go).
 // An unsettled barrier stores them as in-flight data, and they wait again after a restore.
-// The coordinator then pauses the sources, so the unfinished work ends. It does not while calls
-// wait for a service that is down.
+// The coordinator then pauses the sources, so that the unfinished work can end. It does not pause
+// them while calls wait for a service that is down.
 //
 // Report.Settled, and the fields and methods named settled, mean more: no work at all is left. Only a
 // job with finite input or a repair asks for that, to know when it is done (finite.go).
@@ -110,9 +111,9 @@
 // replies are applied. An unaligned barrier stores the unanswered records as in-flight data, while
 // the step continues to work on them for the next checkpoint.
 //
-// The sources read only as much as the service finishes soon (intake.go). The final barrier stores
-// the records that are unanswered after Options.StopPatience (park.go). If an edited plan cannot use
-// such records, their input records pass chain 0 again (reread.go).
+// The sources read only as many records as the service can answer in a short time (intake.go). The
+// final barrier stores the records that are unanswered after Options.StopPatience (park.go). If an
+// edited plan cannot use such records, their input records pass chain 0 again (reread.go).
 //
 // # Lookups
 //
@@ -121,10 +122,10 @@
 //
 // # Retries
 //
-// A step that cannot handle an event now pauses (retry.go). It holds the records that reach it, its
-// chain applies no watermark, and the subtask reads no source. The chain takes input only to let a
-// barrier through. Every barrier, also an aligned or a final one, stores the held records as
-// in-flight data when it passes the step. That needs nothing of other subtasks.
+// A step pauses if a user's function asks to retry an event later (retry.go). The step holds the
+// records that reach it, its chain applies no watermark, and the subtask reads no source. The chain
+// takes input only to let a barrier through. Every barrier, also an aligned or a final one, stores
+// the held records as in-flight data when it passes the step. Other subtasks take no part in that.
 //
 // # Repairs
 //
@@ -134,8 +135,8 @@
 // # Goroutines
 //
 //   - Subtask.Run: the loop, owner of the chains, steps and edges.
-//   - reporter.run: writes frozen state out, in order, waits until the sink has everything
-//     acknowledged, reports. It gets each checkpoint through a channel whose capacity is the number
-//     of checkpoints in flight.
+//   - reporter.run: handles one checkpoint after the other. It persists the frozen state, waits
+//     until Kafka has acknowledged the sink's records, and reports to the coordinator. It gets each
+//     checkpoint through a channel whose capacity is the number of checkpoints in flight.
 //   - Those of asynchronous steps, which Run waits for before it returns.
 package task

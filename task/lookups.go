@@ -17,7 +17,8 @@ import (
 // Each such wait is a numbered round, and package rounds has the protocol. This file finds the
 // sources and steps that take part, and passes the number of the round along with their watermarks.
 
-// allRounds is the round of a stream for which no lookup waits.
+// allRounds is the round number in the watermarks of a stream for which no lookup waits. It is
+// greater than every real number, so such a stream never delays a round.
 const allRounds = math.MaxInt64
 
 // holdingSource is a Source that can make streams wait for the tables of their lookups.
@@ -41,8 +42,8 @@ type lookups struct {
 }
 
 // newLookups finds the sources that feed the table of a lookup, and those that feed only its
-// stream, and makes the latter wait. It returns nil if there are none, or if the source cannot hold
-// records back.
+// stream, and makes the latter wait. It returns nil if no source has to wait, or if Options.Source
+// cannot hold records back because it is no holdingSource.
 func newLookups(s *Subtask) *lookups {
 	source, holds := s.opts.Source.(holdingSource)
 	if !holds || planted.Is(planted.OvertakeTable) {
@@ -97,8 +98,8 @@ func (l *lookups) update(s *Subtask) (moved bool) {
 	return l.member.Update(local, w.others, w.now)
 }
 
-// roundOf returns the round for the watermark of a source. Only the sources of tables hold a round
-// back.
+// roundOf returns the round number to put into the watermark of a source. A round waits only for
+// the sources that feed tables, so any other source gets allRounds.
 func (l *lookups) roundOf(source int) int64 {
 	if l.tables[source] {
 		return l.member.Read()
@@ -123,9 +124,9 @@ func (l *lookups) roundBehind(s *Subtask, n *watermarkNode) int64 {
 	return n.round
 }
 
-// wait counts the time for which the streams have waited towards rounds.Patience, and sets an alarm
-// for its next call. The subtask must be ready to read. It does nothing while the sink applies
-// backpressure.
+// wait measures how long the streams have waited for their tables, which rounds.Patience limits,
+// and sets an alarm for its next call. The caller must have checked that the subtask is ready to
+// read. wait does nothing while the sink applies backpressure.
 func (l *lookups) wait(s *Subtask) {
 	if l != nil && !s.opts.Sink.Full() && l.member.Wait(s.time.now) {
 		s.time.wakeAt(s.time.now.Add(rounds.Tick))
@@ -142,9 +143,9 @@ func (l *lookups) noteRead(s *Subtask, b *record.Batch) {
 }
 
 // awaits returns a function that reports whether streams wait for further records of a partition.
-// The source clock then lets that partition read ahead of the others. For a table source that holds
-// for the whole round. A stream source from which a table is computed may have any backlog, so for
-// its partitions it holds only until the round has taken rounds.Patience.
+// The source clock then lets that partition read ahead of the others. A partition of a table source
+// may do so for the whole round. A stream source from which a table is computed may have a backlog
+// of any size, so its partitions may read ahead only until the round has taken rounds.Patience.
 func (l *lookups) awaits(s *Subtask) func(record.SourcePartition) bool {
 	if l == nil {
 		return nil

@@ -11,11 +11,13 @@ import (
 // enough parks: its asynchronous step stops, and the checkpoint stores all records for that step. The
 // other chains then finish their work, so a graceful stop leaves no records in flight elsewhere.
 
-// outagePatience is how long a service must have been unavailable for a stop not to wait for it.
+// outagePatience shortens a stop during an outage. Once a service has been unavailable for this
+// long, its chain parks without waiting for Options.StopPatience.
 const outagePatience = time.Second
 
-// limitStop starts Options.StopPatience for the final checkpoint. The alignment timeout of all earlier
-// barriers ends with it.
+// limitStop starts the timer of Options.StopPatience for the final checkpoint. When it fires, it also
+// ends the alignment timeout of earlier barriers that are still open, because a chain cannot park
+// before those have passed (see mustPark).
 func limitStop(s *Subtask, cp *checkpoint) {
 	if s.opts.StopPatience <= 0 || !slices.ContainsFunc(s.chains, func(c *chain) bool { return c.async != nil }) {
 		return
@@ -41,7 +43,9 @@ func mustPark(s *Subtask, c *chain) bool {
 	case slices.ContainsFunc(s.open, func(earlier *checkpoint) bool { return earlier != cp && earlier.left > 0 }):
 		return false // an earlier checkpoint needs the same records
 	case len(c.ahead) > 0 && c.ahead[0].Target != c.asyncTarget():
-		return false // these records have passed the step
+		// The replay queue begins with records for a later step. They have passed the asynchronous
+		// step already, and must be processed and not parked.
+		return false
 	}
 	return !time.Now().Before(c.final.parkAt) || isDown(&s.stats.Steps[c.steps[0]])
 }
@@ -69,7 +73,7 @@ func park(c *chain, subtask int) {
 // parkBatch adds a batch from an input of a parked chain to the final checkpoint. The sources have
 // stopped, so the contents of the channels limit these batches.
 func parkBatch(c *chain, in *input, subtask int, b *record.Batch) {
-	var own record.Batch // never reset
+	var own record.Batch // never reset, because the checkpoint keeps its records
 	own.KeepAll(b.Records)
 	c.final.overtake(Overtaken{in.edge, in.from, subtask, in.targets, own.Records})
 }

@@ -21,7 +21,9 @@ const maxForwardedInMemory = 4 << 20
 // AddOrSpill takes records of channel c of the file h. If the restore has forwarded them from the
 // state of another step, it may keep them in a temporary file in dir.
 func (r *Replay) AddOrSpill(h *record.InFlight, c record.Channel, records []record.Record, dir string) error {
-	// Forwarded records have had no receiver, so the To of their channel is negative.
+	// Forwarded records were never sent to a subtask, so c.To is negative for them. Input records
+	// that are to be read again (IsReread) are not spilled either: Add keeps them in a queue of their
+	// own.
 	if c.To >= 0 || topology.IsReread(c.Into) {
 		r.Add(h, c, records)
 		return nil

@@ -30,7 +30,8 @@ type intent struct {
 	Identity  record.Identity `json:"transaction"`
 	Topic     string          `json:"topic"`
 	Partition int32           `json:"partition"`
-	// Witness is a copy of the transaction's witness if the repair is in the ledger, and nil otherwise.
+	// Witness is a copy of the transaction's witness if the partition that lacks the marker is the
+	// ledger itself, where an aborted repair would lose the witness. Otherwise it is nil.
 	Witness *Witness `json:"witness,omitempty"`
 }
 
@@ -38,7 +39,8 @@ func (i intent) partition() kafka.TopicPartition {
 	return kafka.TopicPartition{Topic: i.Topic, Partition: i.Partition}
 }
 
-// intentPrefix begins the keys of the job's intents. The name of a job has no slash.
+// intentPrefix begins the keys of the job's intents. The name of a job has no slash, so neither a
+// witness nor another job's intent has a key with this prefix.
 func (t *Transactions) intentPrefix() string { return t.opts.Job + "/repair/" }
 
 // intentKey includes the epoch, so that a late tombstone cannot remove the intent of a later repair.
@@ -144,8 +146,9 @@ func (t *Transactions) noteIntents(v *ledgerView, records []record.Record) error
 }
 
 // trustIntents counts the transactions of the intents without a tombstone as committed, because
-// only the repair of a commit is announced. The copy of a witness in an intent becomes doubtful, so
-// that restoreWitness writes it again if the ledger lacks it.
+// only the repair of a commit is announced. The copy of a witness in an intent is added to
+// v.doubtful, the witnesses that an interrupted repair may have aborted. restoreWitness then writes
+// it again if the ledger lacks it.
 func (v *ledgerView) trustIntents() {
 	for _, i := range v.intents {
 		v.committed[i.Identity] = true
@@ -156,8 +159,9 @@ func (v *ledgerView) trustIntents() {
 	}
 }
 
-// settleIntents withdraws the intents of earlier attempts. One whose results are lost stays, and stops
-// every recovery until the loss is accepted.
+// settleIntents withdraws the intents of earlier attempts. If the repair that an intent announces
+// has not written its commit marker, the records of that transaction may be lost. The intent then
+// stays in the ledger, and stops every recovery until --accept-loss names the topic.
 func (r *recovery) settleIntents(ctx context.Context) error {
 	for _, key := range slices.Sorted(maps.Keys(r.intents)) {
 		i := r.intents[key]

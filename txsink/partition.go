@@ -17,7 +17,8 @@ const maxUnacknowledged = kafka.MaxRequests
 // batch is a sealed record batch on its way to one partition.
 type batch struct {
 	identity record.Identity
-	// sequence is that of the first record; 0 marks the first batch of an identity on this partition.
+	// sequence is the sequence number of the first record. It is 0 in the first batch of an identity
+	// on this partition. slab is the pooled memory in which the batch was built.
 	sequence int32
 	slab     *slab
 	period   *period
@@ -33,14 +34,15 @@ type batch struct {
 //
 //   - The first batch of an identity is sent alone. A partition accepts any first sequence number
 //     from an unknown producer, so a second batch could overtake a lost first one.
-//   - At most window batches are sent from the oldest unacknowledged one on, including any that are
-//     acknowledged. The broker must still remember the oldest if it is resent.
+//   - Counting from the oldest unacknowledged batch, only the first window batches may be sent, even
+//     if some later ones are acknowledged already. The broker remembers only a producer's last few
+//     batches, and could otherwise not recognize the oldest as a duplicate if it is resent.
 //   - A batch of the next transaction waits until all batches of the current one are acknowledged.
 //   - After a failure, nothing is sent until every in-flight batch has its response. The
 //     unacknowledged batches are then resent in order. The broker detects duplicates by their
 //     sequence numbers.
 type queue struct {
-	// window is the most batches that may be sent from the oldest unacknowledged one on.
+	// window is the number of batches at the front of the queue that may be sent; see above.
 	window  int
 	batches []*batch
 	// sent counts the leading batches that have been sent, including those acknowledged out of
@@ -125,7 +127,7 @@ func (q *queue) answer(b *batch, err error) (v verdict, acked []*batch) {
 	case class == kafka.Refresh:
 		return refresh, nil
 	case behind && hasCode(err, sarama.ErrOutOfOrderSequenceNumber):
-		// The one before it is missing, and will be sent again.
+		// The broker lacks an earlier batch. That batch is sent again, and b after it.
 		return again, nil
 	default:
 		q.stopped = true

@@ -22,8 +22,8 @@ import (
 // the job, its slots. It then reads the ledger, the job's commit-log topic. The last commit record
 // there, called a witness, tells which checkpoint to restore.
 
-// Hint returns the last visible witness, or nil. A later commit may still be in progress, so the
-// result only shows which checkpoints may be worth rolling forward.
+// Hint returns the last witness that a read_committed consumer sees now, or nil. A later commit may
+// still be in progress, so the result only shows which checkpoints may be worth rolling forward.
 func (t *Transactions) Hint(ctx context.Context) (*Witness, error) {
 	v, err := t.hint(ctx)
 	return v.last, err
@@ -159,8 +159,8 @@ func (t *Transactions) rollForward(ctx context.Context, w Witness) error {
 }
 
 // fence fences every transactional ID, which aborts its open transaction. Another process with more
-// slots may have begun to use further IDs since the listing, so fence repeats until it finds no new
-// ones.
+// slots may have begun to use further IDs since findStrays last listed them, so fence repeats until
+// it finds no new ones.
 func (t *Transactions) fence(ctx context.Context) error {
 	for fenced := -1; fenced < len(t.strays); {
 		fenced = len(t.strays)
@@ -182,7 +182,8 @@ func (t *Transactions) fenceKnown(ctx context.Context) error {
 	return g.Wait()
 }
 
-// errHeldBack says that the ledger's last stable offset did not get to its end although every id is fenced.
+// errHeldBack says that the ledger's last stable offset has not reached its high watermark,
+// although all transactional IDs of the job are fenced.
 var errHeldBack = errors.New("the ledger's end is held back by an open transaction")
 
 // heldBackAfter limits how long a read of the ledger may make no progress. Markers are written
@@ -215,7 +216,7 @@ func (r *recovery) verdict(ctx context.Context) (barrier.RecoveryEvent, error) {
 		return nil, err
 	}
 
-	maps.Copy(r.committed, v.committed)
+	maps.Copy(r.committed, v.committed) // again, because restoreWitness may have added an identity
 	r.last, r.intents = v.last, v.intents
 	if r.last == nil {
 		return barrier.LedgerRead{}, nil
@@ -225,8 +226,8 @@ func (r *recovery) verdict(ctx context.Context) (barrier.RecoveryEvent, error) {
 
 // settleMarkers repairs partitions in which a transaction of the job ended without its marker. A
 // hanging transaction is committed if a witness or EndTxn proves its commit, and aborted otherwise.
-// Witnesses before the last may be needed, because a transaction can commit before the markers of
-// its predecessor are verified.
+// The hanging transaction need not be the last one, because the job can commit a transaction before
+// it has checked that all markers of the previous one were written. Earlier witnesses count too.
 func (t *Transactions) settleMarkers(ctx context.Context) error {
 	parts, err := t.undecided(ctx)
 	if err != nil {

@@ -33,7 +33,9 @@ type reader struct {
 // newReader returns a reader of the step o, which has the given tables. It shows all of them except
 // the hidden ones and those with one entry for each key group.
 func newReader(v *View, o *topology.OperatorBlueprint, tables []verb.TableSpec) *reader {
-	owner := *o // a stage that is keyed like its operator has the same keys
+	// KeyForm looks up operators, so a stage is looked up under the name of its operator. If the two
+	// have the same key expression, their keys have the same form.
+	owner := *o
 	owner.Name = stepname.Owner(o.Name)
 	r := &reader{
 		view: v, keyedBy: o.Key, form: v.graph.KeyForm(&owner), tables: tables, row: Row{Origin: v.Origin, Operator: o.Name},
@@ -88,7 +90,8 @@ func (s scan) within(ctx context.Context) verb.Scan {
 	}
 }
 
-// scanShown visits the entries that are rendered for a table.
+// scanShown visits the entries that are rendered for a table. Those are the stored ones, unless the
+// verb supplies others through t.Shown, so that a change of its layout does not change the output.
 func scanShown(t *verb.TableSpec, stored verb.Scan, visit func(verb.Entry) error) error {
 	if t.Shown != nil {
 		return t.Shown(stored, visit)

@@ -32,8 +32,8 @@ type state interface {
 	// keys returns the entries of an operator with the given tables. The caller calls done after its
 	// last read.
 	keys(ctx context.Context, operator string, tables []verb.TableSpec) (entries keyed, done func(), err error)
-	// scans calls each once for every part of an operator's state. A part has all tables of some
-	// key groups. dir may be used for temporary files.
+	// scans calls the function each once for every part of an operator's state. A part has all
+	// tables of some key groups. dir may be used for temporary files.
 	scans(ctx context.Context, operator, dir string, each func(scan) error) error
 }
 
@@ -75,7 +75,8 @@ func OfSavepoint(s *checkpoint.Saved, g *topology.Graph) (*View, error) {
 	return v, v.describe(s.Plan)
 }
 
-// describe parses the stored plan, and selects the form of the pipeline that continues from it.
+// describe parses the stored plan, and selects the variant of the pipeline that fits that plan. A
+// script can have several, such as with different orders of its joins; see topology.GraphFor.
 func (v *View) describe(plan []byte) (err error) {
 	v.graph = topology.GraphFor(v.graph, plan)
 	if v.blueprint, err = topology.ParseBlueprint(plan); err != nil {
@@ -186,7 +187,9 @@ func (v *View) GetEach(ctx context.Context, operator string, keys []string, visi
 	}
 	defer f.close()
 
-	if resolved != operator { // the name of a step gives the stored fields, which clients may rely on
+	// If the caller has named a SQL view, generated field names are replaced by their SQL. If it has
+	// named a step, the stored names stay, because clients may rely on them.
+	if resolved != operator {
 		visit = v.showingFormulas(resolved, visit)
 	}
 	for i, key := range keys {

@@ -29,7 +29,8 @@ type Options struct {
 	Outputs []string
 	// Schemas decodes the records of the outputs. It may be nil.
 	Schemas *trialschema.Schemas
-	// Partitions is the number of partitions of each topic. An input may name more.
+	// Partitions is the number of partitions of each topic. An input topic gets more if a record in
+	// its files names a higher partition.
 	Partitions int32
 	// Advance is how far the clock moves after the last record.
 	Advance time.Duration
@@ -42,14 +43,16 @@ type Result struct {
 	Records map[string][]embedded.Record
 	// Warnings are the job's warnings after the last record.
 	Warnings []string
-	// Summary tells which records were late, dropped, unmatched or cut.
+	// Summary tells which records were late, were dropped, found no partner in a join, or were cut
+	// off at a limit, such as the length of a list.
 	Summary []SummaryLine
 }
 
 // SummaryLine is one line of the summary.
 type SummaryLine struct {
 	notice.Line
-	// Place is FILE:LINE of the example. It is empty if no single input record is the example.
+	// Place is FILE:LINE of the input record that the line quotes as an example of its problem. It
+	// is empty if the example is not a single input record.
 	Place string
 }
 
@@ -105,8 +108,8 @@ func (o Options) Explain(r embedded.Record) (DeadLetter, bool) {
 		headers[h.Key] = string(h.Value)
 		if h.Key == "weir.error" {
 			place := o.place(headers["weir.topic"], headers["weir.partition"], headers["weir.offset"])
-			// The record is from no input file, so its position in Kafka must do. A negative offset
-			// means that no single input record is the cause.
+			// If the record is from no input file, its position in Kafka is shown instead. A
+			// negative offset means that no single input record is the cause.
 			if at := headers["weir.offset"]; place == "" && at != "" && at[0] != '-' {
 				place = headers["weir.topic"] + "/" + headers["weir.partition"] + "/" + at
 			}

@@ -20,8 +20,9 @@ import (
 )
 
 // envelopeMembers maps each member of an envelope to the part of the record that it sets. The
-// members payload and ts, and those that set nothing, are what `kcat -J` writes. An envelope is a
-// JSON object that describes a whole record, such as {"key":"k","value":{"a":1}}.
+// output of `kcat -J` is accepted too. It has payload for value, ts for timestamp, and further
+// members that are ignored, which map to the empty string. An envelope is a JSON object that
+// describes a whole record, such as {"key":"k","value":{"a":1}}.
 var envelopeMembers = map[string]string{
 	"key": "key", "key_base64": "key", "value": "value", "value_base64": "value", "payload": "value",
 	"timestamp": "timestamp", "ts": "timestamp", "headers": "headers", "headers_base64": "headers",
@@ -39,7 +40,7 @@ func (in *Input) addEnvelopes(pieces []piece, partitions int32, repartition bool
 		switch {
 		case err != nil:
 			return in.errorf(p.line, "%w", err)
-		case final.partition:
+		case final.partition: // the record keeps the partition that its envelope names
 		case r.Key != nil:
 			r.Partition = embedded.PartitionOf(r.Key, partitions)
 		default:
@@ -156,8 +157,8 @@ func parseTimestamp(text string) (time.Time, error) {
 	return at, nil
 }
 
-// parseHeaders reads an object, in which a list repeats a header, or kcat's list of alternating
-// names and values.
+// parseHeaders reads headers in one of two forms: an object, or kcat's list of alternating names
+// and values. In an object, {"h":["a","b"]} gives two headers named h.
 func parseHeaders(text []byte) ([]embedded.Header, error) {
 	var headers []embedded.Header
 	var list []json.RawMessage
@@ -222,7 +223,8 @@ func bytesOf(value json.RawMessage) []byte {
 	case 'n':
 		return nil
 	case '"':
-		// Unlike encoding/json, this keeps the bytes that are not UTF-8. kcat writes binary data so.
+		// Unlike encoding/json, this keeps the bytes that are not UTF-8. kcat writes binary data
+		// into its strings as such bytes.
 		text, _ := lazyjson.Unquote([]byte{}, value) // the string is valid
 		return text
 	}

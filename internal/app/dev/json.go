@@ -10,10 +10,10 @@ import (
 
 // splitJSON splits JSON Lines, pretty-printed values or one JSON array into records.
 //
-// An array is unpacked if it is the whole file and either spans several lines or document is set.
-// An array on one line is otherwise a record of JSON Lines. A damaged array is an error if document
-// is set. Other invalid JSON becomes a record, which the pipeline's on_error handles. document is
-// true for a .json file and for a file of envelopes.
+// document is true for a .json file and for a file of envelopes. If such a file is one array, each
+// element becomes a record, and a damaged array is an error. In other files, the array must also
+// span several lines to be unpacked, because a single line may be one record of JSON Lines. All
+// other invalid JSON becomes a record, which the pipeline's on_error handles.
 func (in *Input) splitJSON(text []byte, document bool) ([]piece, error) {
 	text = withoutFence(text)
 	content := bytes.Trim(text, whitespace)
@@ -75,8 +75,8 @@ func (in *Input) splitArray(text []byte) ([]piece, error) {
 // decides, so that it becomes one invalid record instead of many.
 func splitValues(text []byte) []piece {
 	var pieces []piece
-	// scanned is the offset up to which a failed attempt to join lines has read. No new attempt
-	// starts before it, which keeps the time linear.
+	// scanned is the offset up to which the JSON parser has read. On a damaged value it may read
+	// many lines ahead. It is not run again on those lines, or the time would be quadratic.
 	scanned := 0
 	for at, line := 0, 1; at < len(text); {
 		rest := text[at:]

@@ -18,8 +18,8 @@ import (
 // Options describe a job.
 type Options struct {
 	Graph *topology.Graph
-	// Partitions has the partition count of each topic. The default is 1. Patterns match only the
-	// topics in it.
+	// Partitions has the partition count of each topic. The default is 1. The topic pattern of a
+	// source matches only the topics that are listed here.
 	Partitions topology.Partitions
 	// Subtasks is 1 by default. Groups is the number of key groups, which the plan chooses by default.
 	Subtasks, Groups int
@@ -27,13 +27,14 @@ type Options struct {
 	Unaligned bool
 	// Expires gives aligned barriers a timeout, which ends at a random turn. It requires Random.
 	Expires bool
-	// SettleTimeout limits how long a barrier waits for work that is due, on the virtual clock; see
-	// task.Options. It is an hour by default. With a negative one, no barrier waits for such work.
+	// SettleTimeout limits how long a barrier waits for unfinished work, on the virtual clock; see
+	// task.Options. It is an hour by default. If it is negative, no barrier waits for such work.
 	SettleTimeout time.Duration
 	// Start is the first time of the virtual clock.
 	Start time.Time
-	// IdleByWaiting makes idleness depend on Job.Wait alone. SetClock then makes no partition idle,
-	// and Restart does not restart the idle period. Restart must then follow a Commit, and keep the sources.
+	// IdleByWaiting makes only Job.Wait count towards the time after which a quiet partition is idle.
+	// SetClock then makes no partition idle, and Restart carries that time over to the new attempt.
+	// For that, the caller must call Commit before Restart, and must not change the sources.
 	IdleByWaiting bool
 	// EveryUpdate makes sinks write every update of a key where they would write net changes by
 	// default. NetsCopies makes more sinks write net changes, as plan version 2 did. See
@@ -42,8 +43,9 @@ type Options struct {
 	// Unmerged makes the job pass on each change of a row, without merging changes; see
 	// topology.Plan.Unmerged.
 	Unmerged bool
-	// Scripted tells the job that records come one by one, in an order that no operator may change
-	// for a TTL; see task.FeedScript.
+	// Scripted tells the job that the caller supplies records one by one, in the order in which they
+	// are to be processed. A step with a TTL, which otherwise may hold records back to sort them by
+	// time, then takes each at once; see task.FeedScript.
 	Scripted bool
 	// ReadAhead is the number of bytes that a partition may read beyond the job's lowest watermark.
 	ReadAhead int64
@@ -82,7 +84,8 @@ type Job struct {
 	inputs map[string][][]record.Record
 	// stalled marks the partitions that deliver nothing, as with an unreachable broker.
 	stalled map[topicPartition]bool
-	// stable has the offset of each open transaction of an upstream producer.
+	// stable has the last stable offset of each partition in which an upstream producer has an open
+	// transaction. The job reads only up to that offset.
 	stable map[topicPartition]int
 	// held counts the records at the end of each partition that cannot be read yet.
 	held map[topicPartition]int
@@ -90,7 +93,8 @@ type Job struct {
 	waited time.Duration
 	// bounded is true once no further input will be appended; see End.
 	bounded bool
-	// finite is true for a job of StartFinite or StartStreaming. Only the latter has streams.
+	// finite is true for a job of StartFinite or StartStreaming, whose checkpoints do not copy the
+	// state. streams has the input and the receiver of the results, only for StartStreaming.
 	finite  bool
 	streams *Streams
 	// committed holds the results up to last, the last complete checkpoint.
@@ -146,7 +150,7 @@ func (j *Job) Stats(subtask int) *task.Stats { return j.attempt.subtasks[subtask
 
 // Restart crashes the job and restores its last checkpoint with the given options. Results that were
 // not committed are lost. The graph may differ if no state is lost by that. The number of key groups
-// may differ if the checkpoint has no in-flight records, and stays the same for 0.
+// may differ if the checkpoint has no in-flight records. If o.Groups is 0, that number stays the same.
 func (j *Job) Restart(o Options) (err error) {
 	if j.finite && j.attempt != nil {
 		return errors.New("a finite job keeps no state to restart from")
@@ -228,7 +232,8 @@ func (j *Job) Step(ctx context.Context, turns int) error {
 	return nil
 }
 
-// Settle runs the job until it has nothing left to do. It takes checkpoints only while the sources wait for one.
+// Settle runs the job until it has nothing left to do. It takes a checkpoint only if a barrier has
+// paused the sources to get a settled checkpoint, because they resume only after a checkpoint.
 func (j *Job) Settle(ctx context.Context) error {
 	for {
 		if err := j.run(ctx, func() bool { return false }); err != nil || !j.attempt.paused {
@@ -292,7 +297,7 @@ func (j *Job) repeatUnmerged(ctx context.Context, err error) error {
 	if err := j.Restart(unmerged); err != nil {
 		return err
 	}
-	j.opts.Unmerged = false // a restart with Options merges again
+	j.opts.Unmerged = false // only this attempt is unmerged: a later Restart(j.Options()) merges again
 	err = j.Commit(ctx)
 	j.attempt.stopping = stopping
 	return err

@@ -52,10 +52,14 @@ func (j *Job) Elapse(ctx context.Context, d time.Duration) error {
 	return nil
 }
 
-// CommitAll is Commit for an input that has ended. It skips the pauses of waiting events until none
-// is left. The clock of timers does not advance, as at the end of a bounded run. Whenever no event
-// waits, CommitAll ends the next of the topics that the job both writes and reads, because nothing
-// more can be written to it. It returns once all of them have ended.
+// CommitAll is Commit for an input that has ended. It skips the pauses of waiting events until no
+// event is left. Only the clocks of the retry schedules advance for that. The virtual clock does
+// not, so no timer fires because of a pause, as at the end of a bounded run.
+//
+// A topic that the job both writes and reads may get records after the input has ended. CommitAll
+// declares these topics ended one at a time, upstream first. It does so only when all results are
+// committed and no event waits, because nothing more can then be written to the topic. It returns
+// once all of them have ended.
 func (j *Job) CommitAll(ctx context.Context) error {
 	for {
 		if err := j.Commit(ctx); err != nil {

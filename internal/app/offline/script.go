@@ -9,8 +9,9 @@ import (
 // This file lets a caller such as weir test dictate when the job reads each record, and how long
 // partitions are quiet. It has nothing to do with SQL scripts.
 
-// AppendHeld is Append for a record that the job cannot read before Deliver is called. The record
-// counts as lag meanwhile, and as part of a table's initial content.
+// AppendHeld is Append for a record that the job cannot read before Deliver is called. The record is
+// in the partition meanwhile, so it counts as lag. In a table's topic, it also counts among the rows
+// that exist at the start, which a join loads before it processes its stream.
 func (j *Job) AppendHeld(topic string, r record.Record) (offset int64, err error) {
 	if offset, err = j.Append(topic, r); err == nil {
 		j.held[topicPartition{topic, r.Partition}]++

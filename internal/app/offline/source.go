@@ -16,7 +16,7 @@ type source struct {
 	partitions []record.SourcePartition
 	next       map[record.SourcePartition]int64
 	paused     map[record.SourcePartition]bool
-	// lent are the records of the batch that is being processed.
+	// lent has the records of the batch that Poll has returned last. Release overwrites their bytes.
 	lent []record.Record
 }
 
@@ -99,8 +99,9 @@ func (s *source) Release(b *record.Batch) {
 }
 
 // CaughtUp returns the job's clock if the partition is read to its end, and otherwise the zero
-// time. A partition is not at its end while a transaction on it is open, or while the job itself
-// may still write to its topic after the input has ended.
+// time. A partition is not at its end while an upstream producer has an open transaction on it.
+// If the job itself writes to the topic, the partition is also not at its end while some of those
+// results are uncommitted, or between Job.End and the moment when Job.CommitAll ends the topic.
 func (s *source) CaughtUp(at record.SourcePartition) time.Time {
 	if log, reachable := s.log(at); !reachable || s.next[at] < int64(len(log)) {
 		return time.Time{}

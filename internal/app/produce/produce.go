@@ -1,4 +1,5 @@
-// Package produce writes the records of a file to a topic, and accounts for them if that fails.
+// Package produce writes the records of a file to a topic. If that fails, it reports which records
+// are written, which are not, and which are in doubt.
 //
 // The producer is idempotent and not transactional, so it needs no ACL for a transactional ID and
 // never blocks a read_committed consumer.
@@ -23,7 +24,8 @@ import (
 )
 
 const (
-	// A chunk holds the records that are in flight together, in one request. A failure leaves one chunk in doubt.
+	// chunkRecords limits a chunk: the records that are in flight together, in one produce request.
+	// After a failure, only the records of one chunk may or may not be written.
 	chunkRecords = 5000
 	// grace is the time that the chunk in flight gets after an interrupt.
 	grace = 3 * time.Second
@@ -33,7 +35,7 @@ const (
 	batchOverhead = 70
 )
 
-// Input holds records whose partitions are chosen.
+// Input holds the records to write. The caller has already set the partition of each.
 type Input interface {
 	Records() []embedded.Record
 	// Place returns FILE:LINE of the record with the given index.
@@ -109,6 +111,7 @@ func (t *Topic) Write(ctx context.Context, in Input) (written int, err error) {
 		if ctx.Err() != nil {
 			return written, fmt.Errorf("interrupted; the records before %s are written, and no others", in.Place(written))
 		}
+		// FirstRequest shortens the chunk to the leading records that fit into one produce request.
 		chunk := t.connection.FirstRequest(nextChunk(records[written:]))
 		if failed, err := w.send(ctx, chunk); err != nil {
 			return written + len(chunk) - len(failed), fmt.Errorf("writing to topic %s: %w; "+

@@ -7,7 +7,8 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
-// digits describes the numbers of an undeclared column.
+// digits describes the sampled numbers of a column whose type the script does not declare, so that
+// mixedType can infer one.
 type digits struct {
 	// whole and scale are the most digits before and after the point.
 	whole, scale int

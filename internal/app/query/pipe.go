@@ -9,7 +9,8 @@ import (
 )
 
 // A pipe keeps the last keptBytes of its rows. Each row counts with its size plus rowOverhead
-// bytes. keptBytes is more than a sample and its last chunk need.
+// bytes. keptBytes exceeds what sampling reads, even with the whole chunk in which the sample ends,
+// so the first row is still kept when the query starts.
 const keptBytes, rowOverhead = 32 << 20, 64
 
 // pipe is a stream that cannot be read twice. It keeps its last rows, so that a query can start at
@@ -52,7 +53,8 @@ func newPipe(name string, open func() (io.ReadCloser, error)) *pipe {
 	}
 }
 
-// start returns a pass from the first row. The first call starts the reading goroutine.
+// start returns a pass from the first row. The first call starts the reading goroutine. declared
+// has the columns that the header of a CSV stream must contain.
 func (p *pipe) start(declared []string) pass {
 	if !p.started {
 		p.started = true
@@ -144,7 +146,7 @@ func (p *pipePass) chunk() ([]rowfile.Row, error) {
 	case i < 0:
 		return nil, fmt.Errorf("%s must be read again, but is a stream of more than 32MiB; save it in a file", p.pipe.name)
 	case i == len(p.pipe.kept) && !p.pipe.take():
-		return nil, nil
+		return nil, nil // no row has arrived yet
 	}
 	c := p.pipe.kept[p.next-p.pipe.dropped]
 	p.next++

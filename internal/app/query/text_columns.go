@@ -11,10 +11,11 @@ import (
 )
 
 // A sample gives a time or a nested value its own type, although JSON has it as text. A script may
-// also treat such a column as a string, as JSON_VALUE(address, '$.city') does. It is then checked
-// again, with more columns as strings.
+// also treat such a column as a string, as JSON_VALUE(address, '$.city') does. If the script is
+// invalid with the inferred types, this file checks it again with more columns typed as STRING.
 
-// textRule reports whether a sampled time or nested value is a string.
+// textRule reports whether a column that the sample shows as a time or a nested value is to get
+// the type STRING instead.
 type textRule func(*session, syntax.ColumnDef) bool
 
 func noText(*session, syntax.ColumnDef) bool           { return false }
@@ -51,7 +52,9 @@ func checked(ctx context.Context, o Options, preferred textRule) (*session, erro
 			s.warnOfTimesAsText()
 			return s, s.inputs.failure
 		}
-		if first.script == nil && s.script != nil { // its mistake is not about these types
+		// Under this rule the script passes the check, and fails only later. Report that later
+		// mistake, because it is the one that other column types do not fix.
+		if first.script == nil && s.script != nil {
 			first = s
 		}
 	}

@@ -45,7 +45,7 @@ func (c *Cluster) Topics(ctx context.Context) ([]string, error) {
 type topic struct {
 	*scan.Topic
 	cluster *Cluster
-	// dir is where the paths of schema files start.
+	// dir is the directory against which relative paths of schema files are resolved.
 	dir string
 	// inspected is true once inspect has set schema and columns. schema is nil for plain JSON.
 	inspected bool
@@ -55,7 +55,8 @@ type topic struct {
 	table *topicTable
 }
 
-// mistake is an error that the script or the command line must fix.
+// mistake is an error that the script or the command line must fix. It is reported at its place in
+// the script. Any other error of an input counts as a failure to read it; see inputs.note.
 type mistake struct{ error }
 
 var errNoRegistry = mistake{errors.New("reading avro-confluent needs the registry; give --schema-registry")}
@@ -116,7 +117,7 @@ func (t *topic) inspect(ctx context.Context) error {
 func (t *topic) schemaFor(ctx context.Context, table *tabledef.Table) (*serde.Reader, error) {
 	catalog := t.cluster.Schemas
 	switch {
-	// A table without options reads whatever the last records of the topic are in.
+	// If the table names no format, inspect detects it from the last records of the topic.
 	case table.Format == "":
 		err := t.inspect(ctx)
 		return t.schema, err

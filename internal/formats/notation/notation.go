@@ -29,8 +29,9 @@ func (s *Set) Add(key []byte) {
 // Has reports whether s has the notation of a key.
 func (s *Set) Has(key []byte) bool { return slices.Contains(*s, of(key)) }
 
-// of returns the checksum of a key without its values, such as {"a":,"b":""}. A key that is not
-// JSON has the same empty notation as a bare number, with the checksum 0.
+// of returns the checksum of a key's notation. {"a":7,"b":"x"} and {"a":8,"b":"y"} have the same
+// one, and {"a":"7","b":"x"} has another. A key that is not JSON has the same empty notation as a
+// bare number, with the checksum 0.
 func of(key []byte) uint32 {
 	if !bytes.ContainsAny(key, `"[{`) || !json.Valid(key) {
 		return 0

@@ -31,8 +31,8 @@ func Text(s string) string {
 	return string(out)
 }
 
-// JSON returns the same JSON value with the control characters escaped that JSON allows in
-// strings. text must be valid JSON in UTF-8.
+// JSON returns text with \u escapes for the unsafe characters that JSON allows unescaped in strings,
+// such as DEL. The JSON value stays the same. text must be valid JSON in UTF-8.
 func JSON(text []byte) []byte {
 	out := make([]byte, 0, len(text))
 	for _, r := range string(text) {

@@ -38,7 +38,8 @@ func (q Equalities) merge(a, b *expr.Expr) {
 
 // EqualitiesOf returns the equalities in the records of r. It knows none for a source, a union, or
 // a step that gives a table the key of a sink (relation.Rekey). Each call has new classes, which
-// keeps the sides of a self-join apart. relation.MaxBranches limits the work.
+// keeps the sides of a self-join apart. A relation is thus visited once for each path to it, and
+// relation.MaxBranches limits the number of those paths.
 func EqualitiesOf(r *relation.Relation) Equalities {
 	switch {
 	case r.Query != nil:
@@ -71,7 +72,9 @@ func (q Equalities) underKey(key *expr.Expr) Equalities {
 func equalitiesOfQuery(r *relation.Relation) Equalities {
 	in, out := EqualitiesOf(r.Query.Input), Equalities{}
 	if g := r.Query.Group; g != nil {
-		if g.Sets != nil || g.Inputs != nil { // the key does not read the input
+		// With grouping sets or Group.Inputs, the key is not computed directly from the input's
+		// columns, so their classes do not carry over.
+		if g.Sets != nil || g.Inputs != nil {
 			return out
 		}
 		in = in.underKey(g.Key)
@@ -116,8 +119,8 @@ func interchangeable(a, b types.Type) bool {
 	return a.IsInteger() && b.IsInteger() || a == b && !isFloat && !a.IsNested()
 }
 
-// KeyPartsIn returns the expressions that compute a column from the key of a record alone: the
-// column's own one if it has one, and that of each part of the key that equals the column.
+// KeyPartsIn returns the expressions that compute a column from the key of a record alone. Those
+// are c.FromKey if it is set, and the FromKey of each part of the key that equals the column.
 func (q Equalities) KeyPartsIn(key relation.UniqueKey, c relation.Column) (parts []*expr.Expr) {
 	if c.FromKey != nil {
 		parts = append(parts, c.FromKey)

@@ -13,7 +13,8 @@ import (
 // MaxGuards limits the guards of one expression.
 const MaxGuards = 32
 
-// maxGuardBytes limits the text of a guard, which can double with each view.
+// maxGuardBytes limits the text of a guard. Rewriting a guard over the input of a view replaces
+// each column by its expression, so the text can double with each nested view.
 const maxGuardBytes = 16 << 10
 
 // Guards finds the conditions that excuse an error in a join. Consider
@@ -21,8 +22,9 @@ const maxGuardBytes = 16 << 10
 //	ON e.kind = 'user' AND CAST(e.target AS INT) = u.id
 //
 // The key is computed before the first condition is checked, so that condition becomes a guard of
-// the key: if the key fails for a row that a guard excludes, the row matches nothing. A filter before
-// the join would instead change the stored rows, and WHERE could no longer be edited.
+// the key: if the key fails for a row that a guard excludes, the row matches nothing. Filtering
+// such rows out before the join would avoid the error too. But the join would then not store them,
+// and would lack them after an edit that relaxes the condition.
 type Guards struct {
 	readers map[*relation.Relation][]*relation.Relation
 	// known has the results of required.
@@ -105,7 +107,10 @@ func (g *Guards) KeyPart(
 	return value, guarding(value, overInput(g.toMatch(r, side), side.Carried()))
 }
 
-// OfCondition returns the guards of Join.On or Join.Filter.
+// OfCondition returns the guards of Join.On or Join.Filter. In an inner join, every condition that
+// the readers demand qualifies. In other joins, the outcome of the condition also decides whether a
+// row is unmatched, so only the conditions on a single side qualify; see afterJoin. So do those of
+// ReadIf, without which a query does not read the value of a joined subquery.
 func (g *Guards) OfCondition(r *relation.Relation, condition *expr.Expr) []*expr.Expr {
 	j := r.Join
 	if j.Type == syntax.Inner {
@@ -193,8 +198,8 @@ func (g *Guards) toCount(r *relation.Relation, side *relation.Side) []*expr.Expr
 // afterJoin returns the conditions on side that the steps after the join r demand.
 //
 // An outer join fills side with nulls where it finds no match, and a condition that accepts nulls
-// is then left out. In a LEFT JOIN b ... WHERE b.id IS NULL, a row of b with an id fails the
-// condition. It matters all the same, because its match removes the result with nulls.
+// is then left out. Take the query "x LEFT JOIN b ... WHERE b.id IS NULL". A row of b with an id
+// fails the condition. It matters all the same, because its match removes the result with nulls.
 func (g *Guards) afterJoin(r *relation.Relation, side *relation.Side) []*expr.Expr {
 	j := r.Join
 	filled := j.Type == syntax.Full || j.Type == syntax.Left && side == j.Right

@@ -22,6 +22,7 @@ import (
 // nil after an error.
 func (c *checker) input(q clause.Context, f *syntax.From) (in *clause.Input) {
 	switch {
+	// The checker has generated f, to stand for an input that it has checked already; see derived.go.
 	case c.checked[f] != nil:
 		in = c.checked.open(f, q.Where)
 	case f.Unnest != nil && f.Unnest.InFrom:
@@ -36,7 +37,7 @@ func (c *checker) input(q clause.Context, f *syntax.From) (in *clause.Input) {
 	default:
 		in = joinedInput(c, q, f.Join)
 	}
-	if q.Joined {
+	if q.Joined { // f is a side of a join, which findOrders needs to choose the order of joins
 		c.sides[f] = in
 	}
 	return in
@@ -80,6 +81,8 @@ func (c *checker) single(q clause.Context, f *syntax.From) *clause.Input {
 		return patterns.Check(c.Builder, q, f, ranks.Complete(c.Builder, c.tables.ScanOf(c.relation(q.Name, f))))
 	}
 	r, where := c.relation(q.Name, f), q.Where
+	// The rows of a filesystem or jdbc table never change, so ScanOf turns them into a stream. Only
+	// the table after FOR SYSTEM_TIME AS OF (LookedUp) needs its key, and stays a table.
 	if !q.LookedUp {
 		r = c.tables.ScanOf(r)
 	}
@@ -192,6 +195,7 @@ func (c *checker) align(branches []*relation.Relation, i int) relation.Column {
 // one window in each branch, such as window_start and window_end, share a window in the union too.
 func unionTiming(branches []*relation.Relation, earlier []relation.Column) eventtime.Timing {
 	i := len(earlier)
+	// The column holds the event time in every branch, and therefore in the union too.
 	if !slices.ContainsFunc(branches, func(b *relation.Relation) bool { return !b.Columns[i].Timing.IsTime() }) {
 		return eventtime.Exactly(0)
 	}

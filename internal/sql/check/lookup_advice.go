@@ -15,7 +15,8 @@ import (
 // errors is therefore checked again with such joins as lookups; such a check is called a trial.
 // Each error that a trial removes or changes gets the advice to write the lookup.
 
-// maxSuggested limits the joins that get a check of their own, and maxQuoted the bytes of a quoted condition.
+// maxSuggested limits the joins that advice can name, because each costs a further trial. maxQuoted
+// limits the bytes of a join condition that the advice quotes.
 const maxSuggested, maxQuoted = 8, 120
 
 // lookupTrial finds the joins that could be lookups during one check of a script.
@@ -80,7 +81,9 @@ func suggestLookups(text syntax.Source, written []syntax.Error, check func(*look
 	all := &lookupTrial{converts: true}
 	remaining := check(all)
 	if slices.ContainsFunc(remaining, func(e syntax.Error) bool { return !hasErrorAt(written, e.Pos) }) {
-		return // a new error may hide the others
+		// The lookups cause a new error. The original errors may then be missing only because the
+		// check has not got as far as them, so give no advice.
+		return
 	}
 
 	needed := make([][]possibleLookup, len(written))

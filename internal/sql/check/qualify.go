@@ -47,13 +47,15 @@ func (c *checker) qualify(name string, s *syntax.Select) *relation.Relation {
 		return nil
 	}
 	r := c.SelectAll(ranked, "")
+	// Drop the columns that were added to the inner query only for the condition.
 	r.Columns = r.Columns[:len(r.Columns)-len(inner.Items)+len(s.Items)]
 	c.Where(r, clause.NewScope("", ranked.Columns), rest, "QUALIFY")
 	c.Project(r, ranked.Columns)
 	return r
 }
 
-// unselected returns the first column in e that only FROM has, or nil.
+// unselected returns the first column in e that is in the query's FROM but not in its SELECT list,
+// or nil.
 func unselected(e *syntax.Expr, selected *clause.Scope, from bind.OuterNames) *syntax.Expr {
 	if e.Kind == syntax.Column && from != nil && from.Knows(e) && !selected.Knows(e) {
 		return e
@@ -82,8 +84,9 @@ func selectNumbers(e *syntax.Expr, s *syntax.Select) *syntax.Expr {
 	return &rewritten
 }
 
-// qualifyOver checks a query with QUALIFY for which ranks.NeedsOverVerb is true. A subquery computes the
-// window functions and the other values that the condition reads.
+// qualifyOver checks a query with QUALIFY that cannot become a top-N, for example because it has
+// SUM() OVER or several window functions (ranks.NeedsOverVerb). An inner query computes the window
+// functions and the other values that the condition reads.
 func qualifyOver(c *checker, name string, s *syntax.Select) *relation.Relation {
 	inner := *s
 	inner.Qualify, inner.Distinct, inner.Items = nil, false, slices.Clone(s.Items)

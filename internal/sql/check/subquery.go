@@ -28,8 +28,8 @@ type subquery struct {
 	// names are those of the SELECT list.
 	names []string
 	// present is nil unless the subquery is an aggregate without GROUP BY. It is then the condition
-	// under which its single row exists, as by passing HAVING. That row has been joined already, so
-	// rows has only values, which read the enclosing input.
+	// under which its single row exists, such as its HAVING. That row is already joined to the
+	// enclosing query's input. Only rows.values is set then, and those expressions read that input.
 	present *syntax.Expr
 }
 
@@ -116,6 +116,8 @@ func (s *subquery) read(def syntax.Select) {
 	for _, v := range def.With {
 		c.declare(v.Name, c.view(q.Name+"-"+v.Name.Text, v))
 	}
+	// With q.Grouped, a window in FROM leaves it to the GROUP BY to assign rows to windows. A further
+	// subquery in WHERE is joined before that GROUP BY, and needs a separate row for each window.
 	q.Where, q.Grouped = def.Where, (def.Grouped || def.Distinct) && !def.Where.Contains(syntax.IsSubquery)
 	in := inputOf(c, q, &def)
 	if in == nil {
@@ -152,8 +154,8 @@ func (s *subquery) read(def syntax.Select) {
 }
 
 // hidesCorrelation reports whether def contains a subquery over an array, such as (SELECT SUM(x)
-// FROM UNNEST(list) AS x), that names a table of the enclosing query. No rewriter enters the
-// clauses of such a subquery, so that reference could not become a part of a join.
+// FROM UNNEST(list) AS x), that names a table of the enclosing query. A syntax.Rewriter
+// skips the clauses of such a subquery, so that reference could not be rewritten for a join.
 func hidesCorrelation(def *syntax.Select, isOuter func(*syntax.Expr) bool) bool {
 	isOfOuterTable := func(e *syntax.Expr) bool { return e.Table.Text != "" && isOuter(e) }
 	return def.Contains(func(e *syntax.Expr) bool { return e.Mentions(isOfOuterTable) })
@@ -189,7 +191,8 @@ func (s *subquery) readIndependent(def syntax.Select, in *clause.Input) {
 }
 
 // readCorrelated filters in by the conditions of WHERE that do not read the enclosing query. The
-// other conditions form the correlation, to which it applies the rest of def.
+// other conditions become s.rows.conditions, by which the rows are later joined to the enclosing
+// query. It then applies the remaining clauses of def, such as GROUP BY and LIMIT, to s.rows.
 func (s *subquery) readCorrelated(def *syntax.Select, in *clause.Input, isOuter func(*syntax.Expr) bool) {
 	var own, shared []*syntax.Expr
 	for _, e := range syntax.SplitAnd(def.Where) {
@@ -222,14 +225,15 @@ func (s *subquery) readCorrelated(def *syntax.Select, in *clause.Input, isOuter 
 	case grouped, def.Order != nil, def.Distinct && s.expr.Text == syntax.Scalar:
 		s.rows = s.perOuterRow("", s.rows, distinctByGroups(def))
 	default:
-		for _, value := range s.rows.values { // EXISTS never reads them
+		// Bind the values here to report their errors, because nothing reads them later for EXISTS.
+		for _, value := range s.rows.values {
 			s.outer.c.Bind(s.bothScopes(s.rows), value)
 		}
 	}
 }
 
-// distinctByGroups returns s with GROUP BY in place of a DISTINCT before LIMIT, because ROW_NUMBER
-// would number the duplicates too.
+// distinctByGroups returns s with GROUP BY in place of a DISTINCT before LIMIT. The LIMIT of a
+// correlated subquery is rewritten to ROW_NUMBER, which would otherwise count the duplicates too.
 func distinctByGroups(s *syntax.Select) *syntax.Select {
 	if !s.Distinct || s.Grouped || s.Order == nil {
 		return s
@@ -255,7 +259,9 @@ func (s *subquery) selecting(t *derivedTable, isOuter func(*syntax.Expr) bool, p
 		switch {
 		case isOwn(e), syntax.IsSubquery(e) && perRow:
 			return t.add(e)
-		case e.Mentions(t.source.Knows) && perRow && !e.Contains(isOuter): // no rewriter enters its clauses
+		// e is a subquery over an array, and its clauses read the columns of this subquery. A Rewriter
+		// skips those clauses, so e must move into t as a whole.
+		case e.Mentions(t.source.Knows) && perRow && !e.Contains(isOuter):
 			return t.add(e)
 		case e.Mentions(t.source.Knows):
 			s.refuseLevels(e.Pos)
@@ -288,6 +294,8 @@ func (s *subquery) joinOnlyRow(def *syntax.Select) {
 		return nil
 	}).List(list)
 	results := s.aggregated("", s.rows, calls...)
+	// Put the joined results in place of the aggregates. A count can be zero for a moment, until its
+	// update reaches the join, so nullAtZero makes a division by it give null and not an error.
 	list = syntax.Rewriter(func(e *syntax.Expr) (result *syntax.Expr) {
 		if isGroupAggregate(e) {
 			result, results = results[0], results[1:]

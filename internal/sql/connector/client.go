@@ -79,14 +79,15 @@ func (t *Table) clientProperties(o *options) {
 	}
 	for _, p := range o.takePrefix("properties.") {
 		if p.Key == "security.protocol" && !envref.Pattern.MatchString(p.Value) {
-			p.Value = strings.ToUpper(p.Value) // so that tables agree
+			// The setting applies to the whole job, so ssl in one table must equal SSL in another.
+			p.Value = strings.ToUpper(p.Value)
 		}
 		t.Job = append(t.Job, Setting{p.Pos, []string{"kafka", "properties", p.Key}, p.Value})
 	}
 }
 
-// checkTLS takes the TLS properties that have no setting. It refuses those that ask for more than
-// Weir does.
+// checkTLS takes the TLS properties that have no counterpart in a pipeline file. Most are ignored.
+// It refuses a list of TLS versions without 1.2, because Weir always offers that version.
 func checkTLS(o *options, prefix string) {
 	storeType := func(key string) string { return o.choose(prefix+key, "PEM", "JKS", "PKCS12") }
 	storeType("ssl.keystore.type") // the content of the file decides
@@ -98,7 +99,8 @@ func checkTLS(o *options, prefix string) {
 		o.report.WarnOnce(check.Pos, "'"+check.Key+"' is ignored; the name in this certificate is always checked")
 	}
 
-	o.ignore([]string{prefix + "ssl.protocol"}) // Java falls back to TLS 1.2 unless the next property forbids it
+	// Whatever ssl.protocol says, Java falls back to TLS 1.2 unless ssl.enabled.protocols forbids it.
+	o.ignore([]string{prefix + "ssl.protocol"})
 	versions, ok := o.read(prefix + "ssl.enabled.protocols")
 	if ok && !slices.Contains(strings.Split(strings.ReplaceAll(versions.Value, " ", ""), ","), "TLSv1.2") {
 		o.report.Errorf(versions.Pos, "Weir offers TLS 1.2 and 1.3; limit the versions on the server, and remove '%s'",

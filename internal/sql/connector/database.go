@@ -65,7 +65,8 @@ func RequireKnownDatabase(def *syntax.CreateTable, report *syntax.Report) {
 			url = option
 		}
 	}
-	// Only a URL that starts with jdbc: is reported.
+	// Group 1 is the prefix jdbc:, and group 2 names the database, as in jdbc:oracle:. A URL
+	// without that prefix is not checked here.
 	if m := urlScheme.FindStringSubmatch(peek(url)); m != nil && m[1] != "" && databases[m[2]] == "" {
 		report.Errorf(url.Pos, "Weir reaches only PostgreSQL, MySQL and MariaDB; %s", onTopic(def, false))
 	}

@@ -21,7 +21,7 @@ const Endless = math.MaxInt64
 const (
 	// maxGeneratedBytes limits the estimated size of a generated row.
 	maxGeneratedBytes = 1 << 20
-	// doubleScale is the number of places of a generated DOUBLE.
+	// doubleScale is the number of decimal places of a generated DOUBLE.
 	doubleScale = 9
 	// defaultSpan is the width of a range that lacks a bound. Sums of such numbers do not overflow.
 	defaultSpan = 1_000_000
@@ -84,7 +84,8 @@ func parseDatagen(def *syntax.CreateTable, o *options) Table {
 // string and binary fields in order. Each field removes its entry.
 type declaredLengths []int
 
-// next takes the default length of the next string or binary field.
+// next removes the entry of the next string or binary field, and returns its declared length, or
+// defaultLength if it has none. The option length can override the result.
 func (d *declaredLengths) next() int64 {
 	length := syntax.NoLength
 	if len(*d) > 0 {

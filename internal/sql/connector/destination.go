@@ -23,10 +23,11 @@ type Destination struct {
 	Database string
 	// Parquet and CSV tell the format of files.
 	Parquet, CSV bool
-	// Fill has the keys below fill, with which a source copies all rows of the table to a topic in
-	// order to read them.
+	// Fill has the settings for reading the table. A source reads it by first copying all its rows
+	// to a topic, as configured in its section fill. The paths are relative to that section.
 	Fill []Setting
-	// Monitored is true if the table asks for the files that appear later.
+	// Monitored is true if the table has the option source.monitor-interval, with which Flink also
+	// reads the files that are added after the start.
 	Monitored bool
 	// Unquoted is true if a quote in CSV is an ordinary character.
 	Unquoted bool
@@ -177,7 +178,8 @@ func (t *Table) filesystem(def *syntax.CreateTable, o *options) {
 	o.ignore([]string{"sink.partition-commit.", "partition.time-extractor."})
 }
 
-// partitionCommit takes the options that ask for success files.
+// partitionCommit takes the options that ask for success files. A success file is an empty file,
+// _SUCCESS by default, that marks the directory of a partition as finished.
 func (t *Table) partitionCommit(o *options) {
 	const prefix = "sink.partition-commit."
 	if o.choose(prefix+"policy.kind", "success-file") == "" {

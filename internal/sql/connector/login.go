@@ -83,7 +83,8 @@ func (t *Table) login(o *options) {
 		return
 	}
 
-	// Kafka's client sends no password with another protocol, and Weir would send it without TLS.
+	// Without security.protocol, Kafka's client uses PLAINTEXT and ignores the login. Weir must
+	// ignore it too, or it would send the password without TLS.
 	if !o.has("properties.security.protocol") {
 		o.take("properties.sasl.mechanism")
 		o.report.WarnOnce(jaas.Pos, "the login is ignored, as in Kafka's client; "+
@@ -150,8 +151,9 @@ func (t *Table) credentials(option syntax.Option, section string) (text string, 
 	return envref.Escape(text), err == nil
 }
 
-// takeSecret takes an option. It reports an invalid reference to a variable, which package config
-// would quote.
+// takeSecret takes an option. If the value has a malformed reference to a variable, takeSecret
+// reports that itself and returns false. Package config would quote the reference in its error, and
+// so might reveal a part of the secret.
 func (o *options) takeSecret(key string) (syntax.Option, bool) {
 	option, ok := o.take(key)
 	for _, reference := range envref.Pattern.FindAllString(option.Value, -1) {

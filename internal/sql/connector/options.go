@@ -19,7 +19,8 @@ type options struct {
 	// known are the keys that have been asked for. The error for an unknown key suggests the
 	// nearest.
 	known []string
-	// earlier counts the errors that the report had before.
+	// earlier is the number of errors that the report had when these options were created, so that
+	// failed can tell whether they have added any.
 	earlier int
 }
 
@@ -137,6 +138,7 @@ func (o *options) refuseRest() { o.refusePrefix("") }
 func (o *options) refusePrefix(prefix string) {
 	for _, option := range o.takeFunc(func(key string) bool { return strings.HasPrefix(key, prefix) }) {
 		message := UnknownKey(option.Key, o.known)
+		// The key is one of a source in a pipeline file. In SQL, those need the prefix 'weir.'.
 		if slices.Contains(sourceKeys, option.Key) {
 			message = "unknown option '" + option.Key + "', did you mean 'weir." + option.Key + "' in CREATE TABLE?"
 		}

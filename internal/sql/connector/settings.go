@@ -49,7 +49,9 @@ func (s *settings) set(set syntax.Option) {
 
 	delete(s.resets, set.Key)
 	switch i := slices.IndexFunc(s.list, func(o syntax.Option) bool { return o.Key == set.Key }); {
-	case i < 0, hasValue(set.Key): // ParseSession refuses such a key
+	// The key is new, or it seems to include a value, as in 'a=b'. A key of the second kind is just
+	// passed on, and ParseSession refuses it.
+	case i < 0, hasValue(set.Key):
 		s.list = append(s.list, set)
 	case s.list[i].Value == set.Value:
 	case i >= s.used:

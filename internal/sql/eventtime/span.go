@@ -8,9 +8,10 @@ type Span struct{ Lower, Upper int64 }
 // Unbounded includes every number.
 var Unbounded = Span{math.MinInt64, math.MaxInt64}
 
-// Narrow shrinks s by a condition of a join, which has the form right op left. s is the range of
-// the right event time minus the left one. equal is the range of that difference if both operands
-// are equal. So >= raises the lower end of s, <= lowers its upper end, and = does both.
+// Narrow shrinks s by a condition of a join, such as right.ts >= left.ts. op is the comparison
+// operator, with the column of the right side as its first operand. s is the range of the right
+// event time minus the left one. The parameter equal is the range of that difference if both
+// operands are equal. So >= raises the lower end of s, <= lowers its upper end, and = does both.
 func (s *Span) Narrow(op string, equal Span) {
 	// A strict comparison excludes equality, which moves the limit by one millisecond.
 	if op == "<" || op == ">" {

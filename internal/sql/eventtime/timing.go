@@ -7,12 +7,14 @@ import "github.com/weirstream/weir/internal/sql/expr"
 type Timing struct {
 	// Known is false for a column that has no such relation.
 	Known bool
-	// Lag holds the event time minus the column. For window_end after GROUP BY it is [-1, -1].
+	// Lag holds the event time minus the column. For window_end after GROUP BY it is [-1, -1],
+	// because the event time of a window's result is the last millisecond before its end.
 	Lag Span
 	// Nullable is true if the column may be null, as on a side of an outer join that may be absent,
 	// in a grouping set that lacks the column, or in a measure of MATCH_RECOGNIZE.
 	Nullable bool
-	// Absent is set if the column is null only where a full join lacks its side.
+	// Absent is set if the column comes from one side of a full join, and is null only in the results
+	// that have no row of that side.
 	Absent Absence
 	// Inferred is true if the timing was derived through a union, a choice among times (such as
 	// COALESCE), a pattern or a top-N. Some steps can be planned in two forms: they emit changes at
@@ -73,7 +75,8 @@ func (t Timing) End(bound *expr.Expr) *expr.Expr {
 	switch w, afterEnd := t.Window, t.FromEnd+t.Lag.Upper+1; {
 	case t.Local == nil:
 		return expr.Later(bound, t.Lag.Upper+1)
-	// The local time may occur twice, and the later window decides.
+	// When the clocks go back, two windows have this local bound. Records with that value can come
+	// until the later of the two has ended.
 	case w.Zone == "":
 		return expr.Later(t.Local.lastInstant(bound), t.Lag.Upper+1)
 	default:
@@ -175,10 +178,11 @@ func (t Timing) Complements(other Timing) bool {
 // IsWindowBound reports whether the column is a bound of a window in every row.
 func (t Timing) IsWindowBound() bool { return t.Known && t.Window != nil && !t.Nullable }
 
-// ClosesLike reports whether a join on the equality of two columns can close window by window. Both
-// must be window bounds, and equal values must mean the same instant. That holds if neither is a
-// local time, or if they are the same bound of equal windows. The times at which the two sides have
-// all records for a value then differ only by their lags.
+// ClosesLike reports whether a join on the equality of two columns can finish each window, and
+// drop its state, once the watermark has passed it. Both columns must be window bounds, and equal
+// values must mean the same instant. That holds if neither is a local time, or if they are the same
+// bound of equal windows. The times at which the two sides have all records for a value then differ
+// only by their lags.
 func (t Timing) ClosesLike(other Timing) bool {
 	inUTC := t.Local == nil && other.Local == nil
 	return t.IsWindowBound() && other.IsWindowBound() && (inUTC || t.isSameBound(other))

@@ -13,7 +13,7 @@ type Window struct {
 	// These are milliseconds. A window lasts for Size, and one ends after each Every, which is the
 	// slide of HOP or the step of CUMULATE. Offset shifts all windows. Only a SESSION has a Gap.
 	Size, Every, Offset, Gap int64
-	// Zone is set if the windows are days of its calendar.
+	// Zone names a time zone if the windows consist of its calendar days, and is otherwise empty.
 	Zone string
 
 	// Kind is TUMBLE, HOP, CUMULATE or SESSION.
@@ -30,7 +30,8 @@ type Window struct {
 	Start, End, Time *expr.Expr
 	// Partition has PARTITION BY of a SESSION in FROM.
 	Partition []*expr.Expr
-	// OverTable is true for a window over changing rows. A group by its bounds is always a stream.
+	// OverTable is true for a window over changing rows. A later GROUP BY on the bounds of such a
+	// window always gives a stream, and not a table.
 	OverTable bool
 }
 
@@ -65,7 +66,9 @@ func (w *Window) NeedsGroup() bool { return w.Gap > 0 || w.Every != w.Size }
 // StartAt sets the bounds of w from its start.
 func (w *Window) StartAt(start *expr.Expr) {
 	end := expr.Later(start, w.Size)
-	if w.Gap > 0 { // no expression of the start may equal the end
+	// The end of a session cannot be computed from its start. SESSION_END is a placeholder that equals
+	// no expression which a query could compute from the start.
+	if w.Gap > 0 {
 		end = expr.New(expr.Call, "SESSION_END", start.Type, start)
 	}
 	w.SetBounds(start, end)

@@ -9,12 +9,13 @@ import (
 	"github.com/weirstream/weir/internal/sql/types"
 )
 
-// A window on a TIMESTAMP_LTZ has its bounds on the clocks of the session's zone. If no change of the
-// clocks moves its grid, it is a window of elapsed time with an offset. Otherwise it must consist of
-// whole days, and follows the calendar of Window.Zone.
+// A window on a TIMESTAMP_LTZ has its bounds in the local time of the session's zone. It takes one
+// of two forms. If the clocks only ever change by whole periods of the window, as by one hour for
+// hourly windows, it is a window of elapsed time with an offset. Otherwise it must consist of whole
+// days, and follows the calendar of Window.Zone.
 
-// The rules of these years decide between the two forms. Stored state depends on that decision, so the
-// years must not change.
+// Only the clock changes from firstZoneYear to lastZoneYear decide which form a window takes. Stored
+// state depends on that decision, so the years must not change.
 const firstZoneYear, lastZoneYear = 2012, 2040
 
 // ZoneClocks has the rules of a zone from firstZoneYear to lastZoneYear, in milliseconds.
@@ -26,7 +27,8 @@ type ZoneClocks struct {
 	jumps []Span
 }
 
-// Period returns the distance between the starts of fixed windows.
+// Period returns the distance between the starts of two successive windows. For CUMULATE that is
+// Size, because all steps within one size have the same start.
 func (w *Window) Period() int64 {
 	if w.Cumulates() {
 		return w.Size
@@ -67,7 +69,9 @@ func (w *Window) FromInstants(from, to *expr.Expr) (start, end, last *expr.Expr)
 	if c == nil {
 		return from, to, expr.CastTo(expr.Later(to, -1), types.Of(w.Of.Type.Kind))
 	}
-	day := func(bound *expr.Expr) *expr.Expr { // the clocks may have skipped its first hour
+	// day returns the local time of a bound, rounded down to the start of its day. Without rounding,
+	// a day whose first hour the clocks have skipped would start at 01:00.
+	day := func(bound *expr.Expr) *expr.Expr {
 		return expr.New(expr.Call, "WINDOW_START", bound.Type, c.show(bound), expr.IntLiteral(int64(types.Day)),
 			expr.IntLiteral(w.Offset))
 	}
@@ -141,8 +145,8 @@ func (c *ZoneClocks) JumpOver(timeOfDay int64) bool {
 	})
 }
 
-// endOf returns the local end of a window of elapsed time. If the clocks change at that instant, it is
-// the time before the change.
+// endOf returns the local end of a window of elapsed time. If the clocks change exactly at the
+// end, the result uses the UTC offset from before the change.
 func (c *ZoneClocks) endOf(windowTime *expr.Expr) *expr.Expr {
 	return expr.Later(c.Zone.ToLocal(windowTime), 1)
 }
@@ -169,7 +173,9 @@ func ClocksOf(z expr.Zone) *ZoneClocks {
 		if next.IsZero() || next.Year() > lastZoneYear {
 			return c
 		}
-		if !next.After(t) { // ZoneBounds does this on the last day of a leap year
+		// On the last day of a leap year, ZoneBounds can return an end that is not after t. The loop
+		// would then never advance.
+		if !next.After(t) {
 			next = t.Add(time.Hour)
 		}
 		low, high := min(offsetAt(t), offsetAt(next)), max(offsetAt(t), offsetAt(next))

@@ -14,8 +14,10 @@ import (
 // one join. The orders are the fact, and the other tables are its dimensions.
 //
 // This file finds the joins that can move to a dimension, and dimensions_write.go writes that form.
-// The decision depends only on the joins and their inputs, so an edit of a reader keeps the form.
-// A written join is a join as the script has it, before any move.
+// The decision depends only on the joins and their inputs, so editing a query that reads their
+// results does not change the form, and with it the stored state.
+// A written join is a join as the script has it, before any move. In the example, the join with
+// makers moves to the right input of the join with products, which is called its host.
 
 // joinChain is a series of joins by primary keys. Each is the left input of the next, and has no
 // other reader.
@@ -62,14 +64,16 @@ func (l *lowering) chainTo(r *relation.Relation) (chain joinChain) {
 }
 
 // isPlainKeyJoin reports whether r is a join by a primary key that cannot fail. Only such a join
-// may move, because other rows then reach its expressions and could cause new errors.
+// may move, because other rows then reach its expressions and could cause new errors. A join
+// with CountsChangingRows can fail too: it adds a scalar subquery, for which two rows are an error.
 func isPlainKeyJoin(r *relation.Relation) bool {
 	j := r.Join
 	return j != nil && j.Kind == relation.Tables && !j.CountsChangingRows &&
 		!j.Left.Key.CanFail() && !j.On.CanFail() && !j.Filter.CanFail()
 }
 
-// keepsAllRows reports whether r is made from tables alone, and none of their rows expire.
+// keepsAllRows reports whether r is made from tables alone, and none of their rows expire. A
+// chain with a stream or a TTL anywhere upstream keeps its joins as the script has them.
 func (l *lowering) keepsAllRows(r *relation.Relation) bool {
 	return !slices.ContainsFunc(upstream(nil, r), func(in *relation.Relation) bool {
 		return !in.Updating || l.expiry.final[in] != ""
@@ -93,7 +97,9 @@ func (c joinChain) hostFor(i int) int {
 	case host < 0, j.On != nil:
 		return i
 	case j.Type == syntax.Inner && c[host].Join.Type != syntax.Inner:
-		return i // it must also drop the facts that lack the dimension
+		// The inner join drops a fact that has no match. Inside the right input of an outer join it
+		// would drop only the dimension's row, and the fact would stay, with nulls.
+		return i
 	}
 	return host
 }

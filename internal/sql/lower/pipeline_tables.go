@@ -32,7 +32,8 @@ func (l *lowering) readPipeline(r *relation.Relation) stream {
 	}
 
 	// This filter passes every record. It only declares the result a stream, even if the pipeline
-	// file has a table under that name.
+	// file has a table under that name. The records may then include tombstones, which
+	// dropTombstones removes later.
 	o := l.operator(&s, r, "read", t.Pos, "stream of the pipeline file")
 	o.set("filter", "true")
 	o.set("table", "false")
@@ -74,8 +75,8 @@ func (l *lowering) writePipeline(t *tabledef.Table) {
 	}
 }
 
-// insertedRows writes the query of one INSERT into such a table, and returns its rows under the key
-// of that table.
+// insertedRows writes the query of one INSERT into a table with the connector pipeline, and returns
+// its rows under the key of that table.
 func (l *lowering) insertedRows(out *relation.Output) stream {
 	r := out.Relation
 	s := l.steps(r)

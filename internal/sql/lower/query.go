@@ -28,6 +28,7 @@ func (l *lowering) relation(r *relation.Relation) stream {
 		out = l.recognize(r)
 	case r.WindowRows != nil:
 		out = l.windowRows(r)
+	// The query gives changing rows their PROCTIME(), which is computed once for a row and stored.
 	case r.Query != nil && r.Query.Once:
 		out = l.stamped(r)
 	case r.Query != nil:
@@ -56,7 +57,8 @@ func (l *lowering) relation(r *relation.Relation) stream {
 	return out
 }
 
-// steps writes WHERE, GROUP BY and HAVING.
+// steps writes WHERE, GROUP BY and HAVING. If a local run has found that an aggregate without
+// GROUP BY gets no row (Local.Empty), a constant row replaces the input, WHERE and the aggregate.
 func (l *lowering) steps(r *relation.Relation) (s stream) {
 	q := r.Query
 	if l.Local != nil && l.Local.Empty[q.Group] {
@@ -66,7 +68,7 @@ func (l *lowering) steps(r *relation.Relation) (s stream) {
 		if q.Where != nil {
 			l.operator(&s, r, "where", q.Where.Pos, describe(q.Input.Facts)).setExpr("filter", q.Where)
 		}
-		if q.DropsNulls {
+		if q.DropsNulls { // the filter enforces a sink's NOT NULL, and the job counts what it drops
 			l.NullFilters = append(l.NullFilters, s.names...)
 		}
 		if q.Group != nil {
@@ -80,7 +82,8 @@ func (l *lowering) steps(r *relation.Relation) (s stream) {
 }
 
 // project writes the SELECT list of the query r, and returns its operator. That is normally a map.
-// If changing rows read a clock, the results are computed once and stored; see temporal.go.
+// If the rows can be updated and the list reads the wall clock, the results are computed once and
+// stored, because a retraction would otherwise get another time than its row; see temporal.go.
 func (l *lowering) project(s *stream, r *relation.Relation) section {
 	if l.stampsGroups(r) {
 		return l.projectOnce(s, r, "group-stamp")
@@ -175,8 +178,8 @@ func (l *lowering) bound(r *relation.Relation) string {
 		return "state is bounded by the rows of the input"
 	case l.expiry.ttl[r] != "":
 		return "state expires after " + l.expiry.ttl[r]
-	// No warning is due if the script accepts the growth, if there is only one key, or in a local
-	// run.
+	// There is no warning if the script sets the TTL to forever, if the group has only one key, or in
+	// a local run.
 	case g.TTL == connector.Forever, len(r.Key) == 0, l.Local != nil:
 	default:
 		l.report.Warnf(g.Pos, "the query keeps every key forever; %s", l.expiry.fixFor(r))
@@ -218,7 +221,8 @@ func duration(millis int64) string {
 	return fmt.Sprint(millis, "ms")
 }
 
-// emptyGroup writes the row that an aggregate without GROUP BY has for an empty input.
+// emptyGroup writes the row that an aggregate without GROUP BY has for an empty input. With
+// grouping sets, as in ROLLUP, it writes one such row for each empty set (Group.Total).
 func (l *lowering) emptyGroup(r *relation.Relation) stream {
 	s, key := l.singleRow(r), r.Query.Group.Key
 	if total := r.Query.Group.Total; total != nil {

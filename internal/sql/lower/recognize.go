@@ -11,7 +11,8 @@ import (
 	"github.com/weirstream/weir/internal/sql/relation"
 )
 
-// recognize writes MATCH_RECOGNIZE. The reader of r computes the measures from the fields.
+// recognize writes MATCH_RECOGNIZE as the verb match. The verb emits only the values that MEASURES
+// reads, such as LAST(A.x). The query that reads r computes the expressions of MEASURES from them.
 func (l *lowering) recognize(r *relation.Relation) stream {
 	k := r.Recognize
 	s := l.relation(k.Input)
@@ -54,8 +55,8 @@ func (l *lowering) recognize(r *relation.Relation) stream {
 	return s
 }
 
-// matchWithin returns the option within of the verb match: how long a partial match is kept. A job
-// gets a warning if its partial matches have no bound.
+// matchWithin returns the option within of the verb match: how long a partial match is kept. If
+// nothing limits that, the script gets a warning, unless it sets the TTL to forever or runs locally.
 func (l *lowering) matchWithin(r *relation.Relation) string {
 	switch k := r.Recognize; {
 	case k.Within > 0:

@@ -26,7 +26,8 @@ func (l *lowering) sideBound(r *relation.Relation, side *relation.Side) string {
 	switch ttl := l.expiry.ofSide(side); {
 	case side.Until != nil:
 		return "end with their time bound (weir.bounded_joins)"
-	// The side is a table whose rows leave the join's state when they are deleted.
+	// The side is a table whose rows leave the join's state when they are deleted. If they become
+	// final instead, the next case applies, with the TTL that makes them final.
 	case !side.Grows() && l.expiry.final[side.Input] == "":
 		return "are bounded by their table"
 	case connector.Expires(ttl):
@@ -52,8 +53,9 @@ func (l *lowering) regularBound(r *relation.Relation) string {
 }
 
 // regular completes the operator o of a regular join with its key, and with the TTLs and time
-// bounds that limit its state. If the join's rows become final, it sets the option final only when
-// neither input has final rows already.
+// bounds that limit its state. It sets the option final if the join's rows become final through its
+// own TTL. If an input has final rows already, the results become final with those, and the option
+// is not set.
 func (l *lowering) regular(o section, r *relation.Relation) {
 	j, verb := r.Join, o.sub("join")
 	if !j.Broadcast {
@@ -65,11 +67,14 @@ func (l *lowering) regular(o section, r *relation.Relation) {
 	if final := l.expiry.final; final[r] != "" && final[j.Left.Input] == "" && final[j.Right.Input] == "" {
 		o.set("final", "true")
 	}
-	// The verb would wait for the watermark if both inputs have event time.
+	// If both inputs have event time, the verb waits for the watermark by default, so a join that
+	// must not wait (OnArrival) needs the option.
 	if j.OnArrival && l.timed[j.Left.Input] && l.timed[j.Right.Input] {
 		o.set("order", "arrival")
 	}
-	if j.Type == syntax.Semi && !r.Updating { // a row of a stream never loses its match
+	// A semi join of streams never retracts a result, because a stream's rows are never deleted. So
+	// its results are a stream too.
+	if j.Type == syntax.Semi && !r.Updating {
 		o.set("table", "false")
 	}
 }

@@ -20,8 +20,8 @@ func writeMetadata(sink section, out *relation.Output) {
 		fields = append(fields, def.Name.Text)
 
 		switch {
-		// Only the headers can hold BYTES. JSON_TIME encodes those, and its 'T' matters only for
-		// times.
+		// Only the headers can hold BYTES. Despite its name, JSON_TIME also turns bytes into Base64.
+		// Its second argument, the separator between date and hour, has no effect on bytes.
 		case def.Type.Holds(types.Bytes):
 			sink.at(def.Name.Pos).set("headers_from", expression("JSON_TIME("+name+"::MAP<STRING, BYTES>, 'T')"))
 			sink.set("headers_from_base64", "true")
@@ -39,7 +39,8 @@ func writeMetadata(sink section, out *relation.Output) {
 	}
 }
 
-// allowTopics names the topics among which topic_from chooses, unless an option has done so.
+// allowTopics sets the topics that a sink may write to if each record chooses its own (topic_from).
+// It changes nothing if the sink already has the option topics or topic_pattern.
 func allowTopics(sink section, choice *connector.TopicChoice) {
 	switch {
 	// The records do not choose their topic, or an option lists the allowed topics already.

@@ -7,8 +7,9 @@ import (
 )
 
 // omitInternalKey is for an output whose table has no key columns. A join or a PARTITION BY gives
-// its records a key for its own purposes, and the sink is told not to write that one to Kafka. The
-// key stays for changing rows, which it identifies, and in the topic of a database or of files.
+// its records a key for its own purposes, and the sink is told not to write that one to Kafka.
+// There are two exceptions. If the rows change, the key identifies them, and must stay. It also
+// stays if the topic only passes the rows on to a database or to files (Destination).
 func omitInternalKey(sink section, out *relation.Output) {
 	if out.Target.Destination == nil && !out.Relation.Updating && hasInternalKey(out.Relation) {
 		sink.setDefault("omit_key", "true")

@@ -44,6 +44,7 @@ func (l *lowering) decodeKeys(s section, t *tabledef.Table) {
 	}
 
 	s.set("key_type", t.KeyType)
+	// A local run gets Avro keys as JSON, so it must not decode them as Avro.
 	arriveAsJSON := l.Local != nil && t.KeyFormat == connector.Avro
 	if t.KeyEncoding() != "" && !arriveAsJSON {
 		s.set("key_format", t.KeyEncoding())

@@ -40,7 +40,8 @@ func (r *reader) checkCompaction(ctx context.Context, cluster *kafka.Cluster) {
 	ctx, cancel := context.WithTimeout(ctx, compactionTimeout)
 	defer cancel()
 
-	// Without the settings, removed records are still reported when the consumer passes them.
+	// An error is ignored. Even if the settings are unknown, a loss is still reported when the
+	// consumer finds that records were removed.
 	all, _ := cluster.TopicSettings(ctx, []string{r.sink.Topic}, cleanupPolicy, tombstoneRetention)
 	config, known := all[r.sink.Topic]
 	compacts := strings.Contains(config[cleanupPolicy], "compact")
@@ -48,7 +49,7 @@ func (r *reader) checkCompaction(ctx context.Context, cluster *kafka.Cluster) {
 	case r.Keyed:
 		r.keepsTombstones.Store(known && !compacts)
 		r.locateExpiry(ctx, cluster, tombstoneExpiry(config, time.Now()))
-	// Without the settings, the last finding stays in force.
+	// The settings could not be read, so r.compacted keeps its value.
 	case !known:
 	case !compacts:
 		r.compacted.Store(false)
@@ -74,10 +75,13 @@ func tombstoneExpiry(config kafka.Settings, now time.Time) time.Time {
 	return time.UnixMilli(max(0, now.UnixMilli()-millis))
 }
 
-// locateExpiry gives each partition the offset from which it has all its tombstones. Transaction
-// markers carry the broker's time, so results with old timestamps do not make a log look old.
+// locateExpiry gives each partition the offset from which it has all its tombstones. That is the
+// first offset with a timestamp at or after expiry. Results may carry old event times as their
+// timestamps, but the search still works, because it also finds the marker that ends each
+// transaction, which has the broker's time.
 func (r *reader) locateExpiry(ctx context.Context, cluster *kafka.Cluster, expiry time.Time) {
-	// After an error no offset is known, and every removed record is suspect.
+	// After an error, or if no record is that recent, no offset is known. Every removed record may
+	// then have been a tombstone.
 	offsets, _ := cluster.ListOffsets(ctx, r.topicPartitions(), expiry.UnixMilli(), kafka.ReadUncommitted)
 	for _, p := range r.partitions {
 		keptFrom, known := offsets[kafka.TopicPartition{Topic: r.sink.Topic, Partition: p.number}]

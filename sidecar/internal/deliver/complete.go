@@ -13,12 +13,14 @@ import (
 
 // A bounded run must not end before its destinations have all results. This file waits for that.
 
-// AwaitDurable waits until each partition has delivered all that it holds now. Unlike AwaitEnd, it
-// also waits for those that are stuck.
+// AwaitDurable waits until each partition has delivered all records that are in it at the time of
+// the call. AwaitEnd gives up on a partition whose delivery has had a problem for stuckAfter.
+// AwaitDurable waits for such a partition too.
 func (g *Group) AwaitDurable(ctx context.Context, cluster *kafka.Cluster) error {
 	ends := map[*partition]int64{}
 	for _, r := range g.readers {
-		// A last stable offset may still be before the results whose commit marker is in flight.
+		// Ask for the high watermarks. Just after a commit, its marker may not have reached a
+		// partition yet, so the last stable offset would still exclude the results of that commit.
 		listed, err := cluster.ListOffsets(ctx, r.topicPartitions(), kafka.Latest, kafka.ReadUncommitted)
 		if err != nil {
 			return fmt.Errorf("sink %s: %w", r.sink.Name, err)
@@ -40,14 +42,16 @@ func (g *Group) AwaitDurable(ctx context.Context, cluster *kafka.Cluster) error 
 	return nil
 }
 
-// CompleteTables runs g, in place of Run, until each database has all committed results. The offsets in the
-// database fence any other writer.
+// CompleteTables runs g, in place of Run, until each database has all committed results. Other
+// kinds of destinations are skipped. It is safe even if another process delivers to the same table,
+// because the cursors that the database stores fence one of the two writers.
 func (g *Group) CompleteTables(ctx context.Context, cluster *kafka.Cluster) error {
 	g.readers = slices.DeleteFunc(g.readers, func(r *reader) bool { return topology.DestinationOf(r.sink).Table == nil })
 
 	ctx, stop := context.WithCancel(ctx)
 	go func() {
-		_ = g.Run(ctx, func(context.Context, record.CheckpointID) error { return nil }) // only that function could fail
+		// Run fails only if its callback does, and this one cannot.
+		_ = g.Run(ctx, func(context.Context, record.CheckpointID) error { return nil })
 	}()
 	err := g.AwaitDurable(ctx, cluster)
 	stop()

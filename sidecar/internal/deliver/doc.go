@@ -8,13 +8,14 @@
 // A cursor is the next offset to deliver from one partition. Each partition belongs to one subtask,
 // and so to one instance.
 //
-// All but a service store their own cursors. The reader asks for them whenever it starts to read,
-// and starts again when a writer finds that its cursor has moved.
+// Every kind of destination except a service stores its own cursors. The reader asks for them
+// whenever it starts to read, and starts again when a writer finds that the stored cursor is no
+// longer the one that it expects.
 //
-// Checkpoints store the cursors of a service. Package restore places those of an attempt. A subtask's
-// acknowledgement of a checkpoint carries its cursors (Group.Snapshot), and the coordinator writes
-// them into the manifest (Cursors). A cursor passes only committed records, so it is valid in any
-// checkpoint and needs no barrier.
+// Checkpoints store the cursors of a service. Package restore decides at which cursors an attempt
+// starts. A subtask's acknowledgement of a checkpoint carries its cursors (Group.Snapshot), and the
+// coordinator writes them into the manifest (Cursors). A cursor passes only committed records, so
+// it is valid in any checkpoint and needs no barrier.
 //
 // # Goroutines
 //
@@ -35,6 +36,7 @@
 // durable. A lane is the consumer's queue of fetched records for one partition. A note is a short
 // text in the checkpoint store that belongs to no checkpoint (checkpoint.Notes).
 //
-// Many functions take two contexts. The end of ctx stops reading, and no further request to the
-// destination starts. A request that is in flight may go on until the context calls ends.
+// Many functions take two contexts, named ctx and calls. The end of ctx stops reading, and no
+// further request to the destination starts. A request that is in flight may go on until the second
+// context ends.
 package deliver

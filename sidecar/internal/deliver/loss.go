@@ -12,15 +12,18 @@ import (
 // This file decides when that leaves the destination incomplete, and reports it.
 //
 // A fill is the first delivery of a partition to an empty destination that keeps one row for each
-// key. A recent fill cannot miss a delete: if Kafka has removed a tombstone, it had removed the key's
-// value before the fill began, so the destination never got that row.
+// key. A fill that began less than delete.retention.ms ago cannot miss a delete: if Kafka has
+// removed a tombstone, it had removed the key's value before the fill began, so the destination
+// never got that row.
 
 // losses decides whether a destination lacks records of one partition that Kafka has removed. Any
-// goroutine may use it. The consumer reports retention that overtakes a stored cursor.
+// goroutine may use it. It does not detect that retention has deleted the records at a stored
+// cursor; the consumer reports that.
 type losses struct {
 	mu      sync.Mutex
 	history history
-	// accepted describes a loss under --accept-loss, which only this attempt reports.
+	// accepted describes a loss that the administrator has accepted with --accept-loss. It is not
+	// stored in history, so only this attempt reports it.
 	accepted string
 	// Tombstones that were written before expiry may be gone. They are below the offset keptFrom.
 	expiry   time.Time
@@ -59,8 +62,10 @@ func (l *losses) setFill(began time.Time, end int64) {
 	l.history.FillBegan, l.history.FillEnd = began, end
 }
 
-// historyAt returns the history to store with the cursor at an offset. A finished fill is left out,
-// because an older backup may replace the destination while the job is down.
+// historyAt returns the history to store with the cursor at an offset. It omits the fill once that
+// is finished. While the job is down, the destination may be restored from a backup that is older
+// than the fill. A stored fill would then make mayMissDelete overlook lost deletes. The fill is
+// also omitted once a loss is recorded.
 func (l *losses) historyAt(offset int64) history {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -83,9 +88,10 @@ func (l *losses) tombstonesKeptFrom() int64 {
 	return l.keptFrom
 }
 
-// mayMissDelete reports whether a removed record at offset can be the tombstone of a written row.
-// Kafka removes a value a whole delete.retention.ms before its tombstone, so a more recent fill
-// has not read that value.
+// mayMissDelete reports whether a record that Kafka has removed at offset can be the tombstone of a
+// row that the destination has. Kafka removes a value a whole delete.retention.ms before it removes
+// the tombstone. A fill that began after expiry has therefore never read that value, and needs no
+// tombstone for it.
 func (l *losses) mayMissDelete(offset int64) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -119,18 +125,21 @@ func (l *losses) describe(topic string) string {
 	return l.history.Loss + "; a start with --accept-loss=" + topic + " ends this warning"
 }
 
-// resumeAt continues at the cursor that a destination has returned. The partition begins at first
-// and has the high watermark end.
+// resumeAt continues at the cursor that a destination has returned. first is the position of the
+// partition's earliest record, and end is its high watermark.
 func (p *partition) resumeAt(cursor, first record.Position, end int64) {
 	before := p.progress().cursor
 	p.moveTo(cursor)
 
-	// An empty destination returns first, whose leader epoch is -1. A stored cursor can have the same
-	// offset if retention has caught up with it, but such a cursor has a real leader epoch.
+	// An empty destination returns the position first as its cursor, with the leader epoch -1. A
+	// stored cursor can have the same offset if retention has caught up with it, but such a cursor
+	// has a real leader epoch.
 	switch {
 	case cursor.Offset == first.Offset && cursor.LeaderEpoch == first.LeaderEpoch:
 		p.beginFill(first.Offset, end)
-	case cursor.Offset < before.Offset: // a backup, which may be older than the fill
+	// The cursor has gone back, so the destination was restored from a backup, which may be older
+	// than the fill.
+	case cursor.Offset < before.Offset:
 		p.losses.setFill(time.Time{}, 0)
 	}
 }

@@ -15,7 +15,7 @@ import (
 	"golang.org/x/term"
 )
 
-// The control sequences of a terminal. The alternate screen keeps the frames out of the scrollback.
+// The control sequences of a terminal. The alternate screen keeps each redraw out of the scrollback.
 const (
 	enterScreen = "\x1b[?1049h"
 	leaveScreen = "\x1b[?1049l"
@@ -48,7 +48,8 @@ type Live struct {
 	out     io.Writer
 	size    Size
 	columns []string
-	// byKey is nil for a stream. first caches the lowest keys, and is nil after the keys change.
+	// byKey has the rows of an updating result, and is nil for a stream. The field first caches the
+	// lowest keys, which are the visible ones. It is nil after a key was added or deleted.
 	byKey map[string][]byte
 	first []string
 	// recent has the last rows of a stream, with recentSize bytes. total counts all rows.
@@ -164,7 +165,7 @@ func (l *Live) Draw(notes []string) error {
 }
 
 // fit aligns a table, and cuts its widest columns until it has at most the given width. It cuts no
-// column below narrowest cells, so the lines may still be too wide.
+// column to fewer than 8 cells, so the lines may still be too wide.
 func fit(table [][]string, width int) (lines []string) {
 	const narrowest = 8
 	var l layout

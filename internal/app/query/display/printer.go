@@ -47,7 +47,7 @@ func headerOf(columns []string) (header []string) {
 	return header
 }
 
-// Indent moves the header to the right, for rows that have a mark.
+// Indent moves the header two cells to the right, to line up with rows that begin with "+ " or "- ".
 func (p *Printer) Indent() {
 	if p.header != nil {
 		p.header[0] = "  " + p.header[0]
@@ -133,7 +133,7 @@ func (l *layout) appendLine(dst []byte, line []string) []byte {
 
 // cells returns the text of each member of a row, in the order of the columns.
 func cells(object []byte) (line []string) {
-	_ = lazyjson.Members(object, func(_, value []byte) error { // the sink has written a valid object
+	_ = lazyjson.Members(object, func(_, value []byte) error { // a query emits only valid objects
 		line = append(line, cell(value))
 		return nil
 	})
@@ -142,7 +142,7 @@ func cells(object []byte) (line []string) {
 
 // cell shows a JSON value. It quotes a string that would look like null or like nothing.
 func cell(value []byte) string {
-	v, _ := row.FromJSON(value) // the sink has written it
+	v, _ := row.FromJSON(value) // a query emits only valid JSON
 	switch text := string(v.Text()); {
 	case v.IsNull():
 		return "NULL"

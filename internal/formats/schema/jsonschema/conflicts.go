@@ -10,7 +10,7 @@ import (
 )
 
 // Conflicts implements schema.Message. It compares types, enums, scales, required properties and
-// content models, but not bounds, patterns or conditions.
+// whether objects are open or closed, but not bounds, patterns or conditions.
 func (m *message) Conflicts(writer schema.Message) []string {
 	w, ok := writer.(*message)
 	if !ok {
@@ -20,7 +20,8 @@ func (m *message) Conflicts(writer schema.Message) []string {
 	return c.schemas("", all{w.selected}, all{m.selected}, 0)
 }
 
-// Resembles implements schema.Message. A title is optional, so a schema without one resembles all.
+// Resembles implements schema.Message. It reports whether writer may be this schema under another
+// name. The name is the optional title, so if either schema has none, the result is true.
 func (m *message) Resembles(writer schema.Message) bool {
 	if m.Name() == "" || writer.Name() == "" {
 		return true
@@ -46,8 +47,8 @@ type comparison struct{ writer, reader *walker }
 func (c *comparison) exhausted() bool { return c.writer.exhausted() || c.reader.exhausted() }
 
 // schemas tells why some values that satisfy written do not satisfy read. For each variant of the
-// writer and each JSON type that it allows, one variant of the reader must take the values. An
-// empty read allows everything. A pair that recurs, or lies beyond the limits, counts as
+// writer and each JSON type that it allows, one variant of the reader must take the values. If read
+// lists no schema, it allows everything. A pair that recurs, or lies beyond the limits, counts as
 // compatible.
 func (c *comparison) schemas(path string, written, read all, depth int) (reasons []string) {
 	key := written.key() + "\n" + read.key()
@@ -108,6 +109,8 @@ func missingValues(path string, w variant, readers []variant, types jsonTypes) [
 	var allowed []any
 	for _, r := range readers {
 		values, ok := r.values()
+		// A reader without an enum takes every value of the type. So does any reader here for the
+		// type null, which has only one value.
 		if !ok || types == nulls {
 			return nil
 		}

@@ -51,7 +51,8 @@ func (e encoder) Encode(dst, value []byte) ([]byte, error) {
 	return out, nil
 }
 
-// violation is one cause of a failed validation. The library's own messages repeat the value.
+// violation is one cause of a failed validation. The library's own messages are not used, because
+// they quote the value.
 type violation struct {
 	location []string
 	text     string

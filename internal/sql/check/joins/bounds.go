@@ -46,8 +46,9 @@ func findBounds(b *clause.Builder, j *relation.Join, on []*expr.Expr, where func
 	}
 }
 
-// addBound lowers s.Until to last, which may be nil. Any one bound is right, so it ignores a bound whose
-// type differs from the first.
+// addBound lowers s.Until to last, which may be nil. A bound whose type differs from that of
+// s.Until is ignored. That is safe, because each bound is valid on its own, and a further one only
+// lets rows be dropped sooner.
 func addBound(b *bind.Binder, s *relation.Side, last *expr.Expr) {
 	switch {
 	case last == nil:
@@ -58,13 +59,15 @@ func addBound(b *bind.Binder, s *relation.Side, last *expr.Expr) {
 	}
 }
 
-// lastTime returns the greatest event time of a row of s for which own <= limit, or nil if it has
-// none. own is a value of that row, and limit is a value of the other side.
+// lastTime returns the greatest event time of a row of s for which own <= limit, or nil if the
+// comparison does not limit that time. own is a value of that row, and limit is a value of the
+// other side.
 func lastTime(b *bind.Binder, s *relation.Side, own, limit *expr.Expr) *expr.Expr {
 	if own.Type.IsInteger() && limit.Type.IsInteger() {
 		return lastEpoch(b, s, own, expr.CastTo(limit, types.Of(types.BigInt)))
 	}
 
+	// The event time exceeds own by at most t.Lag.Upper, so it exceeds limit by no more than that.
 	switch t := relation.TimingOf(own, s.Columns).ByValue(); {
 	case !t.Known || !limit.Type.IsTimestamp():
 		return nil

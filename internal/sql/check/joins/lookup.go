@@ -15,8 +15,9 @@ import (
 )
 
 // IsLookup reports whether a join queries a database for each row: it has FOR SYSTEM_TIME AS OF,
-// and its right side is a jdbc table. An input file may replace that table. If the table then has a
-// PRIMARY KEY and the left side is a stream, the join is an ordinary one with the file's rows.
+// and its right side is a jdbc table. There is one exception, for a table whose rows come from an
+// input file in place of the database (t.File). If that table has a PRIMARY KEY (right.Updating)
+// and the left side is a stream, the join is an ordinary one with the file's rows.
 func IsLookup(def *syntax.Join, left, right *clause.Input) bool {
 	t := right.Table
 	if def.Right.AsOf == nil || t == nil || t.Destination == nil {
@@ -139,9 +140,10 @@ func lacksKey(k *relation.Lookup, name string) bool {
 	return !slices.Contains(relation.NamesOf(k.By), name)
 }
 
-// addKeysOfWhere makes keys of the equalities in WHERE. It notes each equality of strings in
-// b.Ensured, so that WHERE does not check it again. A database takes some different strings for
-// equal, such as a uuid in upper and in lower case, and WHERE would drop those matches.
+// addKeysOfWhere adds the equalities in WHERE to the key by which the database is queried. It notes
+// each equality of strings in b.Ensured, so that WHERE does not check it again. A database takes
+// some different strings for equal, such as a uuid in upper and in lower case, and WHERE would drop
+// those matches.
 func addKeysOfWhere(b *clause.Builder, q clause.Context, k *relation.Lookup, j *relation.Join, names *clause.Scope) {
 	for _, e := range syntax.SplitAnd(q.Where) {
 		q.Where = e
@@ -156,9 +158,10 @@ func addKeysOfWhere(b *clause.Builder, q clause.Context, k *relation.Lookup, j *
 	}
 }
 
-// addLookupKeys makes keys of the equalities among conditions, and returns those that need no other
-// check. One operand must be a plain column of the table that is not nested and not in the key yet.
-// A cast that only widens that column is ignored.
+// addLookupKeys adds the equalities among conditions to k.By, the key by which the database is
+// queried. It returns those that the query makes true, and that so need no other check. One operand
+// must be a plain column of the table that is not nested and not in the key yet. A cast that only
+// widens that column is ignored.
 func addLookupKeys(k *relation.Lookup, j *relation.Join, conditions []*expr.Expr) (ensured []*expr.Expr) {
 	for _, c := range comparisons(j, conditions) {
 		column := c.Right
@@ -176,7 +179,9 @@ func addLookupKeys(k *relation.Lookup, j *relation.Join, conditions []*expr.Expr
 
 		value := *c.Left
 		value.Pos = cmp.Or(value.Pos, c.Of.Pos)
-		if column.Type.Kind == types.Date && value.Type.IsTimestamp() { // the condition checks the time of day
+		// A DATE column is searched by the date of the timestamp alone. The equality also requires
+		// midnight, so it must still be checked.
+		if column.Type.Kind == types.Date && value.Type.IsTimestamp() {
 			value = *expr.CastTo(&value, column.Type)
 		} else {
 			ensured = append(ensured, c.Of)
@@ -186,10 +191,10 @@ func addLookupKeys(k *relation.Lookup, j *relation.Join, conditions []*expr.Expr
 	return ensured
 }
 
-// completeLookupColumns adds the weight of the key to the table's columns, because a checkpoint
-// describes each of them with the whole key. In a left join, it also makes the computed columns
-// null for a row without a match. Such a row is recognized by a null in the first key column, which
-// no match can have.
+// completeLookupColumns adds the weight of the key (its size, for the limits of the script) to that
+// of each column of the table, because the description of such a column in a checkpoint includes
+// the whole key. In a left join, it also makes the computed columns null for a row without a match.
+// Such a row is recognized by a null in the first key column, which no match can have.
 func completeLookupColumns(b *bind.Binder, k *relation.Lookup, at syntax.Pos, columns []relation.Column) {
 	weight := 0
 	for _, part := range k.By {

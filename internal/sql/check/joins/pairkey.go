@@ -25,19 +25,22 @@ func marked(side string, columns []relation.Column) []relation.Column {
 }
 
 // uniqueKey returns the parts that identify a result of the regular join j. In general, those are
-// the key of the left side, and the parts of the right side's key that the equalities leave open. A
-// semi or an anti join needs only the left key. An inner join needs only the right key if the
-// equalities identify the left row and not the right one. A full join needs both keys, and a hidden
-// part that tells which side is absent. uniqueKey also marks the columns of both sides.
+// the key of the left side, and the parts of the right side's key that the equalities do not
+// determine. A semi or an anti join needs only the left key. An inner join needs only the right key
+// if the equalities identify the left row and not the right one. A full join needs both keys, and a
+// hidden part that tells which side is absent. uniqueKey also marks the columns of both sides.
 func uniqueKey(j *relation.Join) relation.UniqueKey {
 	var m matching
 	for _, c := range j.Equal {
 		m.addKey(c)
 	}
+	// OpenParts returns the parts of a side's key that the given values do not determine. With nil,
+	// that is the whole key.
 	key := marked("left", j.Left.OpenParts(nil))
 	switch right := marked("right", j.Right.OpenParts(nil)); {
 	case j.Filters():
-	case j.Type == syntax.Full: // a null in a key looks like an absent side
+	// Without the hidden part, a row whose key is null could not be told from an absent side.
+	case j.Type == syntax.Full:
 		key = append(slices.Concat(key, right), relation.HiddenPart("absent side"))
 	case j.Type == syntax.Inner && j.Left.IsUniqueBy(m.left) && !j.Right.IsUniqueBy(m.right):
 		key = right

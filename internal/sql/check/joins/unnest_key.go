@@ -14,6 +14,8 @@ import (
 func keyByPosition(r *relation.Relation, columns []relation.Column) {
 	position := expr.New(expr.Part, "KEY", types.Of(types.Int), expr.IntLiteral(2))
 	r.Key, r.Versioned = slices.Clone(r.Key), false
+	// The list is not a key made of the declared columns, which the form ForeignKey expresses. The
+	// opaque key of a regular join (PairKey) stays opaque.
 	if r.KeyForm != relation.PairKey {
 		r.KeyForm = relation.ForeignKey
 	}
@@ -25,8 +27,8 @@ func keyByPosition(r *relation.Relation, columns []relation.Column) {
 		switch {
 		case column.FromKey != nil:
 			columns[i].FromKey = inParentKey(column.FromKey)
-		// In a left join, this column is null for a row without elements, so the key does not give
-		// it.
+		// The column is the position of the element. It can be read from the key, except in a left
+		// join, where it is null for a row without elements.
 		case column.Read.Op == expr.Field && column.Read.Name == expr.PositionField && !r.Unnest.Outer:
 			columns[i].FromKey = position
 		}

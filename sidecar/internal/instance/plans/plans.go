@@ -18,6 +18,9 @@ func Digest(p *topology.Plan, g *topology.Graph) string {
 
 // DigestInVersion1 returns the digest that a binary with plan version 1 computes if it plans the
 // same steps. The job graph of that version lacks the field KeptTimestamps.
+//
+// The revision of a pipeline is made from this digest. The DigestInVersion functions serve to
+// compute the revisions that earlier releases give to the same pipeline.
 func DigestInVersion1(p *topology.Plan, g *topology.Graph) string {
 	b := *g.Blueprint()
 	b.KeptTimestamps = nil

@@ -41,11 +41,11 @@ type Cluster struct {
 // leaving and no other instance can lead. A revision needs an instance that can lead, and the first
 // rule that applies decides:
 //
-//  1. A revision takes over if most instances have it, it lacks none (see Lacks), and its check has
-//     passed. If it is the previous revision, absent members count against it, so that a loss
-//     cannot undo a roll.
+//  1. A revision takes over if most instances have it, they are enough for cluster.expect (see
+//     Lacks), and its check has passed. If it is the previous revision, absent members count
+//     against it, so that losing the updated instances during a roll does not bring it back.
 //  2. The current revision stays, unless it is unfit and not yet proven.
-//  3. An unproven revision returns the job to the previous one.
+//  3. If the current revision is not proven and cannot stay, the previous one runs again.
 //  4. The revision with the most instances runs, among those that are not unfit.
 //  5. The leader stays, and finds out whether it can run the job.
 func Choose(c Cluster) Instance {
@@ -78,8 +78,9 @@ func (c Cluster) Settled() bool {
 }
 
 // Lacks returns how many more instances the given revision needs for a majority of Expect. It
-// returns 0 for the current revision, for that of the last checkpoint, and if none is known. Choose
-// returns a revision that lacks instances only if no other can run. Its leader must then wait.
+// returns 0 for the current revision, for that of the last checkpoint, and if the cluster has not
+// chosen any revision yet. Choose returns a revision that lacks instances only if no other can run.
+// Its leader must then wait.
 func (c Cluster) Lacks(revision string) int {
 	if c.Expect == 0 || c.Current == "" || c.Current == revision || c.HasState(revision) {
 		return 0

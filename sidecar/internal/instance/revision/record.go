@@ -40,8 +40,9 @@ func (r Record) HasState(revision string) bool {
 	return r.Runs(revision) || !r.Proven && r.Previous == revision
 }
 
-// entryID is the key of the record in raftcoord.State.Members. Format 2 of the Raft log admits no
-// new command or field, but its table of members has no other use. No instance can have this ID.
+// entryID is the key of the record in raftcoord.State.Members. The record is stored as a pseudo
+// member, because format 2 of the Raft log allows no new command or field, and nothing else uses
+// its table of members. No instance can have this ID.
 const entryID = "/revision"
 
 // entry is the stored form of a Record.
@@ -58,9 +59,9 @@ func (r Record) Command(attempt record.Attempt) raftcoord.Command {
 	return raftcoord.SetMember{Member: raftcoord.Member{ID: entryID, Address: entryID, Version: string(text)}}
 }
 
-// Stored returns the record in s, or the zero value if there is none. A record is out of date if a
-// later attempt was registered without it, as a coordinator of a release that keeps no record does.
-// Stored returns the zero value then too.
+// Stored returns the record in s, or the zero value if there is none. A coordinator of an older
+// release registers attempts without updating the record. If a later attempt was registered in that
+// way, the record is out of date, and Stored returns the zero value too.
 func Stored(s raftcoord.State) Record {
 	for _, m := range s.Members {
 		var e entry

@@ -25,7 +25,8 @@ func Of(s *settings.Settings) (string, error) {
 
 // Earlier returns the revisions that the releases fd4853a, 28af074 and be179e9 give to the pipeline
 // in s, provided that they plan the same steps. The result is empty if Of fails. Those releases are
-// named by their commits, and have the plan versions 1, 2 and 3.
+// named by their commits, and have the plan versions 1, 2 and 3. After an upgrade, callers use the
+// result to recognize a revision that such a release has stored as that of the same pipeline.
 func Earlier(s *settings.Settings) (revisions []string) {
 	for _, ofPlan := range []planDigest{
 		plans.DigestInVersion1, withNettedSinks(plans.DigestInVersion2),
@@ -68,7 +69,8 @@ func withProvisionalSinks(ofPlan planDigest) planDigest {
 type planDigest func(*topology.Plan, *topology.Graph) string
 
 // withNettedSinks adds to a digest the sinks that write net changes by default, which is only the
-// last row of each key in a checkpoint. The basic plan does not show that.
+// last row of each key in a checkpoint. The plan that digestWith builds (topology.NewBasicPlan) has
+// no steps for that, so its digest alone would not tell such sinks from others.
 func withNettedSinks(ofPlan planDigest) planDigest {
 	return func(p *topology.Plan, g *topology.Graph) string {
 		sum, netted := ofPlan(p, g), topology.NettedByDefault(topology.WithNettedCopies(g))
@@ -80,8 +82,8 @@ func withNettedSinks(ofPlan planDigest) planDigest {
 }
 
 // digestWith plans the pipeline with one partition per topic and one subtask, so that neither count
-// affects the digest. It then adds the bound of the job, the guarantee and the name of the ledger,
-// each only if it differs from the default.
+// affects the digest. It then adds the end of a bounded run (Until), the guarantee and the name of
+// the ledger, each only if it differs from the default.
 func digestWith(s *settings.Settings, ofPlan planDigest) (string, error) {
 	g := s.Graph
 	inputs, outputs := g.Topics()

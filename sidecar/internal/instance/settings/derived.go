@@ -25,15 +25,16 @@ func MaxInFlight(c *Checkpointing) int {
 	return min(c.InFlight, c.Transactions-1)
 }
 
-// AcceptsLoss reports whether --accept-loss names the source or topic. The name of a source with a
-// pattern covers each SOURCE/TOPIC.
+// AcceptsLoss reports whether --accept-loss names the source or topic. A source with a topic
+// pattern has one name SOURCE/TOPIC for each topic that it reads, and SOURCE alone covers them all.
 func AcceptsLoss(s *Settings, name string) bool {
 	return slices.Contains(s.AcceptLoss, name) || slices.Contains(s.AcceptLoss, subscription.SourceOf(name))
 }
 
 // WriteTimeout returns how long an output partition, or the checkpoint store of a cluster member,
-// may reject writes. It returns 0 with transactions, whose own timeout ends the attempt. Without
-// transactions, it is four fifths of the configured transaction timeout.
+// may reject writes before the attempt ends. It returns 0 with transactions, whose own timeout ends
+// the attempt. Without transactions, it is four fifths of the configured transaction timeout, the
+// point at which a job with transactions would restart.
 func WriteTimeout(s *Settings) time.Duration {
 	if s.ExactlyOnce() {
 		return 0
@@ -41,7 +42,8 @@ func WriteTimeout(s *Settings) time.Duration {
 	return s.Timeouts.Transaction * 4 / 5
 }
 
-// maxStopPatience limits StopPatience. Moves and rolls also wait that long.
+// maxStopPatience limits StopPatience. A move of subtasks and each restart in a roll end an attempt
+// too, so a long wait would delay not only a shutdown.
 const maxStopPatience = 20 * time.Second
 
 // StopPatience returns how long the last checkpoint of an attempt waits for the replies of services. It

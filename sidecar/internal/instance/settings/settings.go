@@ -57,7 +57,7 @@ type Settings struct {
 	// Memory is the memory limit of the instance in bytes, or 0 for none.
 	Memory  int64
 	Buffers Buffers
-	// Subtasks is the number of goroutines that process, in all instances together.
+	// Subtasks is the number of goroutines that process records, in all instances together.
 	Subtasks int
 	// FitsTopics lets a job without a cluster run fewer subtasks if its topics have few partitions.
 	FitsTopics bool
@@ -98,7 +98,7 @@ type Checkpointing struct {
 	IdleInterval time.Duration
 	// Keep is the number of committed checkpoints that are kept.
 	Keep int
-	// InFlight is the most checkpoints between trigger and commit.
+	// InFlight is the maximum number of checkpoints that are triggered and not yet committed.
 	InFlight int
 	// Alignment determines when barriers become unaligned.
 	Alignment task.Alignment
@@ -121,9 +121,9 @@ type SavepointSchedule struct {
 type State struct {
 	Backend statestore.Backend
 	Dir     string
-	// Cache is the memory for tables of the whole instance, in bytes.
+	// Cache is the memory for the keyed state of the whole instance, in bytes.
 	Cache int64
-	// ReadCache is the memory for lookups of committed state, in bytes. 0 means 64 MiB.
+	// ReadCache is the memory for reads of committed state over HTTP, in bytes. 0 means 64 MiB.
 	ReadCache int64
 	// Synchronous pauses processing while a snapshot is written.
 	Synchronous bool
@@ -154,7 +154,8 @@ type Restart struct {
 // ExactlyOnce says that results are written in transactions.
 func (s *Settings) ExactlyOnce() bool { return s.Checkpoint.Transactions > 0 }
 
-// Alignment returns Checkpoint.Alignment, with a timeout if the pipeline needs one.
+// Alignment returns Checkpoint.Alignment. If that has no timeout and an operator may wait for I/O
+// or for a retry, it adds one, so that a slow service cannot keep a transaction open.
 func (s *Settings) Alignment() task.Alignment {
 	a := s.Checkpoint.Alignment
 	a.Timeout = s.Graph.AlignmentTimeout(a.Timeout)
@@ -191,18 +192,20 @@ type Clustering struct {
 	JoinAtOnce bool
 	// JoinDelay is how long such a member waits for further ones, so that one restart admits them all.
 	JoinDelay time.Duration
-	// PreloadTimeout is how long a planned move waits for downloads at most.
+	// PreloadTimeout limits how long a planned move of subtasks waits for the receiving instances
+	// to download their state.
 	PreloadTimeout time.Duration
 	// Standbys is the number of other instances that keep the files of a subtask: 0 or 1.
 	Standbys int
 	// Wait is how long a new coordinator waits for the members that it expects. MemberTimeout is
 	// the heartbeat timeout of a member.
 	Wait, MemberTimeout time.Duration
-	// TakeoverAfter is how long a new revision waits while it lacks a majority of Expect and no
-	// instance has the job's revision. With 0 it needs no such majority.
+	// TakeoverAfter is how long a changed pipeline waits before it runs, if at most half of the
+	// Expect instances have it and none has the pipeline that the job has run so far. With 0, a
+	// majority of the connected instances is enough.
 	TakeoverAfter time.Duration
-	// ServiceTimeout is how long an instance keeps its subtasks while a service is unreachable. With
-	// 0 it always does.
+	// ServiceTimeout is how long an instance keeps its subtasks while a service is unreachable.
+	// With 0 it never gives them up for that reason.
 	ServiceTimeout time.Duration
 }
 
@@ -219,10 +222,13 @@ type Restore struct {
 	Savepoint string
 	// Claim gives the savepoint to the job: it is deleted when the first checkpoint after it is committed.
 	Claim bool
-	// Replay allows the results since the savepoint to be written again. It must be the job's last
-	// committed checkpoint. 0 forbids the replay.
+	// Replay allows a start from Savepoint although the job has committed results since, which are
+	// then written again. As a confirmation, it must be the ID of the job's last committed
+	// checkpoint. 0 forbids the replay.
 	Replay record.CheckpointID
-	// SpreadKeys makes the job write all partitions of its grown outputs once it has restored Savepoint.
+	// SpreadKeys is for output topics that have gained partitions. It makes the job write to all
+	// their partitions once it has restored Savepoint, and not only to those that it has used so
+	// far.
 	SpreadKeys bool
 	// Seek has requests that move a source or skip a record, as --seek takes them. Each applies once.
 	Seek []string

@@ -1,7 +1,9 @@
-// Package tablefiles gives each attempt one content for every source with a file.
+// Package tablefiles handles the sources that read a table from a file. It makes sure that all
+// instances use the same content of each file for the whole of an attempt.
 //
 // Only the coordinator reads the files. It copies them to the checkpoint store, where the workers
-// find them and where every manifest of the attempt refers to them. A changed file drains the attempt.
+// find them and where every manifest of the attempt refers to them. When a file changes, the
+// attempt is ended gracefully, and the next one loads the new content.
 // docs/internals/decisions/022-file-tables.md has the reasons.
 package tablefiles
 

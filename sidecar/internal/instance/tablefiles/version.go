@@ -32,7 +32,9 @@ func read(ctx context.Context, f *topology.FileSource, changed bool) (*version, 
 		return nil, nil, err
 	}
 	modified, wait := before.ModTime(), f.Settle
-	if age := time.Since(modified); age < 0 { // a time in the future would keep all later files out
+	// A modification time in the future is replaced by now. Otherwise later versions of the file
+	// would look older than this one, and version.refuse would reject them in a cluster.
+	if age := time.Since(modified); age < 0 {
 		modified = time.Now()
 	} else if !changed {
 		wait -= min(age, wait)
@@ -67,7 +69,7 @@ func (v *version) same(next *version) bool {
 // refuse tells why a different and valid version must not replace v, or returns nil.
 func (v *version) refuse(next *version, clustered bool) error {
 	switch path := v.file.Path; {
-	case next.Name != v.Name: // the pipeline names another file
+	case next.Name != v.Name: // the pipeline names another file, which is always accepted
 	case clustered && next.Modified.Before(v.Modified):
 		return fmt.Errorf("%s on this instance is older than the table; update it, "+
 			"or touch it to go back to its content", path)
@@ -80,7 +82,8 @@ func (v *version) refuse(next *version, clustered bool) error {
 	return nil
 }
 
-// withoutContent returns a message for the status, which other machines can read.
+// withoutContent returns the message of err without any text from the file. It is for the status,
+// which other machines can read, and which must therefore not show the table's data.
 func withoutContent(err error) string {
 	if bad, ok := errors.AsType[*topology.FileError](err); ok {
 		return bad.Place + " is invalid; the log and weir validate tell why"

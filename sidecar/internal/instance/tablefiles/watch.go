@@ -51,8 +51,9 @@ func (p *Problems) List() (list []string) {
 	return list
 }
 
-// Watch calls changed, at most once, when a file can replace its table. It returns when ctx ends, or
-// when no file is left to watch.
+// Watch calls changed, at most once, when a file has a valid new content that may replace its
+// table. That file is no longer watched afterward. Watch returns when ctx ends, or when all files
+// have such a new content.
 func (s *Set) Watch(ctx context.Context, problems *Problems, changed func(source string)) {
 	var once sync.Once
 	var watchers sync.WaitGroup
@@ -88,6 +89,8 @@ func (s *Set) awaitReplacement(ctx context.Context, v *version, problems *Proble
 		if errors.As(err, new(*fs.PathError)) || errors.Is(err, errChanging) {
 			judged = nil
 		}
+		// Each refused content is logged once. A file that is tried at every poll (judged is nil)
+		// is logged only when the cause changes, so that it does not flood the log.
 		if err == nil || ctx.Err() != nil {
 			problems.remove(v.Source)
 		} else if changed := problems.set(v.Source, withoutContent(err)); changed || judged != nil {

@@ -41,8 +41,8 @@ import (
 // consumer, writer, state and channels.
 type Deployment struct {
 	env Env
-	// uncommitted is shared with the Host. Begin sets it, because records are processed from then
-	// on.
+	// uncommitted is shared with the Host. It is true while this process may have processed records
+	// that are not committed, so that a stop needs a final checkpoint. Begin sets it.
 	uncommitted *atomic.Bool
 	// filesNeeded is shared with the Host. It is the number of open files that the last warning of
 	// checkFiles has asked for.
@@ -71,7 +71,7 @@ type Deployment struct {
 	conns map[string]Conn
 	// restored are the records that were in flight at the checkpoint.
 	restored *task.Replay
-	// identities are the transactions that checkpoints not yet reported are written in.
+	// identities has the Kafka transaction of each checkpoint that is not committed yet.
 	identities identities
 	// deliveries passes the topics of sinks on to services, databases and files.
 	deliveries *deliver.Group
@@ -81,7 +81,8 @@ type Deployment struct {
 	ends logEnds
 	// flush tracks the calls of Flush at the end of a bounded run.
 	flush flushes
-	// redriven is nil outside a replay.
+	// redriven keeps a replay from counting both a failed record and the copy that weir dlq redrive
+	// has appended to the input. It is nil outside a replay.
 	redriven *redriveFilter
 	// lateness has the counts of late records that earlier acknowledgements have reported.
 	lateness reportedLateness
@@ -132,8 +133,8 @@ func (dep *Deployment) makePlan() (err error) {
 	dep.plan.SetFeatures(d.Features)
 	dep.plan.SetFormerOutputs(d.FormerOutputs)
 	dep.plan.KeepSourceNames(d.Positions)
-	// The outputs may have newer rows than the state after the restore of a savepoint, and in a job
-	// without transactions.
+	// After the restore of a savepoint, or in a job without transactions, the output topics may hold
+	// rows that are newer than the restored state.
 	dep.plan.OutputsAhead = d.Savepoint != "" || !dep.env.Settings.ExactlyOnce()
 	dep.plan.OutputsInherited = d.Inherited
 	dep.plan.Unmerged = !d.Merges
@@ -228,9 +229,9 @@ func (dep *Deployment) buildConsumer(ctx context.Context) (err error) {
 		Linger: linger(set), Discovery: set.Discovery, Omits: dep.filterRedriven(),
 		UnheardAfter: unreachableTimeout(set), MissingAfter: set.Timeouts.Missing, Logger: set.Logger,
 	})
-	// The error of sameRemotes takes precedence. If this instance is connected to the wrong cluster,
-	// that may have caused the other error, and a mistake of this instance alone must not end the
-	// job.
+	// sameRemotes fails if this instance reaches other Kafka clusters than the coordinator does. Its
+	// error takes precedence: the wrong cluster may have caused the error of consumer.New, and a
+	// mistake of this instance alone must not end the job.
 	if err = cmp.Or(dep.sameRemotes(), err); err != nil {
 		return err
 	}
@@ -242,8 +243,9 @@ func (dep *Deployment) buildConsumer(ctx context.Context) (err error) {
 
 // owner returns the subtask that reads a partition, or consumer.Elsewhere unless that subtask runs
 // in this instance. A partition that was added after the plan was made goes to the subtask with its
-// number, modulo the number of subtasks. Nobody reads an added partition of a source with event
-// time: the coordinator starts a new attempt for it.
+// number, modulo the number of subtasks. If the source has event time, no subtask reads the added
+// partition in this attempt, because the watermarks cover only the planned partitions. The
+// coordinator starts a new attempt for it.
 func (dep *Deployment) owner(source, partition int32) int {
 	subtask := int(partition) % dep.plan.Subtasks
 	if owners := dep.plan.Sources[source].Owner; int(partition) < len(owners) {
@@ -324,7 +326,9 @@ func (dep *Deployment) acknowledge(ctx context.Context, r task.Report) error {
 	m.Phase(admin.PhaseFreeze, r.Freeze)
 	m.Phase(admin.PhasePersist, r.Persist)
 	m.Phase(admin.PhaseWrite, r.Write)
-	flushed := record.CheckpointID(dep.flush.done.Load()) // before the cursors, which must not be older
+	// Read flushed before the cursors. Otherwise the report could call a Flush complete, but carry
+	// cursors from before its deliveries.
+	flushed := record.CheckpointID(dep.flush.done.Load())
 	full := control.Report{Report: r, Flushed: flushed, Cursors: dep.deliveries.Snapshot(ctx, r.Checkpoint, r.Subtask)}
 	if dep.env.Settings.ExactlyOnce() {
 		full.Identity = dep.identities.get(r.Checkpoint)
@@ -338,7 +342,8 @@ func (dep *Deployment) acknowledge(ctx context.Context, r task.Report) error {
 	return dep.report(ctx, full)
 }
 
-// endIdleness makes an idle job take a checkpoint after checkpoint n.
+// endIdleness makes the coordinator take a checkpoint after checkpoint n, even if the job reads no
+// records. Such a job would otherwise wait for checkpoint.idle_interval.
 func (dep *Deployment) endIdleness(ctx context.Context, n record.CheckpointID) error {
 	return dep.report(ctx, control.Report{Report: task.Report{Awoke: true, Attempt: dep.deploy.Attempt, Checkpoint: n}})
 }
@@ -366,7 +371,8 @@ func (dep *Deployment) Trigger(b record.Barrier) {
 		dep.deliveries.Stop(b.Checkpoint)
 	}
 	dep.identities.set(b.Checkpoint+1, b.Next)
-	// The estimate is wrong after an early checkpoint, which costs at most one linger.
+	// The consumer does not delay fetches (see linger) just before the next barrier, so that records
+	// do not miss it. If that barrier comes early, at most the records of one linger time miss it.
 	dep.consumer.ExpectBarrier(time.Now().Add(dep.env.Settings.Checkpoint.Interval))
 	for _, i := range dep.local {
 		dep.subtasks[i].Trigger(b)
@@ -415,8 +421,8 @@ func (dep *Deployment) Run(ctx context.Context) error {
 	for i, m := range dep.deploy.Members {
 		if conn := dep.conns[m.ID]; conn != nil {
 			g.Go(func() error {
-				// Leads, internal headers and Record.Dated are optional parts of the link's protocol, each
-				// of which must be switched on. An older peer would refuse Dated.
+				// record.Watermark.Leads, internal headers and record.Record.Dated are optional parts of
+				// the link's protocol, each of which must be switched on. An older peer would refuse Dated.
 				link := dep.mesh.Link(i, conn)
 				link.SendLeads()
 				link.SendInternalHeaders()
@@ -462,7 +468,7 @@ func (dep *Deployment) Close() {
 	<-dep.slot
 }
 
-// identities are transactions by the checkpoint that their results belong to.
+// identities maps a checkpoint to the Kafka transaction in which its results are written.
 type identities struct {
 	mu sync.Mutex
 	of map[record.CheckpointID]record.Identity

@@ -63,7 +63,8 @@ func (dep *Deployment) encodeInFlight(subtask int, overtaken []task.Overtaken) (
 }
 
 // addChannel counts the records of c in h.Channels, and returns the index of their entry. Records
-// share an entry if they have the same edge, the same pair of subtasks and the same destinations.
+// share an entry if they have the same edge, the same pair of subtasks, and the same receiving
+// operators and topics (Into).
 func addChannel(h *record.InFlight, c record.Channel) int {
 	at := slices.IndexFunc(h.Channels, func(o record.Channel) bool {
 		return o.Edge == c.Edge && o.From == c.From && o.To == c.To && slices.Equal(o.Into, c.Into)
@@ -130,15 +131,16 @@ func (dep *Deployment) readInFlight(replay *task.Replay, h *record.InFlight, fil
 	})
 }
 
-// briefAlignment is how long a barrier stays aligned in a plan that cannot use unaligned ones; see
-// alignment.
+// briefAlignment is how long a barrier waits before it overtakes records, if unaligned checkpoints
+// are configured but an output needs settled ones; see alignment.
 const briefAlignment = 50 * time.Millisecond
 
 // alignment tells the subtasks when a barrier may overtake records.
 //
 // An output of net changes writes only at a settled checkpoint: one whose results reflect all input
-// before it. A barrier that is unaligned from the start is never settled, even without any load, so
-// each result would need two checkpoints. Such a plan aligns for a moment first.
+// before it. A barrier that is unaligned from the start is never settled, even without any load. Each
+// result would then wait for a second checkpoint, which pauses the sources in order to settle. A
+// plan with such an output therefore aligns its barriers for a moment first.
 func (dep *Deployment) alignment() task.Alignment {
 	waits := func(o topology.Output) bool { return o.AwaitsSettled() }
 	if dep.deploy.Alignment.Unaligned && slices.ContainsFunc(dep.plan.Outputs, waits) {

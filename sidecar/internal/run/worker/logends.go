@@ -13,7 +13,8 @@ import (
 const (
 	// logEndsInterval is the time between two requests for the ends of the input under backpressure.
 	logEndsInterval = 2 * time.Second
-	// logEndsTimeout is long, because a request that times out cuts a shared connection.
+	// logEndsTimeout is long, because a request that times out closes its connection to the broker,
+	// which other requests use too.
 	logEndsTimeout = time.Minute
 )
 
@@ -35,8 +36,9 @@ func (e *logEnds) atLeast(topic string, partition int32, fetched int64) int64 {
 	return fetched
 }
 
-// watchLogEnds lists the ends of the input whenever a prefetch buffer is full or a repair has cut the
-// input, until ctx ends. It returns nil.
+// watchLogEnds asks the brokers for the ends of the input partitions while fetching may be paused:
+// when a prefetch buffer is full, or when a repair reads only up to fixed offsets (the cut). It
+// returns nil when ctx ends.
 func (dep *Deployment) watchLogEnds(ctx context.Context) error {
 	for sleep.For(ctx, logEndsInterval) == nil {
 		if dep.cut() == nil && !slices.ContainsFunc(dep.local, func(i int) bool { return dep.consumer.Lane(i).Full() }) {

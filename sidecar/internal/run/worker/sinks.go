@@ -19,7 +19,8 @@ func (dep *Deployment) graph() *topology.Graph {
 
 // registerSchemas registers the sinks' schemas if the job keeps only the milliseconds of its
 // timestamps, as a job from an earlier release does. At its start, the instance has registered only
-// the schemas for timestamps with all digits. A sink that is added to such a job needs the others.
+// the schemas for timestamps with all digits. A sink that is added to such a job would otherwise
+// have no registered schema for timestamps in milliseconds.
 func (dep *Deployment) registerSchemas(ctx context.Context) error {
 	if dep.deploy.Features[topology.FeatureMillis] == nil {
 		return nil
@@ -38,7 +39,9 @@ func (dep *Deployment) buildDeliveries() {
 	s, d := *dep.env.Settings, dep.deploy
 	s.Graph = dep.graph()
 	delivered := deliver.Partitions(s.Graph, d.Partitions, d.Widths)
-	if dep.env.Bystander != nil { // it has no cursors either
+	// A process that replays beside the running job writes no outputs. It delivers nothing, and has
+	// no cursors to start from.
+	if dep.env.Bystander != nil {
 		delivered = nil
 	}
 	dep.deliveries = deliver.NewGroup(&s, dep.env.Catalog, d.Cursors, delivered, d.Subtasks, dep.local)

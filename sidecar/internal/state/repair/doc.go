@@ -14,10 +14,10 @@
 // and the all-time count of orders is right. Kafka has deleted the orders up to noon on March 2.
 // The user corrects the filter, and runs weir rebuild.
 //
-// The first question is what the remaining input can prove. A replay without the deleted orders
-// would replace right rows by totals that are too low, and nothing could bring those rows back. So
-// [Job.PlanRebuild] finds the latest event time that the deleted records can have (missing.go), and
-// then decides for each output topic (decision.go):
+// The first question is which rows the remaining input is enough to compute correctly. A replay
+// without the deleted orders would replace right rows by totals that are too low, and nothing could
+// bring those rows back. So [Job.PlanRebuild] finds the latest event time that the deleted records
+// can have (missing.go), and then decides for each output topic (decision.go):
 //
 //   - A deleted order can affect only the days up to March 2, and those windows have closed. The
 //     daily rows are therefore corrected from March 3 on. That time is their horizon.
@@ -32,8 +32,8 @@
 //
 // Pausing. The old pipeline stops reading, say at offset 9,000, and writes all results that are
 // due. Its state now stands for exactly the orders before 9,000. The count needs that, because it
-// will continue from this state beside a revenue that was computed anew. A job with neither kept
-// queries nor append topics skips the phase.
+// keeps this state while the revenue is computed again, and both must then continue from the same
+// offset. A job with neither kept queries nor append topics skips the phase.
 //
 // Replaying. The new pipeline reads the remaining orders up to offset 9,000, and stops there. Those
 // offsets, with the watermarks that the job had at them, are called the cut (cut.go). The replay

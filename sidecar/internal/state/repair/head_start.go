@@ -54,9 +54,9 @@ func (j *Job) Misfit(ctx context.Context, r *checkpoint.Repair, m *checkpoint.Ma
 // quietAfter is the least time without records after which a running job takes a partition as quiet.
 const quietAfter = 10 * time.Second
 
-// Active returns the positions of a cut whose partitions have recent records, or any that the job
-// has not read. A record is recent for quietAfter, or for the source's idle timeout or watermark
-// delay if that is longer.
+// Active returns the positions of a cut whose partitions have recent records, or records that the
+// job has not read yet. A record is recent for quietAfter, or for the source's idle timeout or
+// watermark delay if that is longer.
 func (j *Job) Active(ctx context.Context, cut []record.Position) (active []record.Position, err error) {
 	for _, s := range j.Sources {
 		if s.Topic == "" || s.Time == nil {
@@ -76,6 +76,7 @@ func (j *Job) Active(ctx context.Context, cut []record.Position) (active []recor
 		positions, ofJob := positionsOf(&s, cut), positionsOf(&s, j.Last.Positions)
 		for _, at := range partitions {
 			p := positions[at.Partition]
+			// recent[at] is negative if the partition has no record with a timestamp from since on.
 			if read := cmp.Or(ofJob[at.Partition], p); read.Offset < ends[at] || recent[at] >= 0 {
 				active = append(active, p)
 			}

@@ -7,13 +7,15 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
-// An upsert topic that was deleted and created again is filled from the state. During a repair that
-// must wait, because the state of a replay is incomplete. But the next checkpoint has the topic's new
-// ID, and no longer shows the loss. So the repair keeps the former ID in a skipped correction, and the
-// first attempt after the repair fills the topic.
+// An upsert topic that was deleted and created again is filled from the state. During a repair, the
+// filling must wait, because the state of a replay is incomplete. But the next checkpoint has the
+// topic's new ID, and no longer shows the loss. So the repair keeps the former ID in its entry for
+// the topic (checkpoint.Correction), and marks that entry as skipped. The first attempt after the
+// repair then fills the topic.
 //
-// Filling deletes no key. If the pipeline that a rollback undoes has written to the new topic, wrong rows
-// may therefore stay. A skipped correction has the offsets From only if the topic has no such rows.
+// Filling deletes no key. If the pipeline that a rollback undoes has written to the new topic,
+// wrong rows may therefore stay. The field From of a skipped correction tells the two cases apart:
+// it is set only if the topic has no such rows. NeedsRebuild reads it.
 
 // KnownOutputs returns the output topics of m, once with each ID under which the job has written
 // their rows. If Kafka now has a topic under another ID, that topic has lost rows.

@@ -16,8 +16,9 @@ import (
 // checkpoint 14, all records in step 2 have arrived after barrier 10, so that input is now at step 5. It has
 // reached the topic once all records in step 5 have arrived after barrier 14.
 
-// maxPending limits the checkpoints that one topic follows. The input of a further checkpoint counts as
-// that of a later one.
+// maxPending limits the checkpoints whose input is followed for one topic. A checkpoint beyond the
+// limit is not followed. Its input counts as written once that of a later checkpoint has reached
+// the topic.
 const maxPending = 64
 
 // pendingInput is the input up to a checkpoint, whose results may not all have reached a topic.
@@ -29,8 +30,8 @@ type pendingInput struct {
 	arrived record.CheckpointID
 }
 
-// waitingSteps has, for each step that holds records, the first barrier that found one of them
-// there.
+// waitingSteps has, for each step that holds records, the earliest checkpoint that has stored one
+// of those records in that step.
 type waitingSteps map[int]record.CheckpointID
 
 // advance updates p at checkpoint n, and reports whether its results have reached the topic. They
@@ -50,7 +51,7 @@ func (p *pendingInput) advance(n record.CheckpointID, waiting waitingSteps) bool
 }
 
 // noteSettled records, after checkpoint n, the latest input whose results have all been written:
-// for the whole job, and for each upsert topic that is further.
+// for the whole job, and separately for each upsert topic that has the results of later input too.
 func (s *summary) noteSettled(n record.CheckpointID, all *reports) {
 	read, behind := checkpoint.Settled{Checkpoint: n}, false
 	for _, subtask := range slices.Sorted(maps.Keys(all.bySubtask)) {
@@ -76,8 +77,8 @@ func (s *summary) settleAll(at checkpoint.Settled) {
 }
 
 // settleTopics follows each upsert topic separately, at a checkpoint that is not settled as a
-// whole. read is the input of that checkpoint. It lists the topics that are further than the job's
-// last settled checkpoint.
+// whole. read is the input of that checkpoint. settleTopics records in s.written the topics that
+// have all results of a later checkpoint than the job's last settled one.
 func (s *summary) settleTopics(read checkpoint.Settled, all *reports) {
 	var groups []checkpoint.SettledTopics
 	pending := map[string][]pendingInput{}
@@ -117,8 +118,9 @@ func (s *summary) advanceTopic(
 	return reached, rest
 }
 
-// waitingBefore returns the steps that hold records for a topic. known is false if the topic also awaits
-// work of unknown age.
+// waitingBefore returns the steps that hold records for a topic. known is false if a subtask has
+// unfinished work that may reach the topic, and does not report since which checkpoint. Only
+// records that wait for a TTL come with that information.
 func (all *reports) waitingBefore(topic string) (waiting waitingSteps, known bool) {
 	waiting = waitingSteps{}
 	for _, r := range all.bySubtask {

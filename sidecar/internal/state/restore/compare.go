@@ -35,9 +35,9 @@ func withoutChanges(last *checkpoint.Manifest) *ops.Comparison {
 	return &ops.Comparison{Against: stored.Checkpoint{Manifest: last}.String(), Changes: []topology.Change{}}
 }
 
-// compareAfter chooses the state that a start would restore after the checkpoint committed, and
-// compares the pipeline with it. That state is the savepoint of a requested rollback, or else a
-// checkpoint. A requested rebuild needs no comparison.
+// compareAfter chooses the state that a start would restore, and compares the pipeline with it.
+// committed is the job's last committed checkpoint. The chosen state is the savepoint of a
+// requested rollback, or else a checkpoint. A requested rebuild needs no comparison.
 func compareAfter(
 	ctx context.Context, s settings.Settings, catalog *checkpoint.Catalog, committed *checkpoint.Manifest,
 ) (*ops.Comparison, error) {
@@ -69,10 +69,11 @@ func compareAfter(
 	return ops.CompareLast(ctx, s, catalog, last)
 }
 
-// refusePostponed fails if a single instance would wait for a pause that never comes. A request
-// with AtHandover puts off the pause until a cluster has chosen the new revision, and a single
-// instance has no such moment. The pause is needed only if results for an append topic can wait in
-// state, and only if no repair has begun yet.
+// refusePostponed fails if a rebuild on a single instance would wait for a pause that never comes.
+// In that pause (the phase Pausing), the old pipeline writes its due results before the replay
+// begins. A request with AtHandover puts the pause off until a cluster has chosen the new revision,
+// and a single instance has no such moment. The pause is needed only if results for an append topic
+// can wait in state, and only if no repair has begun yet.
 func refusePostponed(s *settings.Settings, request *checkpoint.Rebuild, last *checkpoint.Manifest) error {
 	if s.Cluster != nil || !request.AtHandover || last.Repair != nil || last.Written == nil {
 		return nil

@@ -90,8 +90,9 @@ func (r *Resolver) LayOut(ctx context.Context) (l Layout, err error) {
 }
 
 // firstPlan gives l the plan that serves until recovery has found the checkpoint. It first plans as
-// for a new job, which writes all partitions. That may fail after partitions were added to an
-// output, so the widths of the newest checkpoint are the fallback.
+// for a new job, which writes all partitions. The number of key groups must be a multiple of the
+// width of each output, so that may fail after partitions were added to an output. The widths of
+// the newest checkpoint are then the fallback.
 func (r *Resolver) firstPlan(ctx context.Context, l *Layout) (err error) {
 	s := r.Settings
 	r.chooseSubtasks(l.Partitions)
@@ -110,9 +111,9 @@ func (r *Resolver) firstPlan(ctx context.Context, l *Layout) (err error) {
 	return err
 }
 
-// chooseSubtasks sets the number of subtasks. With FitsTopics, a single instance uses no more than
-// are useful for the partition counts. The choice is made only once, so that an added partition
-// does not rescale a running job.
+// chooseSubtasks sets the number of subtasks. If Settings.FitsTopics allows it, a single instance
+// uses fewer than configured when its topics have few partitions. The choice is made only once, so
+// that an added partition does not rescale a running job.
 func (r *Resolver) chooseSubtasks(partitions topology.Partitions) {
 	if r.subtasks > 0 {
 		return
@@ -137,6 +138,7 @@ type fitted struct {
 // number of key groups of stored data. groups is 0 if no data depends on that number.
 func (l *Layout) fit(s *settings.Settings, from stored.State, widths topology.Partitions, groups int) (fitted, error) {
 	continuing := stored.Continuing(s, from)
+	// State that keeps only the milliseconds of timestamps cannot continue with more digits.
 	if err := topology.CheckDigits(continuing.Graph, from.Blueprint()); err != nil {
 		return fitted{}, &failure.PlanError{Cause: err}
 	}
@@ -188,7 +190,8 @@ func (l *Layout) refilling(s *settings.Settings, outputs []checkpoint.Topic) *se
 }
 
 // widthsAfter returns the widths for a start from a savepoint. The job's last checkpoint, which may
-// be nil, decides for its outputs, because the keys may have been spread since the savepoint.
+// be nil, decides for its outputs, because --spread-keys may have widened them since the savepoint.
+// If this start has that flag, the result is nil, and the job writes all partitions.
 func (l *Layout) widthsAfter(
 	s *settings.Settings, saved *checkpoint.Savepoint, last *checkpoint.Manifest,
 ) topology.Partitions {

@@ -49,6 +49,7 @@ func (n numbering) assign(ctx context.Context, last *txsink.Witness) (attemptID,
 	return attemptID{number: number, run: run, failedBefore: inStore > inLedger}, nil
 }
 
-// NextAttempt returns a number above all known ones. It does not guarantee uniqueness: the Raft
-// state does, by accepting only a number above its last.
+// NextAttempt returns a number above all known ones. Two instances may compute the same number. In
+// a cluster only one of them can use it, because the state that Raft replicates accepts an attempt
+// only if its number exceeds that of the last accepted one.
 func NextAttempt(known ...record.Attempt) record.Attempt { return max(0, slices.Max(known)) + 1 }

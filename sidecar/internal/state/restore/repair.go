@@ -23,8 +23,8 @@ import (
 // an attempt that continues one its end offsets and the state of its correctors. A corrector is the
 // step that compares the rows of a replay with those in one output topic; see package correct.
 
-// newRepairJob describes an attempt that follows the checkpoint last, which may be nil. The plan of
-// l must be final.
+// newRepairJob describes an attempt that follows the checkpoint last, which may be nil. l.Plan must
+// be the plan that the attempt will run, and not the provisional one of Resolver.LayOut.
 func newRepairJob(
 	s *settings.Settings, brokers *kafka.Cluster, catalog *checkpoint.Catalog, l Layout, last *checkpoint.Manifest,
 ) *repair.Job {
@@ -59,7 +59,9 @@ func (rc repairCloser) end(ctx context.Context, r *checkpoint.Repair, request *c
 		}
 	}
 	if request.Caused(r) {
-		_ = rc.catalog.HeadStart(r.ID).Release(ctx) // its pins also expire
+		// Pins keep the files of the head start from being deleted. An error in removing them is
+		// harmless, because they expire by themselves.
+		_ = rc.catalog.HeadStart(r.ID).Release(ctx)
 		return rc.catalog.RemoveRebuild(ctx)
 	}
 	return nil
@@ -113,8 +115,10 @@ func describeOutputs(
 	return written, nil
 }
 
-// endAtCut completes at.Repair, and makes the sources stop at the cut, which is the list of offsets
-// at which the replay ends. It also restores the progress of the corrections. scope may be nil.
+// endAtCut makes the sources stop at the cut, which is the list of offsets at which the replay ends.
+// Before that, it notes in at.Repair where the replay starts, and adapts the repair to the current
+// topics (Job.Fit). It also restores the progress of the corrections. scope limits what a rebuild
+// may change if some input is gone, and may be nil.
 func (at *Point) endAtCut(ctx context.Context, job *repair.Job, scope *checkpoint.Scope) error {
 	if at.Repair.In(checkpoint.Replaying) && at.Repair.Starts == nil {
 		at.Repair.Starts = at.StartPositions()

@@ -21,12 +21,13 @@ type Round struct {
 	// Number and Run identify the round as an attempt, and name its files.
 	Number record.Attempt
 	Run    string
-	// Last is the job's checkpoint.
+	// Last is the checkpoint of the running job that the round catches up with.
 	Last *checkpoint.Manifest
 	// Local has the checkpoints of the rounds. Previous is the last of them, or nil.
 	Local    *checkpoint.Catalog
 	Previous *checkpoint.Manifest
-	// Final makes the round end at the offsets of Last, with all results that are due there.
+	// Final makes the round end exactly at the offsets of Last, and emit all results that are due
+	// there. A dry run sets it.
 	Final bool
 }
 
@@ -45,7 +46,8 @@ func ResolveRound(
 	if err != nil {
 		return nil, err
 	}
-	// An exact replay ends at the very offsets of the job's checkpoint.
+	// With Exact, the replay ends at the offsets of the job's checkpoint. Without it, the replay
+	// may go on to the current ends of the topics.
 	plan.Exact = plan.Exact || round.Final
 
 	// From here on the phases use the store of the rounds, so that they write nothing to that of
@@ -69,7 +71,8 @@ func ResolveRound(
 		return nil, err
 	}
 	// Note the partitions that have recent or unread records, so that the replay does not treat
-	// them as idle when it reaches its end offsets.
+	// them as idle when it reaches its end offsets. A final round must emit all results that are
+	// due, so it lets no partition hold the watermark back in this way.
 	if !round.Final {
 		plan.Active, err = planner.job(p.at.Layout).Active(ctx, plan.Cut)
 	}
@@ -88,8 +91,8 @@ func (r Round) checkPrevious(ctx context.Context, planner rebuildPlanner, plan p
 	return &repair.RefusedError{Reason: "the replay must begin again, because " + misfit}
 }
 
-// restoreBase chooses the base of a round. Rounds have their own checkpoint IDs, and deliver
-// nothing.
+// restoreBase chooses the base of a round. Rounds number their checkpoints apart from the job,
+// starting from 0. They send nothing to destinations, so the base has no cursors.
 func (r Round) restoreBase(ctx context.Context, load *loader, plan plannedRebuild) (*draft, error) {
 	at, err := rebuilder{load: load, last: r.Last}.beginReplay(ctx, plan, r.Previous)
 	if err != nil {

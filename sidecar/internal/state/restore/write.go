@@ -30,7 +30,8 @@ type baseWriter struct {
 	run      string
 	// failedBefore is true if other attempts have stored files since the last committed checkpoint.
 	failedBefore bool
-	// beforeReplay is the manifest from before the rebuild that the last checkpoint replays, or zero.
+	// beforeReplay is zero unless the last checkpoint was taken during the replay of a rebuild. It is
+	// then the manifest of the last checkpoint before that rebuild.
 	beforeReplay record.Blob
 }
 
@@ -44,6 +45,8 @@ func (w *baseWriter) fromCheckpoint(
 	if base.InFlight, err = w.addOriginals(ctx, base.InFlight, originals); err != nil {
 		return err
 	}
+	// If an earlier release wrote c and cannot read this release's checkpoints, first keep a
+	// savepoint with which the user can return to it.
 	back := wayBack{
 		settings: w.settings, catalog: w.catalog, status: w.status, committed: base.Manifest, beforeReplay: w.beforeReplay,
 	}
@@ -77,7 +80,8 @@ func (w *baseWriter) fromSavepoint(
 	return failure.WrapSavepoint(name, err)
 }
 
-// copyState completes at.Base with copies of at.entries and of their in-flight records.
+// copyState completes at.Base with copies of the stored state that is restored (at.entries), and of
+// its in-flight records.
 func (w *baseWriter) copyState(ctx context.Context, at *draft, inFlight stored.InFlight) (err error) {
 	base, m := &at.Base, w.migration(at)
 	m.keepForms(at.Transitions, at.entries.Holds)
@@ -104,14 +108,14 @@ func (w *baseWriter) migration(at *draft) migration {
 
 // collectOrphans deletes the files of attempts that failed before their first checkpoint. Each may
 // have left a full copy of the state. Nothing else deletes them until this attempt has a
-// checkpoint, and the store may have no space for one. Without transactions it does nothing,
-// because the earlier attempts might still be running.
+// checkpoint, but they may fill the store so that no checkpoint can be written. Without
+// transactions, collectOrphans does nothing, because the earlier attempts might still be running.
 func (w *baseWriter) collectOrphans(ctx context.Context, committed record.Blob) {
 	if !w.failedBefore || !w.settings.ExactlyOnce() {
 		return
 	}
-	// alone fails if another instance has begun to fence this attempt. The files may then be its
-	// own.
+	// alone fails if another instance has begun to fence this attempt. The files that look like
+	// orphans may then belong to that instance, and must stay.
 	alone := func(ctx context.Context) error {
 		ctx, cancel := context.WithTimeoutCause(ctx, w.settings.Timeouts.Start, failure.ErrStartTimeout)
 		defer cancel()

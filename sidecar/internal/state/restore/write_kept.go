@@ -17,8 +17,9 @@ import (
 // take no part in the replay. When the replay has ended, this file combines the two: the kept steps
 // get their state from before the repair, and the others get the state of the replay.
 
-// mergesKeptState reports whether an attempt with the repair next is the first after a replay that
-// has kept outputs. last is the repair of the restored checkpoint.
+// mergesKeptState reports whether an attempt is the first after a replay that has kept outputs.
+// last is the state of the repair in the restored checkpoint, and next is its state in the new
+// attempt.
 func mergesKeptState(last, next *checkpoint.Repair) bool {
 	return last.KeptState().Name != "" && len(last.Kept) > 0 && next.In(checkpoint.Correcting)
 }
@@ -31,7 +32,8 @@ type mergedState struct {
 }
 
 // mergeKeptState gives the kept steps their state from before the repair, and all others that of
-// the replay. If the attempt ends before its first commit, the next one merges again.
+// the replay. continuing has the settings with the graph that fits the stored state; see
+// stored.Continuing. If the attempt ends before its first commit, the next one merges again.
 func (m migration) mergeKeptState(
 	ctx context.Context, replayed stored.Checkpoint, continuing *settings.Settings,
 ) (mergedState, error) {
@@ -60,6 +62,8 @@ func (m migration) mergeKeptState(
 	}
 
 	list := slices.Concat(kept, others)
+	// Each ofCheckpoint has told the plan the key forms and the lacking fields of its own steps
+	// only (see keepForms). Set them again for all steps together.
 	m.plan.KeepKeyForms(list)
 	m.plan.KeepLacking(list, func(step string) bool { return former.Holds(step) || replayed.Holds(step) })
 	positions := mergePositions(before, replayed.Manifest, d)
@@ -80,9 +84,10 @@ func replayedTransitions(
 // mergePositions returns the positions at which the job continues after a replay that has kept some
 // outputs. former is the checkpoint from before the repair.
 //
-// A source that feeds kept steps gets its position from former, to match their state. The replay
-// may have started beyond those offsets, and may have seen none of the event times in their clocks.
-// All other sources continue from the replay.
+// A source that feeds kept steps gets its position from former, to match their state. A position
+// includes a clock, with the partition's watermark and its greatest event time. The replay's
+// position is no substitute: the replay may have started beyond the former offsets, and so may
+// never have seen those event times. All other sources continue from the replay.
 func mergePositions(former, replayed *checkpoint.Manifest, d topology.Division) []record.Position {
 	type place struct {
 		source, topic string
@@ -102,11 +107,11 @@ func mergePositions(former, replayed *checkpoint.Manifest, d topology.Division) 
 			continue
 		}
 
-		// If the edit has changed the source's event time, the earlier clock is in other terms, and
-		// that of the replay applies. Otherwise the watermark is the later of the two, so that it
-		// never goes back.
+		// If the edit has changed how the source computes its event time or its watermark, the two
+		// clocks cannot be compared, and that of the replay applies. Otherwise the watermark is the
+		// later of the two, so that it never goes back.
 		if former.Written.EventTimes[at.source] != replayed.Written.EventTimes[at.source] {
-			was.Clock = p.Clock // no kept step follows that time
+			was.Clock = p.Clock // no kept step depends on this source's event time
 		} else if p.Clock.Timed {
 			was.Clock.Watermark = max(was.Clock.Watermark, p.Clock.Watermark)
 		}

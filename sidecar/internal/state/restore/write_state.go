@@ -20,9 +20,10 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// Stored state can be used as it is unless an edit has changed its form, or the number of key
-// groups differs. Then this file reads each entry, converts it, and uploads a new file for each
-// subtask. A transition tells, for one step, which stored state it gets and how to convert that.
+// Stored state can be used as it is unless an edit has changed the format of its entries, or the
+// number of key groups differs. Then this file reads each entry, converts it, and uploads a new
+// file for each subtask. A transition tells, for one step, which stored state it gets and how to
+// convert that.
 
 // migration fits stored state to the key groups and the state layout of a plan.
 type migration struct {
@@ -56,8 +57,8 @@ func (m migration) ofCheckpoint(
 		if !topology.Restores(t, c.Holds) {
 			continue
 		}
-		// The files can be used as they are if no entry changes its form, its key group or, in a
-		// lookup, the subtask whose copy of the table it belongs to.
+		// The files can be used as they are if no entry needs converting, the number of key groups
+		// is the same, and no per-subtask copy of a lookup's table has to move (see lookupCopies).
 		if !t.Rewrites() && c.Groups == m.plan.Groups && !copies.Move(t) {
 			handles = append(handles, renamed(c.States, topology.StoredAs(t), t.To)...)
 			continue
@@ -90,8 +91,9 @@ func (m migration) lookupCopies(from stored.State) (*topology.LookupCopies, erro
 }
 
 // keepForms makes the plan compute keys in the key form of the restored state. It also records in
-// the plan which fields the stored rows lack, because a later edit that reads such a field must
-// know that. holds reports whether a stored step may have entries.
+// the plan which fields the stored rows lack. If an edit adds a column that nothing reads, those
+// rows get null there without the user's consent. A later edit that reads the column must know that
+// these nulls are not real values. holds reports whether a stored step may have entries.
 func (m migration) keepForms(list []topology.Transition, holds func(step string) bool) {
 	m.plan.KeepKeyForms(list)
 	for _, note := range graphOf(m.settings, m.plan).KeyFormNotes(list) {

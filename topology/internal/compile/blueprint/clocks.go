@@ -33,7 +33,8 @@ func (c clock) equals(other clock) bool {
 
 // clocksOf returns the clocks of the sources whose event times decide which row of a key is the
 // latest. Those sources feed a verb with LatestWins, such as last_row. A source with
-// time.timestamp: keep is left out (ShowsEventTime).
+// time.timestamp: keep is left out (ShowsEventTime is false), because the verb then compares its
+// Kafka timestamps.
 func clocksOf(b *Blueprint, g *dag.Graph) map[string]clock {
 	var readers []string
 	for i := range g.Operators {
@@ -59,13 +60,15 @@ func ChangesEventTime(before, now *Blueprint, source string) bool {
 	return had && has && !was.equals(is)
 }
 
-// kafkaTimesOf names the sources whose event time is their Kafka timestamp, and rejects no record.
-// Such an event time only sorts, so an edit can remove it without a jump of the clock.
+// kafkaTimesOf names the sources that use their Kafka timestamps as event time, and lose no record
+// as invalid or late. Such an event time affects only the order of the records. A source without
+// event time uses the Kafka timestamps too, so an edit can remove this event time, and stored times
+// remain comparable with new ones.
 func kafkaTimesOf(g *dag.Graph) (names []string) {
 	for i := range g.Sources {
 		s := &g.Sources[i]
-		// The event time rejects no record: invalid times pass, and no operator can find a record
-		// late.
+		// keepsAll is true if no record is rejected for its time: invalid times pass, and no
+		// operator can find a record late.
 		keepsAll := s.Time.IsEventTime() && s.Time.KeepsInvalid && g.LateFor(s.Name) == nil
 		if keepsAll && s.Extraction.Program == nil {
 			names = append(names, s.Name)
@@ -74,8 +77,9 @@ func kafkaTimesOf(g *dag.Graph) (names []string) {
 	return names
 }
 
-// SortsByKafkaTime reports whether the event time of a source only sorts it by its Kafka
-// timestamps. Its times then do not jump when it loses event time.
+// SortsByKafkaTime reports whether a source uses event time only to sort its records by their Kafka
+// timestamps. If an edit removes that event time, the records keep the same times; see
+// kafkaTimesOf.
 func SortsByKafkaTime(b *Blueprint, source string) bool { return slices.Contains(b.kafkaTimes, source) }
 
 // keptTimestampsOf names the sources with time.timestamp: keep. Sinks and expressions see their
@@ -90,7 +94,8 @@ func keptTimestampsOf(g *dag.Graph) (names []string) {
 }
 
 // ShowedEventTime reports whether sinks and expressions saw the event time of a source as its
-// timestamp. known is false unless NoteClocks has given b a position of that source.
+// timestamp. Whether a source had event time is stored with its offsets, which Blueprint.NoteClocks
+// passes to b. known is false if b has got no offsets of the source.
 func ShowedEventTime(b *Blueprint, source string) (showed, known bool) {
 	had, known := HadEventTime(b, source)
 	return had && !slices.Contains(b.KeptTimestamps, source), known

@@ -6,13 +6,16 @@ import (
 	"github.com/weirstream/weir/topology/internal/runtime/stage"
 )
 
-// A table runs twice if one reader wants its changes at once and another by time; see
-// dag/sorted_copy.go. The sorted copy lags behind the original, so after an edit each reader must
-// go on with the one that it has read. A blueprint has one entry for both, with two flags: Copied
-// for a step that runs twice, and OnlySorted for a step that reads the sorted copies.
+// One reader of a table may want its changes at once, while another needs them sorted by event
+// time. The steps that compute the table then run twice: the original handles records as they
+// arrive, and the sorted copy waits for the watermark (dag/sorted_copy.go). The copy lags behind
+// the original, so after an edit a reader that switched between the two would miss or repeat
+// changes. A blueprint has one entry for both, with two flags: Copied for a step that runs twice,
+// and OnlySorted for a step that reads the sorted copies.
 
 // noteSortedCopies sets Copied and OnlySorted of the steps of b, which describes g. OnlySorted
-// stays false in a pipeline in which no step runs twice.
+// stays false in a pipeline in which no step runs twice, because its readers have no two runs to
+// choose from.
 func noteSortedCopies(b *Blueprint, g *dag.Graph) {
 	found := false
 	for i := range b.Operators {
@@ -20,8 +23,9 @@ func noteSortedCopies(b *Blueprint, g *dag.Graph) {
 		owner := stepname.Owner(step.Name)
 
 		step.Copied = g.Stream(owner).Pace.Copied
-		// The stage Sequence orders results that were made on arrival. A copy that sorts may lack
-		// it.
+		// The stage Sequence follows an operator that does not wait for the watermark, and keeps
+		// the due times of its results ascending. The sorted copy of the operator may not need that
+		// stage. The stage then runs only once, although its operator runs twice.
 		if step.Copied && step.StateKind == stage.Sequence {
 			step.Copied = g.SortedCopy(g.Operator(owner)).Sequence != nil
 		}

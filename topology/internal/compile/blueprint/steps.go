@@ -13,8 +13,9 @@ import (
 // has its right side as the last name in From.
 
 // stepsOf returns the expression trees of each operator of b, by name, for storing. It returns nil
-// if any are missing or Partial. That is so for the releases up to d4beb77, whose plans describe
-// operators only in prose, from which not all trees can be parsed.
+// if an operator has no trees, or if they may be incomplete (Partial). That happens with a plan
+// that was stored by release 0.4.0 (commit d4beb77) or earlier. Such a plan describes operators
+// only in prose, from which not all trees can be parsed.
 func stepsOf(b *Blueprint) map[string]*steps.Step {
 	all := map[string]*steps.Step{}
 	for _, o := range b.Operators {
@@ -30,7 +31,8 @@ func stepsOf(b *Blueprint) map[string]*steps.Step {
 // they are.
 func decodedKeysOf(g *dag.Graph) (keys map[string]string) {
 	for i := range g.Sources {
-		// Made has the meaning of each name. The key has an entry only if it is decoded.
+		// Made maps a name to a text that describes how its value is computed. The Kafka key has an
+		// entry only if it is decoded.
 		if means := g.Sources[i].Shape.Made[dag.RecordKey]; means != "" {
 			if keys == nil {
 				keys = map[string]string{}
@@ -41,7 +43,7 @@ func decodedKeysOf(g *dag.Graph) (keys map[string]string) {
 	return keys
 }
 
-// DecodedKey describes what a source makes of its Kafka keys. It returns "" if they stay as they are.
+// DecodedKey describes how a source decodes its Kafka keys. It returns "" if they stay as they are.
 func DecodedKey(b *Blueprint, source string) string { return b.decodedKeys[source] }
 
 // Clone returns a copy of b in which the fields of operators and sinks may be assigned.

@@ -17,9 +17,9 @@ import (
 // dateRows prepares the input of an operator that picks the latest row of each new key. It makes
 // the tables in from store dates, and tells the operator's key change what to attach to each row.
 //
-// The key change destroys two things. The results of a regular join may have their date inside
-// their key, from which Dating reads it; see dag/dating.go. And only the former key tells two users
-// with one email apart, so Origins attaches a hash of that key.
+// The key change replaces the former key, which is needed for two things. The results of a regular
+// join may have their date inside that key, so Dating reads it from there; see dag/dating.go. And
+// only that key tells two users with one email apart, so Origins attaches a hash of it.
 func (v *verbCompilation) dateRows(from []string) {
 	in := v.graph.Merged(from)
 	v.node.Key.Tagging = latest.Tagging{Dating: in.Dating, Origins: !v.node.Compiled.Traits.UniqueKey}
@@ -34,13 +34,14 @@ func dateTables(g *dag.Graph, streams []string, byKey latest.Dating) {
 	for _, store := range g.Merged(streams).Stores {
 		owner := stepname.Owner(store)
 		rows := g.RowsOf(owner)
-		// A table that has dates already must not lose its ByKey to a nil one.
+		// If the table has dates already, a nil byKey must not overwrite its Dates.ByKey.
 		if rows == nil || rows.Dates != nil && byKey == nil {
 			continue
 		}
 
 		rows.Dates = &stage.Dates{ByKey: byKey}
-		// Such a verb computes each row from one row of another table, whose date it can take over.
+		// A verb with StoresResults computes each row from one row of its input table. The result
+		// can inherit the date of that row, so the input table must store dates too.
 		if o := g.Operator(owner); o != nil && o.Compiled.Traits.StoresResults {
 			// The date travels in an internal header, which an asynchronous verb drops when it
 			// queues a record.

@@ -25,13 +25,14 @@ func (v *verbCompilation) checkMerge(o written.OperatorSpec) bool {
 	}
 	errorf := func(a verb.Arg, message string, values ...any) { v.fault(a.Path, message, values...) }
 	m.BindInputs(v.args, tables, o.Key != "", errorf)
-	// A step after each input tags the keys. The verb thus gets no table, and no named key.
+	// A step after each input replaces the keys by tagged ones. The verb reads the results of those
+	// steps, which count as a stream, and whose key is no longer a named column of the input.
 	v.node.In.Table, v.node.In.Key = false, row.Column{}
 	return true
 }
 
-// mergedKey sets KeyMeans of a merge to the meaning of its tagged keys. It does nothing for other
-// verbs.
+// mergedKey sets KeyMeans of a merge: the text that describes its tagged keys, which checkpoints
+// store. It does nothing for other verbs.
 func mergedKey(o *dag.OperatorNode) {
 	if m := o.Merger(); m != nil {
 		o.Compiled.KeyMeans = m.KeyMeans(dag.Meaning(&o.In, dag.RecordKey))

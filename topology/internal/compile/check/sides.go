@@ -24,7 +24,8 @@ import (
 // To preload a table is to treat its initial rows as valid since the beginning of time. That is a
 // setting of the source, so all joins that read the table must agree on it.
 //
-// ../doc.go defines "lookup".
+// A lookup is a join that adds the current row of a table to each record of a stream. A row is
+// final once it can no longer change.
 
 // newSide returns one input of a join. key is nil if its records keep their keys.
 func newSide(from []string, shape format.Shape, key *dag.KeyChange) dag.SideNode {
@@ -37,7 +38,7 @@ func newSide(from []string, shape format.Shape, key *dag.KeyChange) dag.SideNode
 // resolveSides finds the second input of a verb that has one, and compiles its key. left is the
 // shape of the first input. resolveSides reports false if an error leaves either shape unknown.
 func (v *verbCompilation) resolveSides(left format.Shape, compiler *verb.Compiler) bool {
-	// Second names the option with the second input, which is with for a join.
+	// definition.Second is the option that names the second input: join.with, for a join.
 	second, node := v.definition.Second, v.node
 	if second == nil {
 		return true
@@ -112,7 +113,8 @@ func (v *verbCompilation) checkSides(path string) {
 // adds the right side to the description of the state. It also tells the source tables of that side
 // whether the join waits for them (Awaited), and whether they are preloaded.
 //
-// two is what the verb has declared about its inputs. Its Preload is nil if either setting will do.
+// two is what the verb has declared about its inputs. two.Preload tells whether the tables of the
+// right side must be preloaded, and is nil if the verb works either way.
 func (v *verbCompilation) completeSides(path string) {
 	node, two := v.node, v.node.Compiled.TwoInputs
 	node.In.Timed = two.Timed
@@ -141,8 +143,8 @@ func (v *verbCompilation) completeSides(path string) {
 	}
 }
 
-// broadcasts reports whether a join chooses its own keys, as a lookup with lanes does. It then
-// needs no option key.
+// broadcasts reports whether node is a broadcast join. The steps before such a join choose the keys
+// of both sides themselves, so the operator does not need the option key.
 func broadcasts(node *dag.OperatorNode) bool {
 	return node.Compiled.TwoInputs != nil && node.Compiled.TwoInputs.Broadcast
 }
@@ -159,7 +161,8 @@ func broadcasts(node *dag.OperatorNode) bool {
 func rekeyResults(node *dag.OperatorNode) {
 	two := node.Compiled.TwoInputs
 	left, out := &node.Sides[verb.Left].Shape, &node.Out
-	// After key: shop, the name shop has stood for the join key, which the results no longer have.
+	// With the option key: shop, readers could name the join key as shop. The results have another
+	// key, so that name loses its meaning, unless the results also have a field shop.
 	if out.Fields.Index(out.Key.Name) < 0 {
 		delete(out.Made, out.Key.Name)
 	}

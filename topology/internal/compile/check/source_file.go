@@ -52,7 +52,7 @@ func (c *compilation) fileSource(path string, s written.SourceSpec) bool {
 	// Inside the job, the rows of a CSV file are JSON too.
 	s.Format = "json"
 	shape, ok := c.sourceShape(path, s)
-	// Fields has the declared columns, and Types has their static types; see types.go.
+	// file.Fields gets the columns that the option fields declares, and file.Types their types.
 	file.Fields, file.Types, shape.Table = shape.Fields.Columns, shape.Types.Value, true
 	if file.Fields != nil {
 		shape.Types.Value = scalar.OfColumns(file.Fields, file.Types)
@@ -64,6 +64,7 @@ func (c *compilation) fileSource(path string, s written.SourceSpec) bool {
 			duration.Format(file.Settle))
 	}
 	c.graph.AddSource(dag.SourceNode{SourceView: dag.SourceView{Name: s.Name, Shape: shape, File: file}})
+	// After an error the shape stays nil, so that the readers of the source report no further ones.
 	c.streams[s.Name] = nil
 	if c.onlyJoined(s.Name) && ok {
 		c.streams[s.Name] = &shape
@@ -110,7 +111,8 @@ func (c *compilation) refuseTopicKeys(path string, s written.SourceSpec) {
 	}
 }
 
-// onlyJoined reports whether nothing but join.with names a file source. Other readers are errors.
+// onlyJoined reports whether the file source is read only as the right side of joins (join.with).
+// It reports a validation error for each other reader.
 func (c *compilation) onlyJoined(source string) bool {
 	const message = "%s is a file, which only join.with can read; to run a pipeline on a file, " +
 		"use weir dev or weir produce"

@@ -8,13 +8,13 @@ import (
 )
 
 // A count that gets 1,000 records of one key emits 1,000 rows. If every sink behind it writes only
-// the last row of a checkpoint, and no operator in between depends on the others, 999 of them are
+// the last row of a checkpoint, and no operator in between needs the earlier rows, 999 of them are
 // wasted. This file finds such tables, from the sinks backward. lower/batch.go merges their changes.
 //
 // ../doc.go defines "shortcut".
 
-// Mergeable returns the tables whose intermediate rows can affect no output. taken are the
-// shortcuts of the plan. The result is nil if the rules of the optimizer are off.
+// Mergeable returns the tables whose intermediate rows can affect no output. The parameter taken
+// has the plan's shortcuts. The result is nil if the rules of the optimizer are off.
 //
 // A source qualifies only if it stores a table (Rows), and an operator only if its results are a
 // table whose state does not expire. Neither may sort by time. The aggregates that Batched has
@@ -38,8 +38,9 @@ func (s Sinks) Mergeable(g *dag.Graph, taken dag.Shortcuts) map[string]bool {
 }
 
 // Batched returns the aggregates that get the step NAME.batch, which merges their results. They are
-// the running totals among Mergeable that have no event time, nor any reader with it. This function
-// must keep choosing the same aggregates as earlier releases did; lower/batch.go tells why.
+// the running totals among Mergeable for which neither their own results nor those of any operator
+// downstream have event time. This function must keep choosing the same aggregates as earlier
+// releases did; lower/batch.go tells why.
 func (s Sinks) Batched(g *dag.Graph, taken dag.Shortcuts) map[string]bool {
 	unneeded, batched := s.unneeded(g, taken, readsOnlyCurrentRows), map[string]bool{}
 	for i := range g.Operators {
@@ -170,7 +171,7 @@ func readsVersions(o *dag.OperatorNode) bool {
 //
 // A verb that keeps the latest row of each key (LatestWins) qualifies only if no two rows share a
 // key. A verb that the compiler cannot see into (Extension) qualifies only if it unites tables
-// (Merger).
+// (Merger) and the operator sets no new key, under which two of their rows could collide.
 func ignoresFormerRows(o *dag.OperatorNode) bool {
 	traits := &o.Compiled.Traits
 	switch {

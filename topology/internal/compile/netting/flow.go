@@ -35,7 +35,8 @@ type flow struct {
 	// exchanged is true if the records of a partition can be in different subtasks. reordered is true
 	// if they have got another key since, under which they can overtake each other.
 	exchanged, reordered bool
-	// onArrival is true behind order: arrival, where the effects of a record can differ in their times.
+	// onArrival is true downstream of an operator with the option order: arrival. The records that
+	// one input record causes may have different times there.
 	onArrival bool
 	// rows is true if each record replaces the previous one of its key.
 	rows bool
@@ -144,14 +145,15 @@ func (o *operator) mapsRows() bool {
 func (o *operator) unites() bool { return o.Merger() != nil && o.Key == nil }
 
 // updatesRows reports whether the verb has one changing result for each key. Supersedes means that
-// each result replaces the previous one. A top with windows (Closes) does not count.
+// each result replaces the previous one. A top with windows (Closes) does not count, because the
+// results of one window do not replace those of another.
 func (o *operator) updatesRows() bool {
 	return o.Compiled.Supersedes && (o.Op != dag.TopN || !o.Closes())
 }
 
 // multiplies reports whether one record can have several results. A running total (RunningRows) has
-// one result. So has a top that emits rows without a number in their key, because it keeps one row
-// for each key.
+// one result. So has a top with output: rows that adds no rank or row number to their keys
+// (Ranked.Numbered), because it then keeps only one row for each key.
 func (o *operator) multiplies() bool {
 	if o.In.Table && o.Key != nil { // a row that moves changes two keys
 		return true

@@ -25,7 +25,10 @@ func KeepFormerRows(g *dag.Graph, taken dag.Shortcuts) map[string]bool {
 	urgent := map[string]bool{}
 	for i := range g.Sinks {
 		k := &g.Sinks[i]
-		for _, input := range k.From { // a late tombstone could delete the row of another input
+		// If other streams write to the same topic, a late tombstone could delete a row of theirs. If
+		// the sink gets all changes in event-time order (repeatsEachRecord), the same input must give
+		// the same records, whenever the checkpoints happen.
+		for _, input := range k.From {
 			urgent[input] = urgent[input] || g.HasOtherWriters(k) || repeatsEachRecord(g, k)
 		}
 	}
@@ -48,8 +51,9 @@ func KeepFormerRows(g *dag.Graph, taken dag.Shortcuts) map[string]bool {
 // orderedTables returns the tables whose rows reach a database. Their deletions must keep their
 // order: a UNIQUE constraint may accept a new row only after an old one is gone.
 //
-// The right side of a join is left out. Deleting a failed right row at once would delete the
-// results of its left rows, with tombstones that are not marked as caused by an error.
+// The right side of a join is left out, so it may keep its former results. If a failed right row
+// were deleted at once, the join would delete the results of all left rows that match it. Those
+// tombstones would lack the mark of deletion.MarkFailed, and so look like real deletions.
 func orderedTables(g *dag.Graph) map[string]bool {
 	ordered := map[string]bool{}
 	for i := range g.Sinks {

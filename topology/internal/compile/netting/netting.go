@@ -1,5 +1,5 @@
-// Package netting decides which sinks write net changes without being asked to, which hold their
-// tombstones, and which steps may merge their updates.
+// Package netting decides which sinks write net changes by default, which sinks hold their
+// tombstones back until a checkpoint, and which steps may merge their updates.
 //
 // The decisions add only steps that hold records until the next checkpoint barrier. Those steps do
 // not appear in the description of the pipeline that checkpoints store (the blueprint), so a
@@ -91,7 +91,7 @@ type Sinks struct {
 	// WithGaps has those whose rows are all correct, but can vanish for a moment. They need only hold
 	// their tombstones.
 	WithGaps map[string]bool
-	// Obstacles has the others.
+	// Obstacles has those that can do neither and must write every update, each with the reason.
 	Obstacles map[string]Obstacle
 }
 
@@ -160,7 +160,9 @@ func obstacleOf(g *dag.Graph, k *dag.SinkNode) Obstacle {
 	return ""
 }
 
-// IsBehindTTL reports whether the records for k pass an operator that sorts a backlog for a TTL.
+// IsBehindTTL reports whether the records for k pass an operator whose results depend on a TTL.
+// While the job reads a backlog, such an operator sorts the records by time, so that keys expire as
+// they would have if the job had kept up.
 func IsBehindTTL(g *dag.Graph, k *dag.SinkNode) bool {
 	behind := downstream(g, func(o *dag.OperatorNode) bool { return g.TTLOf(o) > 0 })
 	return slices.ContainsFunc(k.From, func(input string) bool { return behind[input] })

@@ -5,12 +5,14 @@ import (
 	"github.com/weirstream/weir/topology/internal/runtime/skip"
 )
 
-// filterBeforeJoin tests the conditions on one side before a join stores the row. The original
-// conditions still run too. The shortcut is off if the early test could hide an error (afterError);
-// see join.go.
+// filterBeforeJoin takes the conditions that read only one side of a join, and tests them before
+// the join stores a row of that side. The original conditions still run too. The shortcut is off if
+// something that is computed before the condition can fail (afterError), because skipping the row
+// would hide that error; see join.go.
 //
 // Below, a cheap order can never be in a result, so the join need not store it. An edit that lowers
-// the limit would miss those orders, which is why the rule needs prune_state.
+// the limit would miss those orders. The offer therefore names the edits that it rules out, and the
+// user must allow the rule with the setting optimizer.prune_state.
 //
 // Example of filter_before_join:
 //

@@ -12,8 +12,8 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// filterInJoin lets an inner join of two tables test the conditions that follow it. The join stores all
-// rows, so it can form the other pairs after an edit.
+// filterInJoin lets an inner join of two tables test the conditions that follow it. The join still
+// stores all input rows, so it can form the skipped pairs if an edit relaxes the conditions.
 //
 // A pair is a left and a right row that match. Without the rule, the join below would form and
 // store each pair of shops in a city, and the filter would then drop many of them.
@@ -49,7 +49,8 @@ func filterInJoin(g *graph, o *dag.OperatorNode) []offer {
 	// already.
 	off := !j.followsEdits()
 	// After an edit to seats > 50, the readers get the missing pairs late, and perhaps from a
-	// backfill. The rule applies only if they can take both.
+	// backfill. The rule applies only if a backfill can compute the state of all readers again, and
+	// if no reader's results depend on when a pair arrives.
 	if !off && (!g.readersFollow(o) || g.seesLatePairs(o)) {
 		return nil
 	}
@@ -62,8 +63,10 @@ func filterInJoin(g *graph, o *dag.OperatorNode) []offer {
 	conditions := slices.Clone(j.inOn)
 	var texts []string
 	for _, c := range j.later {
-		// The join takes over a condition unless that could hide an error, the join key implies the
-		// condition, or the condition does not compile over the two sides.
+		// The join takes over a condition, with three exceptions. If an expression before the
+		// condition can fail (afterError), dropping the pair earlier would hide that error. If the
+		// join key implies the condition, testing it saves nothing. And the condition must compile
+		// over the two sides.
 		if !c.afterError && !j.hasInKey(c.Expr) && f.addFilter(c.Expr) {
 			conditions = append(conditions, c.Expr)
 			texts = append(texts, c.Text)
@@ -74,7 +77,8 @@ func filterInJoin(g *graph, o *dag.OperatorNode) []offer {
 	}
 
 	f.Terms = f.terms(conditions)
-	// If some conditions read only one side, the zero Term gives an index of the rows that pass them.
+	// No condition gives a range to index, but some read only one side (they are in RowFilters, not
+	// in Filters). An empty Term then makes an index that just lists the rows that pass those.
 	if f.Terms == nil && len(f.Filters) < len(texts) {
 		f.Terms = []pairing.Term{{}}
 	}

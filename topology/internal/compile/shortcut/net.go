@@ -10,12 +10,14 @@ import (
 
 // A top may change one row several times in quick succession, although a sink with net changes
 // writes only the last state. If only copying maps lie between the two, the top may merge those
-// changes itself. It must know which of its columns the sink writes, such as the name and the place
-// of each row. This file finds them.
+// changes itself. The sink gets a row only if a column that it writes has changed, so the top must
+// know those columns, or it could merge away every change that the sink would see. This file finds
+// them.
 //
-// For a top 3 of players by score with a sink of (place, name), the sink's columns need only the
-// name from the top's input. To merge changes is to leave out the rows that a later change
-// replaces. Net changes are the last change of each key in a checkpoint; see package netting.
+// For a top 3 of players by score with a sink of (rank, name), the only such column is name,
+// because the rank is part of the row's key. To merge changes is to leave out the rows that a later
+// change replaces. Net changes are the last change of each key in a checkpoint; see package
+// netting.
 //
 // ../doc.go defines "top".
 
@@ -37,7 +39,8 @@ func (g *graph) netColumns(o *dag.OperatorNode) []string {
 
 	key, _ := keyParts(o.Key)
 	if o.Compiled.Traits.Ranked.Numbered {
-		// The top appends a number to the key of each row. Only its type matters here, so 1 stands in.
+		// A top that keeps several rows of a key appends a number to the key of each, to tell them
+		// apart. Only its type matters here, so 1 stands in.
 		key = append(slices.Clip(key), expr.IntLiteral(1))
 	}
 	last := o
@@ -62,7 +65,8 @@ func (g *graph) netColumns(o *dag.OperatorNode) []string {
 }
 
 // goesOnlyToNetSink reports whether the only reader of o is a sink with a fixed topic, for which
-// the user has asked for net changes. Those that package netting chooses do not count.
+// the user has asked for net changes. Net changes that package netting has turned on by itself do
+// not count.
 func (g *graph) goesOnlyToNetSink(o *dag.OperatorNode) bool {
 	return len(g.readers[o.Name]) == 1 && slices.ContainsFunc(g.Sinks, func(k dag.SinkNode) bool {
 		return slices.Contains(k.From, o.Name) && k.Encoding.NetChanges && k.Route == nil
@@ -95,8 +99,9 @@ func (c copies) through(o *dag.OperatorNode, key []*expr.Expr) copies {
 }
 
 // original returns the column of the top that e copies, or "" for a constant or a part of the key.
-// ok is false for any other e, and for a nested value, whose different texts may be equal.
-// JSON_TIME only formats a time, and counts as a copy. key has the parts of the row's key.
+// ok is false for any other e. It is also false for a nested value: two different texts can stand
+// for the same value, so the top could see a change where the sink sees none. JSON_TIME only
+// formats a time, and counts as a copy. key has the parts of the row's key.
 func (c copies) original(e *expr.Expr, key []*expr.Expr) (of string, ok bool) {
 	switch {
 	case e == nil || e.Type.IsNested():

@@ -19,15 +19,16 @@ import (
 // orderMatters reports whether the eventual output may depend on the order in which the results of
 // from arrive. That includes the order in which a sink writes the records of a key.
 //
-// The disorder spreads downstream. It ends harmlessly at an operator that sorts by time, and at an
-// aggregate whose result is the same in any order.
+// If those results are out of order, so is the input of the operators downstream (shuffled). That
+// ends harmlessly at an operator that sorts by time, and at an aggregate whose result is the same
+// in any order.
 func (g *graph) orderMatters(from *dag.OperatorNode) bool {
 	shuffled := map[string]bool{from.Name: true}
 	isShuffled := func(name string) bool { return shuffled[name] }
 
 	for i := range g.Operators {
 		switch o := &g.Operators[i]; {
-		// The disorder does not reach o, or it ends there.
+		// No input of o is out of order, or o gives the same results in any order.
 		case !slices.ContainsFunc(inputs(o), isShuffled), o.FollowsTime(), foldsInAnyOrder(o):
 		case passesOrderOn(o):
 			shuffled[o.Name] = true
@@ -73,8 +74,8 @@ func keepsOffsets(o *dag.OperatorNode) bool {
 
 // foldsInAnyOrder reports whether o is an aggregate whose result does not depend on the order of
 // its input. Over a stream, it must have no function such as last (ByArrival). Over a table, the
-// current rows must determine its state. RunningRows and o.State both mark an aggregate without a
-// window.
+// current rows must determine its state. An aggregate with a window does not qualify: only one
+// without has results of the kind RunningRows, and sets o.State.
 func foldsInAnyOrder(o *dag.OperatorNode) bool {
 	traits := &o.Compiled.Traits
 	if o.In.Table {
@@ -84,9 +85,12 @@ func foldsInAnyOrder(o *dag.OperatorNode) bool {
 }
 
 // passesOrderOn reports whether the order of the input of o decides only the order of its results,
-// as for a map. Two such operators still give false. A stateless operator that sets a key prepares
-// the rows of a sink, where the last row wins. A broadcast lookup (TakesKey) may hold its records
-// until an edit has given it readers that need their order.
+// as for a map.
+//
+// It reports false for two operators that seem to qualify. One is a stateless operator that sets a
+// key: it gives the rows of a sink their keys, and there the last row of a key wins. The other is a
+// broadcast lookup (TakesKey): records can wait in it, and may still be there, out of order, when
+// an edit gives it readers that need the order.
 func passesOrderOn(o *dag.OperatorNode) bool {
 	if state, joins := o.Compiled.State.(*join.State); joins && state.TakesKey() {
 		return false

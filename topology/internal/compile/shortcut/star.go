@@ -78,7 +78,7 @@ func starJoin(g *graph, o *dag.OperatorNode) []offer {
 }
 
 // fitsStar reports whether o is a foreign-key join of typed rows that takes each change at once,
-// and whose tables keep all their rows. o may be nil.
+// and whose input tables keep all their rows in state (see hindersScan). o may be nil.
 func (g *graph) fitsStar(o *dag.OperatorNode) bool {
 	j := anyJoin(o)
 	// A join with its own on_error, with readers that get a stream, or with its own plan for
@@ -87,8 +87,9 @@ func (g *graph) fitsStar(o *dag.OperatorNode) bool {
 		return false
 	}
 	isUnfit := func(s dag.SideNode) bool { return s.Shape.Format != format.Row || len(s.From) != 1 }
-	// A change may have to wait if the results have event time, if the join has a sorted copy, or
-	// if a backlog is sorted by time for a TTL, that of a reader (Demand.Sorted) or its own.
+	// A change may have to wait if the results have event time, or if the join has a sorted copy.
+	// It may also wait if a reader (Demand.Sorted) or the join itself has a TTL, because an
+	// operator with a TTL may sort a backlog by time.
 	waits := o.Out.Timed || o.Demand.Sorted || o.Pace.Copied || g.TTLOf(o) > 0
 	return !waits && !slices.ContainsFunc(o.Sides, isUnfit) && !g.hindersScan(inputs(o))
 }
@@ -97,8 +98,10 @@ func (g *graph) fitsStar(o *dag.OperatorNode) bool {
 // the readers got earlier. A star relies on that. If the old and the new version of an order name
 // the same shop, the star does not look that shop up again.
 //
-// A table stores its old rows, but the maps and filters behind it compute theirs again. If one could
-// fail, a row might be dropped when it is new, and pass as an old row after an edit has added a guard.
+// A table stores its old rows, but the maps and filters downstream of it compute theirs again, so
+// their expressions must neither vary nor fail. Suppose that one fails for a new row, which is
+// dropped, and an edit then adds a guard that excuses the error. The row's next change would have
+// an old row that the readers never got.
 func (g *graph) repeatsFacts(stream string) bool {
 	isUnsafe := func(own dag.VerbExpression) bool { return mayVary(own) || own.Program.CanFail() }
 	hasUnsafe := func(o *dag.OperatorNode) bool { return slices.ContainsFunc(o.Expressions, isUnsafe) }
@@ -200,8 +203,8 @@ func (g *graph) copiesOf(o *dag.OperatorNode) map[string]dag.Field {
 }
 
 // copiedColumns tells which table and column of the star each result column of o comes from.
-// origins has the same facts for the columns of each input, and copies has the input field that
-// each result copies. ok is false if a result is not a copy, or changes its type.
+// origins tells that for each column of each input of o, and copies has the input field that each
+// result copies. ok is false if a result is not a copy, or changes its type.
 func copiedColumns(
 	o *dag.OperatorNode, copies map[string]dag.Field, sides []*format.Shape, origins [][]star.Column,
 ) (all []star.Column, ok bool) {

@@ -10,7 +10,7 @@ import (
 
 // foldBeforeSets pre-aggregates each batch before an UNNEST copies its rows for grouping sets. It
 // groups by all columns of those sets together, and the UNNEST copies the partial results. The
-// window stores the same state, so this is no shortcut.
+// window stores the same state either way, so the rule applies at once and offers no dag.Shortcut.
 //
 // SQL computes ROLLUP by copying each row once for each grouping set. Below, a batch with 1,000
 // orders of 10 shops would become 2,000 rows. Adding up each shop first leaves 20.
@@ -59,8 +59,8 @@ func copiesRows(o *dag.OperatorNode) bool {
 }
 
 // mergesInAnyOrder reports whether o is a window that can merge pre-aggregated results (Combiner)
-// without sorting them first. One such result must be able to serve several keys (SharesPartials).
-// o may be nil.
+// without sorting them first. The copies for all grouping sets get the same partial result, under
+// different keys, so the window's functions must allow that too (SharesPartials). o may be nil.
 func mergesInAnyOrder(o *dag.OperatorNode) bool {
 	if o == nil || len(o.From) != 1 || o.Order != nil || o.TakesWholeValues() || o.Pace.Copied {
 		return false
@@ -79,8 +79,8 @@ func treatsCopiesAlike(o *dag.OperatorNode) bool {
 	return o.Key != nil && readsOnlyColumns(o, o.Key.Program.SQL()) && !slices.ContainsFunc(o.Expressions, differs)
 }
 
-// readsOnlyColumns reports whether the input columns of o, without the excluded ones, determine e.
-// e may be nil.
+// readsOnlyColumns reports whether the value of e depends only on input columns of o, and on none of
+// the excluded ones. It reports false if e is nil.
 func readsOnlyColumns(o *dag.OperatorNode, e *expr.Expr, excluded ...string) bool {
 	return e != nil && e.Repeatable() && !e.Contains(func(part *expr.Expr) bool {
 		if part.Op == expr.Field {

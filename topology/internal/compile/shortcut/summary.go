@@ -14,8 +14,12 @@ import (
 )
 
 // This file serves the rule best_before_join in best.go. In "orders whose price is the MAX(price)
-// of their window", the join may skip an order that an earlier one beats. That is safe only if the
-// maximum is taken over those same orders, and counts each of them. The code here proves that.
+// of their window", the join may skip an order if an earlier one has a higher price. That is safe
+// only if the maximum is taken over those same orders, and counts each of them. The code here
+// proves that.
+//
+// A path (type path) is a series of maps and filters. Its method atStart rewrites an expression
+// over the results of the path into one over its input.
 
 // summary is an aggregate that a join compares with the aggregate's own input:
 //
@@ -59,8 +63,9 @@ func (g *graph) summaryFor(j *storingJoin, side int) *summary {
 	return nil
 }
 
-// sameValue reports whether ofRow, over the input of the join, and ofAggregate, over the input of
-// the aggregate, are the same value of their common input. Both l_price and p may copy price.
+// sameValue reports whether two expressions stand for the same value of the common input. ofRow
+// reads the input of the join, and ofAggregate that of the aggregate. For example, the maps on the
+// two paths may have copied the field price as l_price and as p.
 func (s *summary) sameValue(ofRow, ofAggregate *expr.Expr) bool {
 	return same(s.toRows.atStart(ofRow), s.toAggregate.atStart(ofAggregate))
 }
@@ -101,7 +106,8 @@ func (s *summary) countsEachRow(g *graph) bool {
 		return false
 	}
 
-	// A field of a source may have the wrong type. An operator has checked the types of its results.
+	// Reading a field of a source can fail, because the record may have a value of the wrong type.
+	// The results of a map or an aggregate always have their declared types.
 	maker := g.Operator(s.toAggregate.start)
 	typed := isMap(maker) || maker != nil && maker.Op == dag.Aggregate
 	// An error is harmless if the path to the join computes e too, because both then lose the row.
@@ -127,8 +133,8 @@ func (s *summary) countsEachRow(g *graph) bool {
 	return !slices.ContainsFunc(s.key, func(e *expr.Expr) bool { return !succeeds(s.toAggregate.atStart(e)) })
 }
 
-// tumblingWindows returns the windows of the aggregate, if they have one length and one result
-// each. Any window option other than size and offset rules that out.
+// tumblingWindows returns the windows of the aggregate, if it has tumbling windows that each emit
+// a single, final result. Any window option other than size and offset rules that out.
 func (s *summary) tumblingWindows() (w skip.Windows, ok bool) {
 	millis := map[string]*int64{"size": &w.Size, "offset": &w.Offset}
 	for _, a := range arguments(s.OperatorNode).Get("window").Items {

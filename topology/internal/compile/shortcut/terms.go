@@ -91,9 +91,9 @@ func compileIn(scope *expression.Scope, e *expr.Expr) *expression.Program {
 // terms returns the terms for conditions that must all hold, or nil. It prefers an equality or an
 // OR to inequalities.
 //
-// The conditions are computed in order, and the index must hide no error. An index on a later
-// condition would skip pairs for which an earlier one fails. So the search ends at a condition that
-// can fail, unless that condition becomes a part of the term.
+// The join computes the conditions in order, and must report the same errors with an index as
+// without one. An index on a later condition would skip pairs for which an earlier one gives an
+// error. So the search ends at a condition that can fail, unless that becomes a part of the term.
 func (f termFinder) terms(conditions []*expr.Expr) []pairing.Term {
 	// bounds has, for each side, an inequality in which that side is the greater.
 	var bounds [2]*sideComparison
@@ -101,7 +101,7 @@ func (f termFinder) terms(conditions []*expr.Expr) []pairing.Term {
 
 	for _, e := range conditions {
 		c := f.comparison(e)
-		// Keep the first inequality in each direction, and look on for something better.
+		// Keep the first inequality in each direction, and keep searching for an equality or an OR.
 		if c != nil && !c.equal && bounds[c.greater] == nil {
 			bounds[c.greater] = c
 			boundsCanFail = boundsCanFail || e.CanFail()
@@ -157,9 +157,9 @@ func sameSpans(a, b pairing.Term) bool {
 
 // termsOfBounds makes one term of up to two inequalities. It returns nil if there is none.
 //
-// For a.n >= b.low AND a.n <= b.high, the first has the greater left side. It gives the upper end
-// of the left span (n), and the lower end of the right span (low). The second gives the other two
-// ends.
+// For a.n >= b.low AND a.n <= b.high, the first inequality is bounds[verb.Left], because its left
+// side is the greater. It gives the upper end of the left span (n), and the lower end of the right
+// span (low). The second gives the other two ends.
 func termsOfBounds(bounds [2]*sideComparison) []pairing.Term {
 	if missing := slices.Index(bounds[:], nil); missing >= 0 {
 		c := bounds[1-missing]

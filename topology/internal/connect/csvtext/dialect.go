@@ -20,7 +20,8 @@ type Dialect struct {
 	Separator, Decimal byte
 	// Null is the text of a null.
 	Null string
-	// Header is "true", "false" or empty.
+	// Header is csv.header, or empty if that is not set. "false" declares that a file has no header
+	// row. "true" skips a topic's record that lists the names of the columns.
 	Header string
 	// Columns is csv.columns of a sink.
 	Columns []string
@@ -50,8 +51,9 @@ func FilesProperty() verb.Property {
 	return p
 }
 
-// property describes the section csv: the three keys that all its uses share, and then own.
-// FilesProperty relies on separator and decimal being the first two.
+// property describes the section csv. It lists the three keys that sources and sinks share, and
+// appends own, the key that only the caller's section has. FilesProperty relies on separator and
+// decimal being the first two.
 func property(own verb.Property) verb.Property {
 	return verb.Property{Name: Name, Form: verb.Section, Doc: "Options of format: csv.", Keys: []verb.Property{
 		{Name: "separator", Doc: "Character between the columns, or tab. The default is a comma; in a file it is detected."},

@@ -12,8 +12,8 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
-// Decoder turns the values of a topic into JSON objects. One goroutine uses it. An unused Decoder
-// may be copied.
+// Decoder turns the values of a topic into JSON objects. One goroutine uses it. It may be copied
+// for another goroutine before the first Decode. Later copies would share its buffers.
 type Decoder struct {
 	// AcceptsShortRows lets a row lack its last columns. The object then lacks them too.
 	AcceptsShortRows bool
@@ -77,7 +77,9 @@ func (d *Decoder) Decode(value []byte) (object []byte, err error) {
 	return d.object, nil
 }
 
-// Shortfall describes the columns that the last row lacked, and is nil if it had them all.
+// Shortfall returns an error that names the first column that the last row lacked, or nil if it had
+// them all. With AcceptsShortRows, Decode does not fail on such a row, so this is how a caller
+// learns of it.
 func (d *Decoder) Shortfall() error {
 	if len(d.cells) >= len(d.columns) {
 		return nil
@@ -91,12 +93,12 @@ type Encoder struct {
 	// special lists the characters that need quotes.
 	special string
 	// members has the JSON value of each column in the current object. line is the row so far, and
-	// cell holds an unquoted string.
+	// cell is the buffer into which a JSON string is unquoted.
 	members    [][]byte
 	line, cell []byte
 }
 
-// NewEncoder returns an encoder of the members d.Columns.
+// NewEncoder returns an encoder that writes one cell for each member name in d.Columns.
 func NewEncoder(d Dialect) *Encoder {
 	d.Separator = cmp.Or(d.Separator, ',')
 	return &Encoder{

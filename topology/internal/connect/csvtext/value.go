@@ -17,7 +17,8 @@ import (
 // Converter turns cells into JSON values.
 type Converter struct {
 	Dialect
-	// Detect lets each number show its decimal mark if the dialect has none. All must agree.
+	// Detect makes the converter infer the decimal mark from the numbers if the dialect sets none.
+	// A number whose mark differs from that of the earlier ones is then an error.
 	Detect bool
 	// seen is the decimal mark of the numbers so far, or 0.
 	seen byte
@@ -26,8 +27,8 @@ type Converter struct {
 var errNotUTF8 = errors.New("the text is not UTF-8; save it as UTF-8")
 
 // Append appends the JSON value that a cell has as type t. With the type row.Any, the cell is a
-// string. The cell is null if it is the dialect's text of null without quotes, or if it is blank
-// and t is a number or a boolean.
+// string. The cell is null if it has no quotes and equals Dialect.Null, or if it is blank and t is
+// a number or a boolean.
 func (v *Converter) Append(dst []byte, c Cell, t row.Type) ([]byte, error) {
 	isText, trimmed := t == row.String || t == row.Any, bytes.TrimSpace(c.Text)
 	switch {
@@ -86,12 +87,14 @@ func (v *Converter) withPoint(text []byte) (_ []byte, err error) {
 	return plain, nil
 }
 
-// detect returns the decimal mark of a number, which is its last point or comma unless that
-// repeats. It fails if the mark differs from that of the earlier numbers, or if the number is
-// ambiguous, as 1,234 is. Spreadsheets that separate columns by commas write decimal points, so
-// only there is 1.234 known to be a fraction.
+// detect returns the decimal mark of a number, which is its last point or comma. If that character
+// repeats, as in 1,234,567, it separates thousands, and the decimal mark is the other one. It fails
+// if the mark differs from that of the earlier numbers, or if the number is ambiguous, as 1,234 is.
+// 1.234 is ambiguous too, except in a file whose columns are separated by commas: spreadsheets that
+// write such files use decimal points.
 func (v *Converter) detect(text []byte) (byte, error) {
 	last := bytes.LastIndexAny(text, ".,")
+	// The number has only spaces or apostrophes between its thousands, so either mark will do.
 	if last < 0 {
 		return '.', nil
 	}

@@ -80,7 +80,7 @@ func checkLevels(c *verb.Compiler, given verb.Arg, t *files.Target, known []sche
 			c.Errorf(a, "would hide the field of this name from readers; choose another name")
 		}
 	}
-	t.SetColumns(t.Fields)
+	t.SetColumns(t.Fields) // t.Columns gets all columns, and t.Fields loses those in t.InPath
 	if len(t.Columns) > 0 && len(t.Fields) == 0 {
 		c.Errorf(given, "leaves no column for the files; partition by fewer fields")
 	}
@@ -132,6 +132,10 @@ func parseSuccess(c *verb.Compiler, success verb.Arg) (name string, after time.D
 // parquetColumns sets the columns of t to the fields of value, with the changes in given, which is
 // the section fields. Having no column at all is an error, unless a schema that is not loaded yet
 // may still supply some.
+//
+// A record with a field that has no column is refused, unless t.Declared makes the files omit that
+// field. t.Declared is set if the user has listed the columns: in given alone, or as the declared
+// fields of sources whose values reach the sink unchanged.
 func parquetColumns(c *kind.Compiler, given verb.Arg, t *files.Target, sink *kind.Sink, value *schema.Type) {
 	t.Fields = parquetFields(sink, value.Fields)
 	t.Declared = len(t.Fields) == 0 || sink.Types.Declared(t.Fields)
@@ -154,7 +158,8 @@ func parquetFields(sink *kind.Sink, known []schema.Field) []schema.Field {
 // parquetType completes t with static, the type that the compiler has inferred for the same value,
 // which may be nil. It gives each decimal a precision. A string becomes a time if the static type
 // is one. A decimal without any known precision gets widestDecimal and defaultScale. An inferred
-// precision is cut to widestDecimal, unless its scale exceeds defaultScale.
+// precision is cut to widestDecimal. A decimal whose scale exceeds defaultScale keeps its precision,
+// because the cut would leave it few digits before the point, or none.
 func parquetType(t, static *schema.Type) *schema.Type {
 	known := kind.OrAny(static)
 	isTime := known.Kind == schema.Timestamp || known.Kind == schema.Date
@@ -201,8 +206,9 @@ func levelScope(known []schema.Field) *expression.Scope {
 	return expression.NewScope(shape)
 }
 
-// levelCompiler returns a function that compiles the expressions of the directory levels, as an
-// earlier layout of the topic's files has them.
+// levelCompiler returns the function for files.Target.CompileLevels. After an edit of the sink, the
+// topic may still hold records from before the edit, which lack the fields that partition_by reads
+// now. The function compiles the earlier expressions for those records; see files.Target.Choices.
 func levelCompiler(topic string) func(_, _ []string, _ []schema.Field) (func() files.Partitioner, error) {
 	return func(names, expressions []string, known []schema.Field) (func() files.Partitioner, error) {
 		scope := levelScope(known)
@@ -228,8 +234,8 @@ func partitioners(
 	}
 }
 
-// newPartitioner returns a Partitioner that evaluates the program of each level. Null gives an
-// empty text.
+// newPartitioner returns a Partitioner that evaluates the program of each level. If a result is
+// null, the level's entry in values is empty.
 func newPartitioner(frame *expression.Frame, names []string, programs []*expression.Program) files.Partitioner {
 	return func(r *record.Record, values [][]byte) error {
 		frame.Load(r)

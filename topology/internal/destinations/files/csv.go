@@ -14,6 +14,7 @@ import (
 
 // csvFiles compiles files.csv. The columns must be listed, because readers know them only by position.
 func csvFiles(c *kind.Compiler, section verb.Arg, t *files.Target, sink *kind.Sink) {
+	// ParseDialect runs for every format, because it reports a section csv that has no effect.
 	dialect := csvtext.ParseDialect(c.Errorf, t.Format, section, csvtext.FilesProperty())
 	if t.Format != files.CSV {
 		return
@@ -34,6 +35,8 @@ func csvFiles(c *kind.Compiler, section verb.Arg, t *files.Target, sink *kind.Si
 	for _, name := range dialect.Columns {
 		t.Fields = append(t.Fields, schema.Field{Name: name, Type: &schema.Type{}})
 	}
+	// A file may have fewer columns than are listed: checkLevels later removes those whose values
+	// are in the directory names. The encoder therefore takes its columns from the caller.
 	t.NewRowEncoder = func(columns []schema.Field) files.RowEncoder {
 		d := dialect
 		d.Columns = nil

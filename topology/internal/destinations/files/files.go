@@ -1,5 +1,5 @@
-// Package files is the destination that writes files to a directory or a bucket. Its writer and its
-// commit log are in internal/remote/files/filesink.
+// Package files is the destination that writes files to a directory or a bucket. It only compiles
+// the section files of a sink. internal/remote/files/filesink writes and commits the files.
 package files
 
 import (
@@ -14,9 +14,10 @@ import (
 
 const (
 	// memoryBytes is the memory that the destination needs: two Parquet row groups of 16 MiB with
-	// their open pages, and the buffers of the partitions.
+	// their open pages, and the buffers of the Kafka partitions.
 	memoryBytes = 64 << 20
-	batch       = 1000
+	// batch is the number of records that are collected for one write to the destination.
+	batch = 1000
 )
 
 // Kind returns the destination.

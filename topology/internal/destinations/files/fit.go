@@ -13,9 +13,10 @@ import (
 
 // This file finds out at compile time whether the Parquet columns can take the values of a topic.
 
-// CheckWriter implements kind.WriterChecker. writer is a sink that writes to the topic, and reader
-// names the sink that has the files. A value that can never fit is an error, and one that may not
-// fit is a warning.
+// CheckWriter implements kind.WriterChecker. The files are filled from a Kafka topic, to which
+// several sinks may write. writer is one of those sinks, and reader names the sink whose section
+// files was compiled to t. A value that can never fit is an error, and one that may not fit is a
+// warning.
 func (t Compiled) CheckWriter(c *kind.Compiler, reader string, writer *kind.Sink) {
 	refuse := c.Refuse
 	if t.Reject { // a refused record is set aside and blocks nothing, so a warning is enough
@@ -37,8 +38,9 @@ func (t Compiled) CheckWriter(c *kind.Compiler, reader string, writer *kind.Sink
 		switch problem := fit.problem(f.Type, column); {
 		case slices.Contains(t.InPath, f.Name): // the field is in the directory's name, and needs no column
 		case problem != "" && (open || fit.someCanFit(f.Type, column)):
-			// With open, the types are only declared. Nothing checks the values that pass through
-			// unchanged, so they may have another type that fits.
+			// If open is true, the values may have more fields than the known ones, and the known
+			// types are only declarations. Nothing checks a field that passes through unchanged, so
+			// it may have another type that fits.
 			c.Warn(path, fmt.Sprintf("may refuse the values of sink %s: %s", writer.Name, problem))
 		case problem != "":
 			refuse(path, fmt.Sprintf("can never take the values of sink %s: %s", writer.Name, problem))
@@ -50,8 +52,9 @@ func (t Compiled) CheckWriter(c *kind.Compiler, reader string, writer *kind.Sink
 }
 
 // hasMorePlaces reports whether value is the result of a decimal division, with more places than
-// column keeps. A column with the mark Quotient rounds such a value. Any other decimal or integer
-// column refuses it.
+// column keeps. A quotient has at least 38 places (widestDecimal), so any decimal with that many
+// counts as one. A column whose type has Quotient set rounds such a value. Any other decimal or
+// integer column refuses it.
 func hasMorePlaces(value, column *schema.Type) bool {
 	isQuotient := value.Kind == schema.Decimal && (value.Quotient || value.Scale >= widestDecimal)
 	isExact := column.Kind == schema.Decimal || column.Kind == schema.Int
@@ -60,14 +63,16 @@ func hasMorePlaces(value, column *schema.Type) bool {
 
 // parquetFit compares the types of values with those of Parquet columns.
 type parquetFit struct {
-	// declared is true if a field without a column is left out.
+	// declared is files.Target.Declared. If it is true, the files omit a field that has no column.
+	// Otherwise they refuse the record.
 	declared bool
-	// anySpelling is true if a decimal may be a string, and a time a number.
+	// anySpelling is true if the type of a decimal or a time does not tell its form in JSON: either
+	// may arrive as a string or as a number.
 	anySpelling bool
 }
 
-// problem returns why column, which may be nil, takes no value of a type but null. It returns "" if
-// a value can fit.
+// problem returns the reason why column refuses values of the type value, unless they are null. It
+// returns "" if such a value can fit. column is nil for a field that has no column.
 func (p parquetFit) problem(value, column *schema.Type) string {
 	value = kind.OrAny(value)
 	switch {
@@ -100,8 +105,9 @@ func (p parquetFit) problem(value, column *schema.Type) string {
 	return ""
 }
 
-// someCanFit reports whether a field with a problem can have values that fit. A problem in a member
-// spares the values without that member, and a field without a type may be the constant null.
+// someCanFit reports whether some values of a field may fit, although the method problem has found a
+// mismatch. If the mismatch is in a member of a nested value, the values without that member still
+// fit. A field without a type may be the constant null, which needs no column.
 func (p parquetFit) someCanFit(value, column *schema.Type) bool {
 	value = kind.OrAny(value)
 	if column == nil {

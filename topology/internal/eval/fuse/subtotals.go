@@ -10,15 +10,16 @@ import (
 )
 
 // With GROUPING SETS, each row is copied once for each set before it reaches the window. Rows that
-// agree in all grouping columns and in their pane, a finest group, have the same copies. So this
-// file first aggregates those rows, and copies only their subtotal.
+// agree in all grouping columns and in their pane are called a finest group. Their copies get the
+// same keys. So this file first aggregates those rows, and copies only their subtotal.
 //
 // A pane is the slice of time in which the window aggregates a row. A part is the piece of a batch
 // that one call of UnnestRun.Part handles. Subtotals never span two parts.
 
-// Sets is the flat_map that copies each row for the grouping sets of a window. Its run copies only the
-// first row of each finest group in a part. If the group has further rows, each of those copies gets
-// their partial result as its value. A row that is late or fails is copied as usual.
+// Sets is the flat_map that copies each row for the grouping sets of a window. The UnnestRun that
+// starts with it copies only the first row of each finest group in a part. If the group has further
+// rows, each of those copies gets the partial result of the whole group as its value. A row that is
+// late or fails is copied as usual.
 type Sets struct {
 	*step.FlatMap
 	// By names the columns that the key of the window reads.
@@ -37,13 +38,16 @@ type Folder interface {
 	AddTo(partial []byte) ([]byte, error)
 }
 
-// Pass is a step.Func that does nothing, and does not end a run.
+// Pass is a step.Func that does nothing, and that a Run can fuse. With aligned checkpoints, the
+// compiler puts it in place of the step that numbers the copies of each row, so that the run
+// continues across that step.
 type Pass struct{ step.Keep }
 
 // subtotals has the finest groups of the current part. The size of a part bounds them.
 type subtotals struct {
 	folder Folder
-	// by has the carried columns among Sets.By.
+	// by has the registers of those columns in Sets.By that come from the input row. It omits the
+	// position and the element of the flat_map, which differ between the copies of one row.
 	by []*typed.Register
 	// key is the pane and the values of by for the current record, or empty if that record is late.
 	key    []byte
@@ -129,7 +133,7 @@ func (s *subtotals) finish(b *record.Batch) error {
 
 // foldOrCopy adds a row to the subtotal of its group. Only the first row of a group is copied for
 // each grouping set, which shows that the keys of all its copies can be computed. A row that cannot
-// be added is copied too. The results are those of expand.
+// be added is copied too. The return values mean the same as those of UnnestRun.expand.
 func (r *UnnestRun) foldOrCopy(in *record.Record, out []record.Record) ([]record.Record, int, bool) {
 	g := r.subtotals.find(in)
 	if g == nil {
@@ -145,7 +149,8 @@ func (r *UnnestRun) foldOrCopy(in *record.Record, out []record.Record) ([]record
 		return r.copyParent(in, out)
 	}
 	r.fused++
-	grown := max(len(g.partial)-size, 0) * (g.end - g.start) // an exchange copies each value
+	// The copies share one partial result, but sending them to other subtasks duplicates it for each.
+	grown := max(len(g.partial)-size, 0) * (g.end - g.start)
 	return out, len(r.subtotals.current.Value) + grown, true
 }
 

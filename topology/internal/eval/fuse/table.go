@@ -7,7 +7,8 @@ import (
 )
 
 // A change of a table has an old and a new row, and a map must compute both. This file fuses
-// consecutive maps over a table, so that each change is opened and encoded only once.
+// consecutive maps over a table, so that each change is split into its rows and put together again
+// only once, and not once for each map.
 
 // tableStep is the operator of a step that handles both rows of each change of a table.
 type tableStep interface {
@@ -21,8 +22,9 @@ type tableStep interface {
 // pauseBatches is the number of batches that take the general path after one with many unusual changes.
 const pauseBatches = 32
 
-// TableRun is a Run of maps over a table. A change whose two results are equal is unusual, because only
-// the general path tells which step drops it.
+// TableRun is a Run of maps over a table. A change is dropped by the first map that gives equal
+// results for its old and its new row. The fused loop sees only the last results, and cannot tell
+// which step's count must show the drop. It therefore treats such a change as unusual.
 type TableRun struct {
 	*Run
 	table tableStep
@@ -30,7 +32,7 @@ type TableRun struct {
 	operators []verb.Operator
 	// paused is the number of batches that take the general path, with the current one.
 	paused int
-	// current is the record of a change with one of its rows.
+	// current is a copy of the record being processed, with the old or the new row as its value.
 	current record.Record
 	// rowFunc holds the method value mapRow, so that it is allocated only once.
 	rowFunc func(row []byte) []byte
@@ -61,7 +63,8 @@ func (r *TableRun) Add(op verb.Operator) bool {
 	return isMap && r.add(&inPlace{Operator: op}, project)
 }
 
-// Encode reports false, because a sink does not encode changes.
+// Encode overrides Run.Encode, which fuses the JSON encoder of a sink into the run. It reports
+// false, because that encoder takes single rows, and the results of a TableRun are changes.
 func (*TableRun) Encode(verb.Operator, func(*record.Record) bool) bool { return false }
 
 // Begin starts a batch. If fewer than three quarters of the previous batch's changes took the fused
@@ -74,7 +77,8 @@ func (r *TableRun) Begin(b *record.Batch, encode bool) {
 	r.Run.Begin(b, encode)
 }
 
-// Step completes step n, and returns the number of its results.
+// Step completes step n, and returns the number of its results. The call for step 0 takes each
+// change through all fused steps. Every call then gives the unusual changes to step n's operator.
 func (r *TableRun) Step(n int) (results int, err error) {
 	if r.paused > 0 {
 		err = r.operators[n].Process(r.batch)

@@ -14,8 +14,9 @@ import (
 // results when their rows change.
 
 // LiftExcused turns an operator for rows into one for changes, where errors may have been excused
-// before an edit. If an old row fails, the operator excused computes the result that the row had in
-// that case, and that result is deleted.
+// before an edit. The argument excused is the same operator with all errors excused. If the old row
+// of a change fails today, excused computes the result that the row had while a guard still
+// applied, and a deletion of that result is emitted.
 //
 // But the row may have gone to on_error instead, and then had no result. A reader must therefore
 // ignore the deletion of a row that it does not have. If some readers cannot, pass true for marked.
@@ -35,7 +36,8 @@ type excusing struct {
 	marked bool
 }
 
-// excusedHeader is the value of the header that marks a deletion until the next step.
+// excusedHeader is the value of the header that marks such a deletion. The next step,
+// SelectExcused, removes the header.
 const excusedHeader = record.InternalPrefix + "excused"
 
 // SelectExcused is a step.Func that keeps or drops the marked deletions of LiftExcused.
@@ -53,8 +55,9 @@ func (s SelectExcused) Apply(_ *record.Batch, r *record.Record) (keep bool, err 
 }
 
 // deleteExcused is called if the old row of r has no result. It emits the deletion of the result
-// that the row would have with all errors excused, if there is one. The deletion is a change of its
-// own, because an update to an equal row would be dropped, although the readers may lack that row.
+// that the row would have with all errors excused, if there is one. The deletion is not combined
+// with the new row's result into one update. If the two results were equal, that update would be
+// dropped as no change, and a reader that never had the old result would not get the new one.
 func (l *lifted) deleteExcused(b *record.Batch, r *record.Record, before []byte) error {
 	was, err := l.excused.row(b, r, before, true)
 	if was.Value != nil {

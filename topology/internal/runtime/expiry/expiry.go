@@ -1,15 +1,15 @@
 // Package expiry decides when a key with a TTL leaves the state of an operator.
 //
 // A key over a stream expires a TTL after its last record. A key over a table also waits until all
-// its rows are final, because it must be able to take the others back. With final_at, a time in
-// the rows of the key takes the place of the TTL.
+// its rows are final, because the operator needs the key's state to retract a row that is still
+// updated or deleted. With the option final_at, a time in the rows of the key replaces the TTL.
 //
 // The input may have no event time. The TTL then counts Kafka timestamps, and the watermark is only
 // an estimate that is derived from them. A producer can still write a record with a much older
 // timestamp, so several rules here keep such a record's key from vanishing at once.
 //
-// A key ends in two steps. It has expired once a record finds it a TTL old, and that record starts
-// from empty state. It is removed when its state is freed, which may happen later.
+// A key ends in two steps. It has expired once a TTL has passed since its last record: its next
+// record then starts from empty state. It is removed when its state is freed, which may be later.
 //
 // TTL has the rules. Timers applies them for a verb that stores the time of each key with its other
 // state, and Keys also stores that time. Horizon removes keys without timers. Package keyed has the
@@ -75,7 +75,8 @@ type TTL struct {
 	at verb.Expression
 }
 
-// Compile reads the option ttl or final_at.
+// Compile reads the option ttl or final_at. Unless only ttl is given, it leaves the work to
+// CompileDeadline, which returns the zero TTL for neither option and reports an error for both.
 func Compile(c *verb.Compiler) TTL {
 	arg := c.Args.Get(ttlOption)
 	if !arg.Given() || c.Args.Get(DeadlineOption).Given() {
@@ -98,7 +99,8 @@ func (t TTL) Expires() bool { return t.Millis > 0 }
 // Estimated reports whether keys expire by an estimated watermark; see keyed.Options.Estimates.
 func (t TTL) Estimated() bool { return t.Expires() && !t.Timed }
 
-// CheckTime returns a record error if the record of the call has no time to measure.
+// CheckTime returns a record error if the TTL counts Kafka timestamps, and the call's record has
+// one that is negative or too large to be a time.
 func (t TTL) CheckTime(c *keyed.Call) error {
 	if t.Timed || c.Time >= 0 && c.Time <= record.MaxTime {
 		return nil
@@ -122,7 +124,8 @@ func (t TTL) LastLive(last int64, found bool) int64 {
 }
 
 // Pace returns what a verb with this TTL needs of the order of its records; see package pace. With
-// final_at, a record can be late. The result is then zero, so the verb follows only the watermark.
+// final_at, a record can be late, which only the watermark may decide. Pace then returns the zero
+// Needs, with which the verb follows the watermark strictly.
 func (t TTL) Pace(order pace.Order) pace.Needs {
 	if t.at != nil {
 		return pace.Needs{}
@@ -132,7 +135,8 @@ func (t TTL) Pace(order pace.Order) pace.Needs {
 
 // Floor returns the earliest time from which a record renews its key, for an input without event
 // time. A record with an older Kafka timestamp counts at this time instead. The result is chosen so
-// that Removal puts the key's end about one TTL after the estimated watermark.
+// that Removal puts the key's end about one TTL after the estimated watermark. Removal adds two
+// TTLs unless t.announced is set, so Floor subtracts one in that case.
 func (t TTL) Floor(c *keyed.Call) int64 {
 	if t.announced {
 		return max(c.Estimate(), 0)
@@ -182,8 +186,9 @@ func (t TTL) FirstTimer(c *keyed.Call, from int64) int64 {
 }
 
 // Due reports, in the call for a timer, whether a key may be removed. last is the time of the key's
-// last record. If the key must stay, Due sets the timer again. It can have to stay beyond Removal,
-// because Kafka timestamps count too; see keyed.Call.GroupEnd.
+// last record. If the key must stay, Due sets the timer again. A key may have to stay even after
+// the time of Removal: if a slow partition may still have a record for it, or if records with old
+// times have changed the state recently. keyed.Call.GroupEnd decides that.
 func (t TTL) Due(c *keyed.Call, last int64) (bool, error) {
 	return dueAt(c, c.GroupEnd(t.Removal(last)))
 }

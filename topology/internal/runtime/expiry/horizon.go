@@ -20,7 +20,8 @@ const Steps = 100
 // Mark is the clock and the threshold of one key group. It is stored under the group's empty key as
 // Now and Since, with eight bytes each, big endian.
 type Mark struct {
-	// Now is the time that the key group has reached: its watermark, or the clock of an Uptime.
+	// Now is the time that the key group has reached: its watermark or, for a TTL in processing
+	// time, the clock that Uptime keeps (uptime.go).
 	Now int64
 	// Since is the threshold. An entry whose Use.Kept is before it counts as removed.
 	Since int64
@@ -45,7 +46,7 @@ func (m Mark) later(other Mark) Mark {
 }
 
 // EarlierMark merges the marks of two key groups whose keys are combined. It takes the minimums, so
-// that no key expires by the time of the other group.
+// that no key expires by the time of the other group. If a or b is not a stored Mark, it returns b.
 func EarlierMark(a, b []byte) []byte {
 	first, firstOK := ReadMark(a)
 	second, secondOK := ReadMark(b)
@@ -64,15 +65,16 @@ type Horizon struct {
 	// with a Use. told is the threshold that the store was last given for them.
 	cleared []verb.Table
 	told    int64
-	// owned lists the key groups of the subtask. marks has the stored Mark of each, because the
-	// groups may come from different subtasks.
+	// owned lists the key groups of the subtask. marks has the stored Mark of each. These can
+	// differ after a rescale, when the groups come from subtasks that had reached different times.
 	owned []record.KeyGroup
 	marks []Mark
 	// reached is the Mark that the watermark has reached in this run. It applies to all key groups, and
 	// Store merges it into marks.
 	reached Mark
-	// elapsed caps the time of the current record in Expired. It is below that time if a slower
-	// partition may still have a record that renews the key; see keyed.Call.Elapsed.
+	// elapsed is the latest time that Expired may assume for the current record. A slower partition
+	// may still have an earlier record that renews the key. elapsed is then before the current
+	// record's time, so that the key does not expire too early; see keyed.Call.Elapsed.
 	elapsed int64
 	buf     []byte
 }
@@ -96,8 +98,8 @@ func OpenHorizon(ctx *verb.Context, name string, ttl TTL, cleared []verb.Table) 
 		}
 		h.owned = append(h.owned, group)
 
-		// A stored time in the far future is ignored, because the sources reset such a watermark
-		// too.
+		// With event time, the sources reset a restored watermark that is far in the future. The mark
+		// that such a watermark has left is ignored too, or current entries would count as removed.
 		mark, found := ReadMark(stored)
 		if found && (!ttl.Timed || mark.Now <= ctx.Now().UnixMilli()+record.FarFuture) {
 			h.marks[group] = mark
@@ -127,8 +129,9 @@ func (h *Horizon) Expired(group record.KeyGroup, u Use, at int64) bool {
 // Begin must be called for each record before Expired is.
 func (h *Horizon) Begin(c *keyed.Call) { h.elapsed = c.Elapsed(record.EndOfTime) }
 
-// Pass raises the threshold, so that an entry counts as absent once the watermark is beyond the
-// time at which a timer would have removed it. The watermark that ends the input removes no entry.
+// Pass takes a new watermark. It raises the threshold, so that an entry counts as absent once the
+// watermark is beyond the time at which a timer would have removed it. The infinite watermark at
+// the end of the input removes no entry.
 func (h *Horizon) Pass(watermark int64) {
 	if watermark > 0 && watermark <= record.MaxTime {
 		h.reached = h.reached.later(Mark{Now: watermark, Since: watermark - h.ttl.Removal(0)})

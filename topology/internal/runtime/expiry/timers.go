@@ -13,8 +13,8 @@ import (
 // timestamp. The verb stores yesterday as the time of that record, but the key has just been used
 // and must stay.
 //
-// For such a key, the table has the later time from which its TTL runs (8 bytes, big endian). The
-// store removes the entries by that time.
+// For such a key, the table has the later time from which its TTL runs (8 bytes, big endian). No
+// timer deletes these entries: End lets the state store drop them once that time is old enough.
 const renewedTable = "renewed"
 
 // TimersTable describes the table of Timers.
@@ -72,7 +72,7 @@ func (t *Timers) End(c *keyed.Call, last int64) (int64, error) {
 	}
 
 	// live is the earliest renewal that still keeps a key beyond this timer. c.Renewed is the
-	// latest renewal in the key group.
+	// latest renewal in the key group. The threshold for dropping entries need not go beyond that.
 	live := c.Time - t.Removal(0) + 1
 	t.expired = max(t.expired, min(live, c.Renewed()+1))
 	t.renewed.Expire(t.expired)
@@ -90,9 +90,9 @@ func (t *Timers) End(c *keyed.Call, last int64) (int64, error) {
 	return t.Removal(int64(binary.BigEndian.Uint64(stored))), nil
 }
 
-// Due reports, in the call for a timer, whether a key with the given last record has expired. It
-// allows for the old records that Renew has noted. If the key has not expired, it sets the timer
-// again.
+// Due reports, in the call for a timer, whether a key with the given last record has expired. If
+// Renew has stored a later time for the key, the TTL runs from that time. If the key has not
+// expired, Due sets the timer again.
 func (t *Timers) Due(c *keyed.Call, last int64) (bool, error) {
 	end, err := t.End(c, last)
 	if err != nil {

@@ -18,7 +18,8 @@ type Use struct {
 	// Kept is the time from which the TTL runs for the removal of the entry. It is later than Last
 	// if the records were older than an estimated watermark. It is never negative.
 	Kept int64
-	// Last is the greatest time of the records. It alone decides whether a record starts the key again.
+	// Last is the greatest time of the records. The next record starts from empty state if it comes
+	// a TTL or more after Last; Kept plays no part in that comparison.
 	Last int64
 }
 
@@ -44,7 +45,8 @@ func (u Use) Dated() bool { return u.Last != Undated }
 func readTime(b []byte) int64 { return int64(binary.BigEndian.Uint64(b)) }
 
 // FirstUse returns the Use of a new key whose record has the time at. Without event time, the TTL
-// for its removal starts no earlier than the estimated watermark.
+// for its removal starts no earlier than the estimated watermark. Kept is also never below the
+// threshold of the key group, or the new entry would count as removed at once.
 func (h *Horizon) FirstUse(c *keyed.Call, at int64) Use {
 	u := Use{Kept: max(at, h.since(c.Group)), Last: at}
 	if !h.ttl.Timed {

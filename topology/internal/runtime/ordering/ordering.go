@@ -44,11 +44,12 @@ func OnArrival(c *verb.Compiler) bool {
 // InEventTime reports whether the arguments of an operator ask for the order of event time.
 func InEventTime(args []verb.Arg) bool { return verb.Arg{Items: args}.Get(Option).Text == eventTime }
 
-// OnDemand reports whether the arguments of an operator leave the order to its readers.
+// OnDemand reports whether the arguments of an operator have order: on_demand. The operator then
+// sorts by event time only for those operators downstream that need that order.
 func OnDemand(args []verb.Arg) bool { return verb.Arg{Items: args}.Get(Option).Text == onDemand }
 
-// Refuse reports a validation error if the operator has Option. what names the kind of the operator,
-// and why tells why its order is fixed.
+// Refuse reports a validation error if the operator has Option. The last two arguments go into the
+// message: the kind of operator, such as "a window", and the reason why its order is fixed.
 func Refuse(c *verb.Compiler, what, why string) {
 	if a := c.Args.Get(Option); a.Given() {
 		c.Errorf(a, "cannot be used with %s, %s; remove %s", what, why, Option)

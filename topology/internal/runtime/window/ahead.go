@@ -13,22 +13,25 @@ import (
 // warmAhead is the number of cells that are prefetched together.
 const warmAhead = 32
 
-// lookahead has the keys of the cells that the next records change, unless they are late.
+// lookahead has, for each of the next records, the key of the cell that it will change if it is not
+// late.
 type lookahead struct {
 	records []record.Record
 	// shadows are stand-ins for the records in Table.Warm. Each has the key of the state entry that
 	// its record changes.
 	shadows [warmAhead]record.Record
 	keys    []byte
-	// next is the index of the first record that keyOf has not passed.
+	// next is the index in records at which keyOf continues its search. Records are handled in
+	// order, so it never has to go back.
 	next int
 }
 
 // Ahead implements step.Ahead. It prefetches the cells of the first records.
 func (h *fixed) Ahead(records []record.Record) int { return h.warm(h.cells, records, true) }
 
-// Ahead implements step.Ahead. It prefetches the packs of the first records, and their separate
-// cells too if a record has needed one since the last call.
+// Ahead implements step.Ahead. It prefetches the packs of the first records. A pack is the entry
+// that holds the panes of one key (pack.go). A pane that does not fit there has an entry of its own
+// in cellsTable. Those entries are prefetched too if a record has needed one since the last call.
 func (h *packed) Ahead(records []record.Record) int {
 	if h.usedCells {
 		records, h.usedCells = records[:h.fixed.Ahead(records)], false

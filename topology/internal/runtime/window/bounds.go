@@ -26,8 +26,9 @@ func (g Grid) FirstOf(t int64) Bounds {
 	return Bounds{s.opens, s.closes}
 }
 
-// Admit reports whether the rows of the window w may be written. They may not if the source has
-// skipped records of that window at its start. A skipped or incomplete window gets a notice.
+// Admit reports whether the rows of the window w may be written. They may not if the source began
+// to read in the middle of that window, and so has skipped some of its records. A skipped or
+// incomplete window gets a notice.
 func (s *Spec) Admit(ctx *verb.Context, c *keyed.Call, w Bounds) bool {
 	windows := store{ctx: ctx, gap: s.Gap}
 	return windows.admit(c, w.Start, w.End)
@@ -37,5 +38,7 @@ func (s *Spec) Admit(ctx *verb.Context, c *keyed.Call, w Bounds) bool {
 // because the source has started within it.
 func (s *Spec) NoteCut(ctx *verb.Context, start int64) {
 	windows := store{ctx: ctx}
+	// A record up to Gap before start would have belonged to the same session. Gap is 0 for other
+	// windows.
 	windows.noteCut(start - s.Gap)
 }

@@ -11,12 +11,16 @@ import (
 // same windows, and its cell is their small partial result. To save reads and writes, the panes of
 // a key share one entry of the state, the pack. This file has its bytes, and packed.go uses them.
 
-// pack is the entry with the panes of one key. It is stored in sealedTable under the
-// record key and an empty suffix, which no node of a tree has.
+// pack is the entry with the panes of one key. A pane is identified by First and Last, the numbers
+// of the first and the last window in which it counts.
 //
-// The header has three window numbers; see cellsUntil, treeUntil and sealedUntil. The panes follow by
-// falling First and Last, so a record finds its pane near the start. Each has First (8 bytes),
-// Last - First (2), the length of its cell (4) and the cell. All numbers are big-endian.
+// Panes that do not fit into the pack are stored outside it: an open one in the state table
+// cellsTable, and a sealed one in the key's B+ tree in sealedTable. The pack is in sealedTable too,
+// under the record key and an empty suffix. The nodes of the trees never have an empty suffix.
+//
+// The header has three window numbers; see cellsUntil, treeUntil and sealedUntil. The panes follow
+// in descending order of First and Last, so a record finds its pane near the start. Each has First
+// (8 bytes), Last - First (2), the length of its cell (4) and the cell. All numbers are big-endian.
 type pack []byte
 
 const (
@@ -30,10 +34,12 @@ func isPack(key []byte) bool {
 	return ok && len(suffix) == 0
 }
 
-// cellsUntil returns the greatest First of the key's panes that went to cellsTable.
+// cellsUntil returns the greatest First of the key's panes that went to cellsTable. A pane with a
+// greater First need not be searched there.
 func (k pack) cellsUntil() int64 { return int64(binary.BigEndian.Uint64(k)) }
 
-// treeUntil returns the greatest Last of the key's panes outside the pack.
+// treeUntil returns the greatest Last of the key's panes outside the pack. A later window need not
+// read the tree.
 func (k pack) treeUntil() int64 { return int64(binary.BigEndian.Uint64(k[numberSize:])) }
 
 // sealedUntil returns the greatest First of the panes that were sealed in the pack.

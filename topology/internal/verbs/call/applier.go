@@ -76,9 +76,11 @@ func newApplier(ctx *verb.Context, s *settings, a *application) (_ verb.Async, e
 	return o, err
 }
 
-// take adds r to the queue, and its arguments to the next lane. A builtin is computed at once, and
-// needs no lane. The record holds back the current watermark until it leaves, or every watermark if
-// a table is still loading.
+// take adds r to the queue, and its arguments to the next lane. A builtin, which is a function such
+// as UUID that the operator computes itself, needs no lane.
+//
+// Until r leaves the queue, the output watermark stays at the current one, so that r cannot become
+// late. If a table upstream is still loading, the output has no watermark until then (see Advance).
 func (o *applier) take(_ *record.Batch, r *record.Record) (keep bool, err error) {
 	current, err := o.newRow(r)
 	if err != nil {
@@ -105,7 +107,8 @@ func (o *applier) take(_ *record.Batch, r *record.Record) (keep bool, err error)
 	return false, nil
 }
 
-// newRow returns r with the value that gets a result, which is nil for a deletion and a final change.
+// newRow returns a copy of r whose value is the row to which the function applies. Over a table,
+// that is the new row of the change. It is nil if the change deletes the row or makes it final.
 func (o *applier) newRow(r *record.Record) (current record.Record, err error) {
 	current = *r
 	if o.in.Table {
@@ -134,6 +137,7 @@ func (o *applier) evaluate(r *record.Record) ([]byte, error) {
 	return nil, errNoObject
 }
 
+// open implements handler. An entry needs no preparation, because the functions have no state.
 func (*applier) open(*entry) error { return nil }
 
 // apply implements handler. It stores the outcome as the answer for the entry's record. A rejection
@@ -171,7 +175,8 @@ func (o *applier) apply(e *entry, outcome *service.Outcome) error {
 	return nil
 }
 
-// checkType finds a result that would fail in a later step, where another on_error may apply.
+// checkType returns an error if result does not fit the function's declared type. Without this
+// check, the result would fail in a later step, whose on_error may differ from this operator's.
 func (o *applier) checkType(result []byte) error {
 	if o.returns == nil || len(result) == 0 {
 		return nil
@@ -199,7 +204,8 @@ func jsonList(results []service.Result) []byte {
 // Poll implements verb.Async. It runs the lanes, and then releases the records at the head of the
 // queue whose answers are complete.
 func (o *applier) Poll(b *record.Batch) (worked bool, err error) {
-	// While the first record waits, the other lanes must not pile up results without a limit.
+	// While the first record waits, the other lanes must not pile up results without a limit. So
+	// beyond a size, only the lane of the first record may start calls.
 	o.only = nil
 	if o.resultBytes > service.MaxReplyBytes {
 		o.only = o.answers[0].awaited

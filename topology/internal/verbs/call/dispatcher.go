@@ -21,8 +21,9 @@ import (
 // handler is the part of the operator that depends on whether it has a key. Its errors end the attempt
 // unless they are an outcomeError.
 type handler interface {
-	// open prepares the entry for e.first, which is the oldest item of its key. It may finish a wake-up
-	// instead, and marks it as done then. e.state need only be valid until the next call.
+	// open prepares the entry for e.first, which is the oldest item of its key. If that item needs
+	// no call, such as a wake-up for which no timer is due, open marks it as done instead. e.state
+	// need only be valid until the next call.
 	open(e *entry) error
 	// apply applies all of an outcome, or nothing.
 	apply(e *entry, o *service.Outcome) error
@@ -53,12 +54,15 @@ type dispatcher struct {
 	laneOf   []*lane
 	assigned int
 	breaker  breaker
-	// samples is nil unless the handler is a controller.
+	// samples has the arguments of recent successful calls, with which a lane tests whether the
+	// service is broken. It is nil unless the handler allows such control calls; see control.go.
 	samples *samples
 	// queueLimit is the number of items that should wait at most, given the recent speed of the
 	// service; see room.go.
 	queueLimit int
-	// only, unless it is nil, is the one lane that may start a call.
+	// only, unless it is nil, is the one lane that may start a call. The verb apply sets it to the
+	// lane that its oldest record waits for, when too many results have piled up behind that
+	// record.
 	only *lane
 	// noPartial is true if the service has announced that it can stop within an entry ("partial"),
 	// and has then not said how many events it has handled. The announcement is ignored from then
@@ -128,10 +132,12 @@ func (d *dispatcher) accept(b *record.Batch, r *record.Record, earliest int64) (
 	return nil
 }
 
-// enqueue adds an item to the lane of its key group. Lanes take new key groups in turn, because the
-// groups of a subtask may all have the same remainder. No result of the item is due before the time
-// earliest, so the item holds the watermark there. While a table upstream is loading, it holds back
-// every watermark.
+// enqueue adds an item to the lane of its key group. New key groups are assigned to the lanes
+// round-robin. The group number modulo the number of lanes would not do, because it may be the same
+// for all groups of a subtask. No result of the item is due before the time earliest, so the item
+// holds the watermark there. An item that comes while a table upstream is reading its initial rows
+// gets the hold record.NoTime. That holds back every watermark, and keeps holdBack from telling the
+// operators downstream that the load is over before they have the item's results.
 func (d *dispatcher) enqueue(r *record.Record, value []byte, earliest int64) *item {
 	if d.laneOf[r.Group] == nil {
 		d.laneOf[r.Group] = d.all[d.assigned%len(d.all)]
@@ -180,7 +186,7 @@ func (d *dispatcher) capacity() int { return 2 * d.lanes * d.batch }
 // Pending implements verb.Async. It omits the copies of events that wait for a retry (item.lent),
 // because the state has those events.
 func (d *dispatcher) Pending() []record.Record {
-	var own record.Batch // which is never reset
+	var own record.Batch // holds the copies; it is never reset, so they stay valid
 	for _, l := range d.all {
 		for _, it := range l.backlog.items {
 			if !it.lent {
@@ -208,7 +214,9 @@ func (d *dispatcher) poll() (worked bool, err error) {
 		if l.flight != idle && l.landed.Load() {
 			err = d.land(l)
 		}
-		// The first lane probes without work, so that the status shows a wrong address at once.
+		// The first lane probes even with an empty backlog, so that the status shows a wrong
+		// address at once. With NoRetries, as in a test, it does not, because a failed probe would
+		// end the run.
 		hasWork := len(l.backlog.items) > 0 || i == 0 && !l.probed && !d.ctx.NoRetries
 		if err == nil && l.flight == idle && hasWork && (d.only == nil || d.only == l) {
 			err = d.launch(l)
@@ -225,7 +233,8 @@ func (d *dispatcher) poll() (worked bool, err error) {
 // launch starts the next flight of an idle lane, which is a probe until the lane has probed. A call
 // waits for its turn at the throttle, which also sets its size in events. Building the request may
 // finish items without a call, and the turn is given back if no entry is left. A lane that suspects
-// a broken service adds a control; see control.go.
+// a broken service (doubted) also makes control calls, whose arguments are expected to work; see
+// control.go.
 func (d *dispatcher) launch(l *lane) error {
 	if !l.probed {
 		d.takeOff(l, probing)

@@ -18,7 +18,8 @@ import (
 // Store answers keys, as a database does. The subtasks of an instance share it. Each of its errors
 // is an outage, and no record is ever blamed for one.
 type Store interface {
-	// Fetch returns the answers for one or more of the first keys, which all differ. No answer is empty.
+	// Fetch returns the answers for keys, in their order. It may answer only the first few keys, but
+	// at least one. keys has no duplicates, and no answer is empty.
 	Fetch(ctx context.Context, keys [][]byte) ([][]byte, error)
 	// Probe returns the error that Fetch would return for any key.
 	Probe(ctx context.Context) error
@@ -44,7 +45,7 @@ type Enricher interface {
 
 // FetchLimits bound the load on a Store.
 type FetchLimits struct {
-	// Batch is the most records of one fetch, and Fetches the most that an instance has in flight.
+	// Batch limits the records of one fetch. Fetches limits the concurrent fetches of an instance.
 	Batch, Fetches int
 	Timeout        time.Duration
 }
@@ -80,13 +81,13 @@ func (f *Fetcher) New(ctx *verb.Context, e Enricher) (_ verb.Async, err error) {
 // maxTurnBytes is the size of the results after which Process and Poll finish no further record.
 const maxTurnBytes = 8 << 20
 
-// fetching is the operator of a Fetcher. The value of an item is its key for the Store, and the state
-// of an entry is its known answer.
+// fetching is the operator of a Fetcher. It reuses two fields of the dispatcher: item.value holds
+// the record's key for the Store, and entry.state holds the answer if Enricher.Known has one.
 type fetching struct {
 	*dispatcher
 	*step.Each
 	enricher Enricher
-	// asked is a time before the current flight began.
+	// asked is a time before the current fetch began; see Enricher.Learn.
 	asked time.Time
 
 	// The remaining fields describe the current turn, which is one call of Process or Poll. memory
@@ -125,7 +126,8 @@ func (o *fetching) arrive(_ *record.Batch, r *record.Record) (keep bool, err err
 
 	if o.Waiting() == 0 && o.resultBytes < maxTurnBytes {
 		if answer := o.enricher.Known(key, o.now); answer != nil {
-			r.Headers = record.PublicHeaders(r.Headers) // as in the backlog
+			// Drop Weir's internal headers, which a record also loses if it goes through the backlog.
+			r.Headers = record.PublicHeaders(r.Headers)
 			return false, step.Fatal(o.emit(r, answer))
 		}
 	}
@@ -198,7 +200,7 @@ type storeClient struct {
 	index map[string]int
 }
 
-// Partial implements transport.
+// Partial implements transport. Only a service can stop partway through the events of one entry.
 func (*storeClient) Partial() bool { return false }
 
 // Probe implements transport.

@@ -18,7 +18,8 @@ import (
 const minPause, maxPause = 100 * time.Millisecond, 5 * time.Second
 
 // lane sends the items of some key groups, one call at a time. The subtask's goroutine owns it, except
-// that the goroutine of a flight has request.call, reply and its findings until it sets landed.
+// that the goroutine of a flight owns request.call, reply, err, took, suspect and cleared until it
+// sets landed.
 type lane struct {
 	backlog backlog
 	request request
@@ -34,16 +35,18 @@ type lane struct {
 	// duration.
 	size int
 	took time.Duration
-	// doubted is true from the time that the breaker has refused a call, because too many events
-	// failed, until a call has no more failed events than accepted ones. The calls in that period
-	// may have a control, which is a further call with arguments that are expected to work; see
-	// control.go. cleared is true if the control has passed both before and after the current call.
+	// doubted becomes true when so many events have failed that the service itself seems broken
+	// (see breaker in policy.go). It stays true until a call has no more failed events than accepted
+	// ones. The calls in that period may have a control, which is a further call with arguments that
+	// are expected to work; see control.go. cleared is true if the control has passed both before
+	// and after the current call.
 	doubted, cleared bool
 	control          control
 	// guesses counts how often the lane has picked waiting items for a control; see lane.guess.
 	guesses int
 
-	// caller is the lane's place at the throttle, and limits are its own bounds on the next call.
+	// caller is the lane's handle on the service.Throttle that all lanes share. limits are the
+	// lane's own bounds on the next call.
 	caller *service.Caller
 	limits limits
 	// throttled is true if the throttle has kept items of the backlog out of the request.
@@ -93,7 +96,7 @@ func (l *lane) fly(ctx context.Context, client transport, kind flight, pause tim
 	l.landed.Store(true)
 }
 
-// call sends the request and stores the findings in l. If the lane has a control, that is sent
+// call sends the request and stores the outcome in l. If the lane has a control, that is sent
 // before and after the request, to tell a failure of these events from one of the service.
 func (l *lane) call(ctx context.Context, client transport) {
 	call := &l.request.call

@@ -8,7 +8,9 @@ const (
 	maxStrikes = 3
 	// outageEvents is the number of failed events in a row that count as an outage of the service.
 	outageEvents = 10
-	// maxResamples is how often a small call in which most events fail is repeated while calls grow.
+	// maxResamples limits how often a call is repeated because most of its events have failed while
+	// the throttle kept it small. The throttle lets calls grow, and a larger call tells better
+	// whether the service is broken or only a few events are bad.
 	maxResamples = 8
 )
 
@@ -18,8 +20,9 @@ type blame int
 const (
 	// noBlame is for a failure that the load or the service explains.
 	noBlame blame = 0
-	// someBlame is for a timeout at the least load while other events time out too. The service is
-	// probably stuck, but several poison events look the same, and they must not block it for ever.
+	// someBlame is for a timeout of a call that had one event and was the only call in flight,
+	// while other events time out too. The service is probably stuck, but several poison events
+	// look the same, and they must not block it for ever.
 	someBlame blame = 1
 	// fullBlame is for a failure that only the event explains. It is one strike, and weighs as much
 	// as four of someBlame.
@@ -37,7 +40,8 @@ type limits struct {
 	// failures counts the failures of the lane's first event on its own, and blame is their sum.
 	failures int
 	blame    blame
-	// alone is true if that event has timed out. Its calls then exclude all others of the instance.
+	// alone is true if that event has timed out. No other call of this instance to the service may
+	// then be in flight during its calls, so that load cannot explain another timeout.
 	alone bool
 }
 
@@ -62,7 +66,8 @@ func (l *limits) failed(entries, events int, b blame) (isolated bool) {
 
 // timedOut halves the size of calls after a timeout, and reports whether the call has a single
 // event that has failed often enough. The timeout counts against the event only if the call was the
-// only one in flight. suspect is true if the service had no other abandoned work either.
+// only one in flight. The service may also still be working on other calls that have timed out
+// earlier, which would explain the timeout. suspect is true if there are none.
 func (l *limits) timedOut(entries, events int, suspect bool) (isolated bool) {
 	b := noBlame
 	if l.alone && suspect {
@@ -82,10 +87,13 @@ func (l *limits) succeeded(events int) {
 	}
 }
 
-// tally counts the events of a call. An event that the service has rejected on purpose is in neither
-// count: a broken release may well check its input before it fails.
+// tally counts the events of a call, for the breaker. An event that the service has rejected on
+// purpose is in neither count. It is no failure, but no sign of health either: a broken version of
+// the service may still reject invalid input correctly, and fail on all valid input.
 type tally struct {
-	// failed events have been isolated or rejected as unexpected. accepted ones were not rejected.
+	// failed counts the events that were found to make calls fail (see limits.failed), or for which
+	// the service has reported an unexpected error of its handler. accepted counts those that it
+	// has not rejected.
 	failed, accepted int
 }
 

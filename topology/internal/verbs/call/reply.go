@@ -14,6 +14,12 @@ import (
 // kinds. In an outage the service is at fault, so the lane waits and repeats the call. Otherwise an
 // event may be at fault, so the lane sends smaller calls until that event is alone, and then gives
 // it to on_error. policy.go has the limits for both.
+//
+// A probe is a call without keys, which tests whether the service is reachable. A broken release is
+// a deployed version of the service that fails most events. The breaker (policy.go) keeps it from
+// sending a whole topic to on_error: once too many events have failed, further failures count as
+// an outage. A control (control.go) is an extra call that is expected to work. If it does,
+// lane.cleared is set: the service works, so the events are at fault and the breaker is not asked.
 
 // outcomeError is an outcome that exceeds a limit or names an unknown branch. Its entry counts as a
 // failed call.
@@ -64,13 +70,16 @@ func (d *dispatcher) callFailed(l *lane, cause *service.Error) error {
 	entries, events := len(l.request.entries), l.request.count
 	switch {
 	case cause.Kind != service.Failed:
-		// One event can make the whole call wait, so a large call might never succeed.
+		// A single slow or unavailable event fails the whole call, so a large call might never
+		// succeed. The next call is therefore smaller, although no event is blamed.
 		if cause.TimedOut || cause.Status == http.StatusServiceUnavailable {
 			l.limits.failed(entries, events, noBlame)
 		}
 		return d.outage(l, cause)
 	case !cause.TimedOut:
 		return d.narrow(l, cause, l.limits.failed(entries, events, fullBlame))
+	// The call has timed out with a single event, while the instance had no other call in flight.
+	// But other events time out too, so the service is probably stuck, and is shown as unavailable.
 	case l.limits.alone && !l.suspect:
 		l.down = true
 		d.stats.SetUnavailable(&service.Error{
@@ -130,7 +139,8 @@ func (d *dispatcher) doubt(l *lane, example string) error {
 	return d.outage(l, brokenRelease(example))
 }
 
-// count tells the breaker about finished events, unless a control has shown that the service works.
+// count tells the breaker about finished events. It skips a call with failed events if a control
+// has shown that the service works, because those failures are no sign of a broken release.
 func (d *dispatcher) count(l *lane, t tally) {
 	if !l.cleared || t.failed == 0 {
 		d.breaker.note(t)

@@ -26,9 +26,9 @@
 //	regular      Any two inputs with join.ttl. Both sides are stored, and a key can have many rows
 //	             on each (regular.go).
 //
-// A lookup or a regular join without an equal key can broadcast: it copies its right side to
-// several fixed keys, and each left row meets one whole copy (broadcast.go). Those keys are called
-// replicas, or lanes in a lookup that keeps the order of its records (lanes.go).
+// A lookup or a regular join whose condition gives no join key can broadcast: it copies its right
+// side to several fixed keys, and each left row meets one whole copy (broadcast.go). Those keys are
+// called replicas, or lanes in a lookup that keeps the order of its records (lanes.go).
 //
 // # Rows that become final
 //
@@ -37,9 +37,10 @@
 // says that the row will never change again. The join can then free the row, and declare its
 // results final in turn. If north sells again, that is a new row with the same key.
 //
-// tables_final.go has the rules for two tables, and expiry.go those for a regular join. A record is
-// in doubt if it would meet a row whose final change may still be on its way (doubt.go). With
-// left_rest, a final row rests: it stays a while longer, in case its key returns (rest.go).
+// tables_final.go has the rules for two tables, and expiry.go those for a regular join. A record
+// that would match a row whose TTL may have ended, but whose final change has not come yet, is
+// called in doubt, and must wait (doubt.go). With left_rest, a final row rests: it stays a while
+// longer, in case its key returns (rest.go).
 //
 // # Terms
 //

@@ -20,8 +20,8 @@ import (
 // closed. An outer join emits it at that point if it has had no match.
 
 // An entry key in a tree of waiting records is the event time and a sequence number of the record's
-// key. Records are processed in order, so the number stands for the origin. Each entry has a timer
-// that removes it; see timerTag.
+// key. The number counts up in the order of processing, so it breaks ties between records with the
+// same time, as their origins would. Each entry has a timer that removes it; see timerTag.
 const timeSize, entryKeySize = 8, 16
 
 // waiting is a record that waits for matches. It is stored as a byte that is 1 if matched is set, and
@@ -134,7 +134,8 @@ func (h *intervalJoin) meet(c *keyed.Call, r *record.Record, own half) error {
 			"shorten join.between, or filter the key out", clip.Middle(string(c.Key), 64), n.waiting[r.Side], sideNames[r.Side])
 	}
 
-	late := h.lateOnArrival(c, r) // its matches may have left, so it never counts as unmatched
+	// The matches of a late record may already have left the state, so it never counts as unmatched.
+	late := h.lateOnArrival(c, r)
 	switch matched, next, err := h.match(c, r, n, own); {
 	case err != nil:
 		return err
@@ -186,8 +187,8 @@ func (h *intervalJoin) match(
 			return true, err
 		}
 		matched = true
-		// Note the first match of the stored record. A record in the log needs no such mark,
-		// because it has no result when it leaves.
+		// Note the first match of the stored record. Records that have no result when they expire
+		// may be stored in a log in place of the tree (log.go), and need no such mark.
 		if inTree && e.Value[0] != 1 && h.tracksMatches(other) {
 			h.marked = append(h.marked, btree.Entry{Key: bytes.Clone(e.Key), Value: append([]byte{1}, e.Value[1:]...)})
 		}
@@ -200,12 +201,14 @@ func (h *intervalJoin) match(
 	if err == nil && len(h.marked) > 0 {
 		err = h.storeMarked(c, other)
 	}
-	// An earlier call has found a match, even if a changed join.between leaves none for this one.
+	// A cursor means that an earlier call for r has found a match. So r counts as matched even if
+	// this call finds none, as can happen if an edit has changed join.between in between.
 	return matched || c.Cursor != nil, next, err
 }
 
-// storeMarked stores h.marked. A record that is decided leaves the tree, so that no scan passes it
-// again. It counts as waiting until its timer fires.
+// storeMarked stores h.marked. A record for which only the first match counts (decidedByOneMatch)
+// is deleted from the tree instead, so that later scans need not skip it. It still counts as
+// waiting until its timer fires.
 func (h *intervalJoin) storeMarked(c *keyed.Call, side uint8) error {
 	tree := h.tree(c, side)
 	if !h.decidedByOneMatch(side) {
@@ -281,8 +284,12 @@ func (h *intervalJoin) wait(c *keyed.Call, r *record.Record, n *counts, matched 
 	return h.storeCounts(c, n)
 }
 
-// timerTag returns the tag for an entry key that is followed by its side. Tags sort as their records
-// were processed, so a later due time takes the place of the event time, which moves to the end.
+// timerTag returns the tag of the timer that removes a waiting record. keyAndSide is the record's
+// entry key followed by its side, and normally that is the tag.
+//
+// Timers of the same time fire in the order of their tags, which must be the order in which their
+// records were processed. So if the record was due after its event time, the tag starts with the
+// due time, and the event time moves to the end.
 func timerTag(keyAndSide []byte, due int64) []byte {
 	if due <= record.ReadTime(keyAndSide) {
 		return keyAndSide

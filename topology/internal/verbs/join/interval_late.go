@@ -15,9 +15,11 @@ import (
 // The interval of a record ends with the last event time that it can match. A record that is behind
 // the watermark is late if that interval, or the window that final_at names, has closed.
 //
-// Such a record is also late wherever a missed match could make an unmatched result false. If the
-// join emits the unmatched records of the other side, on_late applies at once. Otherwise on_late
-// takes the place of the record's own unmatched result.
+// Even if its interval is open, a record behind the watermark may have missed a match that has
+// already left the state. An outer join would then wrongly emit one of the two as unmatched, so
+// there the record counts as late too. If the join emits the unmatched records of the other side,
+// on_late applies at once. If it emits only those of the record's own side, on_late applies when
+// the record has found no match, in place of its unmatched result.
 //
 // These rules read only the times of the records, so the order of arrival changes no result.
 
@@ -48,9 +50,11 @@ func (h *intervalJoin) inTime(c *keyed.Call, r *record.Record, other keyed.Times
 		(otherDue > due || other.Event+h.waitOf(1-r.Side) >= due)
 }
 
-// emitDelayed emits a pair that is behind the watermark because of its stored record. Only an inner
-// join on arrival has stored a record that is due later. The pair has the source of that record, as it
-// would in the other order, because the source chooses on_late downstream.
+// emitDelayed emits a pair whose stored record was behind the watermark, and is due later than the
+// current record. That happens only in an inner join that works on arrival, because other joins
+// handle records in the order of their due times. The pair gets the due time and the source of the
+// stored record, as if that had come second. The source matters because its on_late applies if the
+// pair is late downstream.
 func (h *intervalJoin) emitDelayed(c *keyed.Call, stored []byte, timestamp int64, pair [2]half) error {
 	w, err := readWaiting(bytes.Clone(stored), c.Key, h.ctx.Sources)
 	if err != nil {
@@ -85,8 +89,9 @@ func (h *intervalJoin) admit(c *keyed.Call, r *record.Record, e *envelope) (bool
 
 	matchable := !e.nullKey && !e.nullPart
 	switch {
-	// Upper-Lower after the time of r, the interval of the last record that could match r has
-	// closed too.
+	// The interval of r has closed, and r can match nothing. Either its key is null or contains a
+	// null, or the intervals of all possible matches have closed too. The last of those ends
+	// Upper-Lower milliseconds after the event time of r.
 	case h.hasClosed(c, r) && (!matchable || c.Time > r.Timestamp+h.Upper-h.Lower):
 		return false, h.late(r)
 	case !matchable:

@@ -29,13 +29,15 @@ type output struct {
 	// result and halves are the records that select sees.
 	result record.Record
 	halves [2]record.Record
-	// hasMatched is true once a pair has had both sides.
+	// hasMatched is true once a pair has had both sides. Until then the join counts its input rows
+	// and keeps example keys, for a notice that the keys of the two sides never match. A broadcast
+	// compares no keys, so there it is true from the start.
 	hasMatched bool
 }
 
 func newOutput(ctx *verb.Context, j *join) *output {
 	o := &output{join: j, ctx: ctx, project: step.Project{Frame: ctx.Frame, Schema: ctx.Output}}
-	o.condition, o.hasMatched = ctx.Program(j.on), j.Broadcast // a broadcast has no keys that could differ
+	o.condition, o.hasMatched = ctx.Program(j.on), j.Broadcast
 	o.pairing = pairing.NewEvaluator(ctx.Pairing)
 	for _, e := range j.columns {
 		o.project.Values = append(o.project.Values, ctx.Program(e))
@@ -69,8 +71,8 @@ func (o *output) row(c *keyed.Call, result *record.Record, pair [2]half) ([]byte
 }
 
 // rowOrReject evaluates select for a pair. If select fails, it applies on_error to this pair alone
-// and returns nil. It serves a record that has many results, or whose change of the state must
-// stay, and which therefore cannot be rejected as a whole.
+// and returns nil. Handlers use it where they cannot reject the whole record, because that has
+// other results too, or must still be applied to the state.
 func (o *output) rowOrReject(c *keyed.Call, result *record.Record, pair [2]half) ([]byte, error) {
 	value, cause := o.row(c, result, pair)
 	if cause == nil {
@@ -102,7 +104,9 @@ func (o *output) rejectPair(result *record.Record, pair [2]half, cause error) er
 // An error is held until the checkpoint, and a further change of the same result cancels it; see
 // package failing. In a join with final rows, errors count at once.
 func (o *output) tableRow(c *keyed.Call, result *record.Record, pair [2]half) ([]byte, error) {
-	if !o.FinalRows { // a new row can have the key of a final one, whose error must stay
+	// With final rows, a new row can have the key of a final one. Its change must not cancel the
+	// error of the final row, so no error is held.
+	if !o.FinalRows {
 		id := failing.ID{Key: c.Key, Row: pair[verb.Left].Key}
 		o.ctx.Failing.Retract(result, id)
 		o.ctx.Failing.Begin(c.Group, id)
@@ -128,8 +132,8 @@ func (o *output) endTableRow(result *record.Record) {
 	o.ctx.Failing.End()
 }
 
-// unwrapping returns reject for records with envelopes. The rejected record has its own key and value,
-// and a row becomes JSON.
+// unwrapping wraps reject for records with envelopes. It gives a record its original key and value
+// back before it passes it to reject, and converts a typed row to JSON.
 func (o *output) unwrapping(reject step.Reject) step.Reject {
 	return func(r *record.Record, cause error) error {
 		if r.Value == nil { // a timer
@@ -158,7 +162,8 @@ func (o *output) late(r *record.Record) error {
 	return step.Fatal(o.unwrapping(o.ctx.Late)(r, &eventtime.LateError{Time: r.Timestamp, Watermark: r.Due()}))
 }
 
-// passAs is c.Pass with the key and the key group of result. r is the record of the call.
+// passAs emits r, the record of the call, with a new value, as c.Pass does. The emitted record has
+// the key and the key group of result.
 func passAs(c *keyed.Call, r, result *record.Record, value []byte) {
 	key, group := r.Key, r.Group
 	r.Key, r.Group = result.Key, result.Group

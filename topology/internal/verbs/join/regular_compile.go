@@ -36,7 +36,9 @@ func (c *compiler) regular(two *verb.TwoInputs) {
 	}
 	c.In.Timed = left.Shape.Timed && right.Shape.Timed
 	j.arrival = ordering.OnArrival(c.Compiler)
-	// The readers of a table with event time would sort changes that were made in another order.
+	// If the join works on arrival and its results are a table, they get no event time. Otherwise
+	// the operators downstream would sort the changes by time, and so apply them in another order
+	// than the join has made them in.
 	j.Ordered = c.In.Timed && (!j.arrival || !j.makesTable())
 	two.Timed, two.ByPair = j.Ordered, j.makesTable()
 	two.Warnings = j.outlastChanges()
@@ -71,8 +73,8 @@ func (j *join) outlastChanges() (warnings []string) {
 }
 
 // finalAfter returns the age after which no result of the join changes, or 0 if there is no such
-// age (verb.TwoInputs.FinalAfter). A pair is final once either row has expired. The result that a
-// row has alone is final once that row has.
+// age (verb.TwoInputs.FinalAfter). A pair is final once either row has expired. A result without
+// the other side, such as that of an unmatched row, is final only once its own row has expired.
 //
 // In the order of arrival, no age is safe. Each subtask then takes its clock from the records that
 // it has seen, so a reader's clock can be ahead by any amount.
@@ -107,8 +109,8 @@ func (c *compiler) ttl(a verb.Arg) int64 {
 }
 
 // checkType reports a join.type that the kind of the join lacks. A broadcast cannot emit unmatched
-// right rows. The types right, semi and anti need a regular join or an interval join, or for the
-// last two a broadcast.
+// right rows. The types right, semi and anti need a regular join or an interval join. A broadcast
+// lookup can be a semi or an anti join too.
 func (c *compiler) checkType() {
 	switch j, a := c.join, c.args.Get("type"); {
 	case j.Broadcast && j.keepsUnmatched(verb.Right):
@@ -120,10 +122,13 @@ func (c *compiler) checkType() {
 	}
 }
 
-// compareTTL describes a change of join.ttl. A stored row keeps its timer, or stays without one.
-// option is the name that the messages use for join.ttl.
+// compareTTL describes a change of join.ttl. The change does not affect the expiry timers of the
+// stored rows: an existing timer keeps its time, and a row without one gets none. option is the
+// name that the messages use for join.ttl.
 func (s *State) compareTTL(was *State, option string) (c verb.Comparison) {
-	if was.Forgets() && !s.Forgets() { // only the TTL tells a later change that the table is incomplete
+	// The stored table of results lacks those of expired rows, and only the TTL shows that. Without
+	// it, a later edit would take the table for complete.
+	if was.Forgets() && !s.Forgets() {
 		c.Refusal = "it has no TTL any more, but its table lacks the rows that have expired; " +
 			"to keep all further rows, use a long TTL such as 36500d"
 		return c

@@ -22,7 +22,8 @@ func (s *State) Reshaped(inputs []*keyed.Reshaping) verb.State {
 	return &reshaped
 }
 
-// ReshapeEnvelopes returns the conversion of the records that the sides of a join send to its verb.
+// ReshapeEnvelopes returns the conversion of the records that the steps of the two inputs (side.go)
+// send to the join's operator. It converts the row at the end of each envelope.
 func (*State) ReshapeEnvelopes(inputs []*keyed.Reshaping) keyed.Rewrite {
 	return func(r *record.Record) ([]byte, error) {
 		e, err := open(r)
@@ -78,7 +79,9 @@ func (s *State) Reshape(inputs []*keyed.Reshaping) verb.Migration {
 	})
 }
 
-// reshapePair rewrites a left and a right row that are stored as a change, from the given offset on.
+// reshapePair rewrites a left and a right row that are stored from the given offset on. They use
+// the encoding of package change, with the left row as the old one and the right row as the new
+// one.
 func reshapePair(inputs []*keyed.Reshaping, stored []byte, offset int) ([]byte, error) {
 	if len(stored) < offset {
 		return nil, errCorrupt

@@ -38,7 +38,8 @@ type sideStep struct {
 	pairing *pairing.Evaluator
 	// out collects the results of the current batch.
 	out []record.Record
-	// row is a change with one of its rows as the value.
+	// row is a scratch copy of the current change, whose value is replaced by the old or the new
+	// row, so that expressions can read that row.
 	row record.Record
 	buf []byte
 }
@@ -58,10 +59,14 @@ func (j *join) newSide(ctx *verb.Context, side int, input string) (verb.Operator
 	if j.sides[side].Shape.Table { // tables come before streams
 		apply, reject, class = s.tableChange, change.RejectRows(reject), 0
 	}
-	if j.looksUpRows() && side == verb.Left { // a row finds the version of its own millisecond
+	// In a row lookup, both sides are tables. The left one sorts like a stream, after the right one,
+	// so that a left row sees a right change of the same millisecond.
+	if j.looksUpRows() && side == verb.Left {
 		class = 1
 	}
-	if own := &j.sides[side]; j.Ordered || own.Shape.Timed && own.Name != input { // the side merges inputs
+	// The records need new origins if the join sorts by due time (Ordered), or if this side has event
+	// time and merges several inputs. Such a side has another name than the input.
+	if own := &j.sides[side]; j.Ordered || own.Shape.Timed && own.Name != input {
 		s.prefix = append(append([]byte{class}, input...), 0)
 	}
 	s.Each = step.NewEach(ctx.Validator().Around(verb.Func(func(b *record.Batch, r *record.Record) (bool, error) {
@@ -70,8 +75,9 @@ func (j *join) newSide(ctx *verb.Context, side int, input string) (verb.Operator
 	return s, nil
 }
 
-// Process implements verb.Operator. A change of a foreign key has two results, so all results are
-// collected beside the batch.
+// Process implements verb.Operator. A row whose join key changes gives two results, so the batch
+// cannot be rewritten in place. The results are collected in s.out, which then replaces its
+// records.
 func (s *sideStep) Process(b *record.Batch) error {
 	s.out = s.out[:0]
 	if err := s.Each.Process(b); err != nil {
@@ -81,8 +87,9 @@ func (s *sideStep) Process(b *record.Batch) error {
 	return nil
 }
 
-// Advance implements verb.Timed for the table of a join with at: latest. That table holds the stream
-// back while it loads, and never by its time.
+// Advance implements verb.Timed for the table of a join with at: latest. The stream must wait for
+// that table while it reads its initial rows (w.Loading), but never for its event time. So the
+// table's watermark is moved to the end of time.
 func (*sideStep) Advance(w record.Watermark, _ *record.Batch) (verb.Progress, error) {
 	w.Time, w.Front = record.EndOfTime, record.LastFront()
 	return verb.Progress{Watermark: w}, nil
@@ -103,8 +110,8 @@ func (s *sideStep) streamRecord(b *record.Batch, r *record.Record) error {
 // tableChange sends the new row of a change to its join key, and removes the old row if that had
 // another one. A final change goes to the join key of its row.
 //
-// A row whose key fails counts as absent. Its error is held until the checkpoint, and is cancelled
-// if the row changes before then; see package failing.
+// If the key expression fails for a row, the row counts as absent. The error is held until the
+// checkpoint, and is cancelled if the row changes before then; see package failing.
 func (s *sideStep) tableChange(b *record.Batch, r *record.Record) error {
 	before, after, err := change.Rows(r.Value)
 	if err != nil {
@@ -147,7 +154,8 @@ func (s *sideStep) tableChange(b *record.Batch, r *record.Record) error {
 }
 
 // moveBetween returns envelope.move for an update of a row. It is 0 if the join key stays the same.
-// Only the stage Merge needs a hash of the two keys.
+// Otherwise it is AnyMove, unless the results pass the stage Merge. That stage needs a hash of the
+// two keys to match the removal under the old key with the insertion under the new one.
 func (s *sideStep) moveBetween(from, to joinKey) stage.Move {
 	switch {
 	case change.Same(from.text, to.text) && from.nullPart == to.nullPart:

@@ -9,15 +9,17 @@ import (
 // State may be on disk, where reading one key at a time is slow. The operator therefore shows a
 // join of two tables its next records first, and this file prefetches the rows that they will need.
 
-// Ahead implements step.Ahead. A record from the queue has no side yet, so both rows are prefetched.
+// Ahead implements step.Ahead. It prefetches both the left and the right row of each key. The
+// records that wait in the operator's queue are shown to Ahead without their Side, so it cannot
+// tell which row they need.
 func (h *primaryKeyJoin) Ahead(records []record.Record) int {
 	n := h.rows[verb.Left].Warm(records, h.ctx.Group)
 	tables.WarmAll(h.rows[verb.Right], records[:n], h.ctx.Group)
 	return n
 }
 
-// Ahead implements step.Ahead. It prefetches the right rows. The trees of the left rows are
-// prefetched only while the state often misses the cache.
+// Ahead implements step.Ahead. It prefetches the right rows. Prefetching the trees of the left rows
+// takes extra work to compute their keys, which pays only while the state often misses the cache.
 func (h *foreignKeyJoin) Ahead(records []record.Record) int {
 	n := h.right.Warm(records, h.ctx.Group)
 	if tables.Fetching(h.right) {
@@ -27,8 +29,9 @@ func (h *foreignKeyJoin) Ahead(records []record.Record) int {
 	return n
 }
 
-// referrerKey returns the primary key of a left change. It is nil for a right one, which visits all
-// referrers.
+// referrerKey returns the entry of the tree of referrers that r will need: for a change of a left
+// row, that row's primary key. A change of a right row needs all its referrers, and the result is
+// nil.
 func referrerKey(r *record.Record) []byte {
 	var e envelope
 	if !isLeft(r) || e.read(r.Key, r.Value) != nil {

@@ -65,7 +65,8 @@ func (c Call) isRank() bool {
 	return c.Function == rowNumber || c.Function == rank || c.Function == denseRank
 }
 
-// isAggregate reports whether c is neither a rank nor lag or lead. Only those two have an Offset.
+// isAggregate reports whether c is neither a rank nor lag or lead. Only lag and lead have an
+// Offset.
 func (c Call) isAggregate() bool { return c.Offset == 0 && !c.isRank() }
 
 // call is a compiled Call.
@@ -98,8 +99,9 @@ func (c call) same(d call) bool {
 // isCall tells the verb's calls from other functions, which include max(a, b).
 func isCall(site expression.CallSite) bool {
 	if f, known := accumulate.Parse(site.Name); known {
-		// Expressions have ordinary functions with the names of some aggregates, but of none that
-		// package accumulate lists after Last. Those aggregates may have a second argument.
+		// Some aggregates share their name with an ordinary function, so a comma between arguments
+		// means the ordinary one. The aggregates that package accumulate lists after Last have no
+		// such namesake, and may take a second argument themselves.
 		return site.Commas == 0 || f > accumulate.Last
 	}
 	return slices.Contains([]string{lag, lead, rowNumber, rank, denseRank}, site.Name)

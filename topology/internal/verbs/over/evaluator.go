@@ -26,7 +26,10 @@ type evaluator struct {
 	aggregates *accumulate.Arguments
 	// arguments and results have a value for each call. own has the value of each read.
 	arguments, results, own []row.Value
-	// frames and inputs belong to the formulas. A result may be a view into its input.
+	// frames and inputs have an element for each field with a formula. The input is a record that
+	// holds the formula's operands, and the expression.Frame evaluates the formula on it; that is
+	// not a window frame. Each formula needs its own, because its result may refer to the memory of
+	// its input.
 	frames []*expression.Frame
 	inputs []record.Record
 	// The others are scratch memory.
@@ -58,7 +61,7 @@ func newEvaluator(p *plan, ctx *verb.Context) *evaluator {
 // evaluate runs all expressions that read r. It sets the results to the defaults of the calls. Only
 // lag and lead can have a default, and the other results start as null.
 func (e *evaluator) evaluate(r *record.Record) error {
-	values, err := e.aggregates.Eval(r) // this also loads the frame
+	values, err := e.aggregates.Eval(r) // this also loads r into e.ctx.Frame
 	if err != nil {
 		return err
 	}
@@ -74,8 +77,8 @@ func (e *evaluator) evaluate(r *record.Record) error {
 			e.results[i], err = e.eval(c.fallback, c.column.Argument.Type())
 		}
 		if err == nil {
-			// The argument also counts in the rows of other records, which would fail in place of
-			// this one.
+			// Reject a bad argument now. Once stored, it would go into the results of other
+			// records, and those would fail instead of this one.
 			err = requireFinite(e.arguments[i])
 		}
 		if err != nil {
@@ -86,7 +89,8 @@ func (e *evaluator) evaluate(r *record.Record) error {
 }
 
 // requireFinite returns an error for NaN and for an infinite float. It exempts a float that keeps
-// the text it was read from.
+// the text it was read from, such as 1e999, because that text can still be written as a JSON
+// number.
 func requireFinite(v row.Value) error {
 	if v.Kind() == row.IsFloat && !v.HasLiteral() && (math.IsNaN(v.Float()) || math.IsInf(v.Float(), 0)) {
 		return fmt.Errorf("%v is not a finite number", v.Float())
@@ -94,7 +98,7 @@ func requireFinite(v row.Value) error {
 	return nil
 }
 
-// readOwn evaluates the reads on the record in the frame.
+// readOwn evaluates the reads on the record that is loaded in e.ctx.Frame.
 func (e *evaluator) readOwn() (err error) {
 	for i, r := range e.reads {
 		if e.own[i], err = e.eval(r.program, r.program.Type()); err != nil {

@@ -13,7 +13,9 @@ import (
 // or record.EndOfTime. But a record that waits for lead must get its row when a bounded input ends.
 // Such a key gets record.MaxTime, which the watermark passes only then.
 func (h *handler) endWithoutTTL() int64 {
-	if h.ahead > 0 || h.head.settled > h.head.waiting.first { // only the end of the input gets this far
+	// The operator has a lead (h.ahead is its greatest offset), or the key has a settled record that
+	// still waits.
+	if h.ahead > 0 || h.head.settled > h.head.waiting.first {
 		return record.MaxTime
 	}
 	return record.EndOfTime
@@ -41,14 +43,15 @@ func (h *handler) expire(c *keyed.Call) (err error) {
 		}
 	}
 
-	// The key is still in use. A key with head.rows == 0 skips this check and those below: its
-	// removal may already have begun in an earlier call.
+	// The key is still in use. head.rows is 0 if forget has begun to remove the key in an earlier
+	// invocation. Such a key skips this check and those below, so that its removal is finished.
 	if h.head.rows > 0 && end > c.Time {
 		h.head.timer = record.EndOfTime
 		return h.save(c, h.schedule(c))
 	}
-	// The TTL has ended, but package keyed may ask to keep the state longer. That is not done if
-	// there is a lead, because the waiting records get their rows only when the key is removed.
+	// The TTL has ended, but GroupEnd may ask to keep the state longer, as when the slowest
+	// partition has not got that far. That is not done if there is a lead, because the waiting
+	// records get their rows only when the key is removed.
 	if next := c.GroupEnd(end); h.head.rows > 0 && h.ahead == 0 && next > c.Time {
 		h.head.timer = next
 		return h.save(c, c.SetTimer(next, nil))
@@ -67,8 +70,9 @@ func (h *handler) expire(c *keyed.Call) (err error) {
 // rangeIsOpen reports whether the current key must stay although its expiry timer has fired. With
 // order: arrival, a range can measure Kafka timestamps, while the timer follows event times. The
 // watermark then cannot tell whether a later record will still have the key's records in its range.
-// So the key stays until the Kafka timestamps have passed twice its range, as for a source without
-// event time.
+// So the key stays until both the newest Kafka timestamp and the wall clock are twice the longest
+// range (h.ttl) past its last record. A source without event time gets the same margin, because
+// Kafka timestamps give only an estimate of progress.
 func (h *handler) rangeIsOpen() bool {
 	if !h.onlyDurations || h.head.rows == 0 || !h.head.byKafkaTime {
 		return false

@@ -72,8 +72,12 @@ type operator struct {
 	earlier, later int64
 }
 
-// move sets the event time of r. The due time falls no further than the watermark does, so whether
-// r is late depends on r alone. A tombstone keeps its time.
+// move sets the event time of r. A tombstone keeps its time.
+//
+// Operators downstream process r when the watermark reaches its due time. Advance moves the
+// watermark back by retime.earlier, so move lowers the due time by at most that much. Otherwise r
+// could fall behind the watermark, and whether it is late would depend on the timing of the run,
+// and not on r alone.
 func (o *operator) move(_ *record.Batch, r *record.Record) (keep bool, err error) {
 	if r.Value == nil {
 		return true, nil

@@ -9,16 +9,17 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/migrate/diff"
 )
 
-// Package match makes a Comparison with the pairs of steps. Package rules adds a first transition
-// for each pair, and the later phases revise those. If rules gives up a count with a new key, for
-// example, package recompute may replace that loss by a backfill.
+// Package match creates a Comparison, in which it pairs each step of the new plan with its stored
+// step, if there is one. Package rules adds a first transition for each pair, and the later phases
+// revise those. For example, if an edit changes the key of a count, package rules decides that the
+// stored counts are lost. Package recompute may then replace that loss by a backfill.
 //
 // ../../doc.go defines "transition", "backfill" and "sorted copy".
 
 // Comparison has two plans, and the decisions so far. It passes from phase to phase.
 type Comparison struct {
-	// Before is the stored plan. It has the spelling of Now wherever both mean the same, such as
-	// value.shop for shop.
+	// Before is the stored plan, and Now is the edited one. Where the two write the same expression
+	// differently, such as value.shop and shop, Before has been rewritten to the spelling of Now.
 	Before, Now *blueprint.Blueprint
 	// Stored is Before without the last pass of package match, which follows renamed columns into
 	// the arguments and keys of aggregates. If p was renamed to price, Stored has sum(p), and
@@ -30,7 +31,8 @@ type Comparison struct {
 	// until package recompute adds those of sorted copies and of removed steps.
 	Pairs []diff.Pair
 	List  List
-	// Omitted has the tables that package recompute has added to Before.
+	// Omitted has the tables that the old pipeline did not store, but whose rows the restore can
+	// make from the state of their operators. Package recompute has added them to Before.
 	Omitted OmittedTables
 }
 

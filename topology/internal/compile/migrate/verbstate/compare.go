@@ -25,7 +25,8 @@ import (
 // Compare starts with the stored description of a step's state, and removes one difference from the
 // new description after another: the layout of an earlier release, event time, columns, arguments.
 // Each removal may add a migration of the entries. The verb then judges what is left: an aggregate
-// accepts a further sum, for example. A state that is no verb.Comparer accepts no such difference.
+// accepts a further sum, for example. If the state does not implement verb.Comparer, any difference
+// that is left is a refusal.
 
 // Result compares the state of the stored step Pair.Was with that of the new step Pair.Is.
 // Comparison has the outcome so far: a refusal, or a migration with notes for the user.
@@ -67,8 +68,9 @@ func Compare(p diff.Pair) *Result {
 		s.include(released.EntriesOf(was))
 		s.endFinalRows()
 		s.matchEventTime(p.Before, p.Now)
-		// A step that takes records on arrival normally stores none of them. Package waiting judges
-		// any that it has.
+		// If the step stores input records only to queue them, and takes them on arrival, its queue
+		// is normally empty. A change of its input is then accepted here without a conversion.
+		// Package waiting checks separately whether any records that are queued fit the new input.
 		if p.QueuesOnlyBacklog() {
 			s.acceptArg(dag.InputArg)
 		} else if converts {
@@ -172,17 +174,17 @@ func (s *Result) acceptArg(path string) {
 }
 
 // valueChecker is a verb.Comparer whose migration can fail because a value does not fit its new
-// type.
+// type. compareRest tests for it, and calls CompareTypes in place of Compare.
 type valueChecker interface {
 	// CompareTypes is Compare, and also reports whether the migration can fail. If mayCheck is false,
 	// the fields that could fail are incompatible.
 	CompareTypes(stored verb.State, mayCheck bool) (c verb.Comparison, checks bool)
 }
 
-// wordedComparer is a verb.Comparer whose reasons name options or fields that a script does not
-// have.
+// wordedComparer is a verb.Comparer whose messages name options or fields of a pipeline file, which
+// the author of a SQL script has never written. Result.ask tests for it, and otherwise uses Compare.
 type wordedComparer interface {
-	// CompareIn is Compare with the given words for those.
+	// CompareIn is Compare, but its messages take the names of options and fields from terms.
 	CompareIn(terms scriptnames.Terms, stored verb.State) verb.Comparison
 }
 

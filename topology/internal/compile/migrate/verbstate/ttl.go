@@ -23,8 +23,9 @@ import (
 // ../../doc.go defines "final row".
 
 // restartTTL adds the migration that restarts the TTL of all keys, if a source of the step switches
-// to Kafka timestamps. It reports whether it has done so and no old event time can reach the TTL
-// any more. Records that wait in this operator or upstream may still have such times.
+// to Kafka timestamps. It reports true if it has added the migration, and if that is enough. It is
+// not enough if records that wait in this operator or upstream still have their old event times,
+// because the keys that they create would expire at once.
 func (s *Result) restartTTL() bool {
 	stored, ok := s.stored.(inspect.TTLRestarter)
 	if !ok || !inspect.CanRestartTTL(s.Now, s.Was) || !inspect.CanRestartTTL(s.Now, s.Is) || !losesClock(s.Pair) {
@@ -79,7 +80,7 @@ func (s *Result) markFormerClock() {
 // survivesQueueOf reports whether the step of p can restart its TTL although records may wait in
 // the stored step o, which belongs to the same operator or to one upstream. Such a record still has
 // its event time of last year, so a key that it creates in the step of p would expire at once. The
-// result is always false if o has a sorted copy.
+// result is always false if o has a sorted copy, because records wait in that copy too.
 func survivesQueueOf(p diff.Pair, o *blueprint.OperatorBlueprint) bool {
 	state, _ := blueprint.StateOf(blueprint.VerbsOf(p.Now), o) // Compare reports the error
 	// A join with a TTL gives its waiting records new times when that TTL restarts.
@@ -103,8 +104,8 @@ func losesClock(p diff.Pair) bool {
 }
 
 // keepsClocks reports whether each source of the step has its times from a field in both pipelines,
-// or from Kafka in both. A join with one source of each kind can stop sorting without a jump of
-// either clock.
+// or from Kafka in both. For example, a join of one source of each kind may stop sorting its
+// records by time after an edit. If both sources keep their clocks, its stored times stay valid.
 func keepsClocks(p diff.Pair) bool {
 	g := blueprint.GraphOf(p.Now)
 	sources := slices.Concat(inspect.SourcesOf(p.Before, p.Was.Name), inspect.SourcesOf(p.Now, p.Is.Name))
@@ -121,8 +122,8 @@ func keepsClocks(p diff.Pair) bool {
 // time. The join itself refuses that if its results are a table. Only the state of a join has the
 // method RedatesWaitingRecords.
 //
-// The caller has checked that the stored step had a TTL. The records that wait in the join must also
-// fit its new input.
+// The caller has checked that the stored step had a TTL. The result is false if the join could no
+// longer read the records that wait in it; see readsWaitingRecords.
 func (s *Result) endsJoinTTL() bool {
 	_, isJoin := s.state.(interface{ RedatesWaitingRecords() })
 	return isJoin && !inspect.HasTTL(s.Now, s.Is) && readsWaitingRecords(s.Pair)

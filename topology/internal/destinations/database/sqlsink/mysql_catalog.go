@@ -97,8 +97,9 @@ func (c *mySession) readCatalog(ctx context.Context, t *table) (err error) {
 // list of myColumnsQuery. A column that the server sets by itself counts as one with a default.
 func (c *mySession) readColumns(ctx context.Context, t *table) error {
 	rows, err := c.about(ctx, t, myColumnsQuery)
-	// In MariaDB, a JSON column is a text with a check. The catalog hides it from
-	// a user with grants on tables.
+	// In MariaDB, a JSON column is a text column with a json_valid constraint. The catalog hides
+	// that constraint from a user who has only table-level grants, so it is read from the table's
+	// definition.
 	var definition [][]string
 	if err == nil && c.my.MariaDB {
 		definition, err = c.query(ctx, "SHOW CREATE TABLE "+t.name.String())
@@ -143,8 +144,8 @@ func (c *mySession) checkTable(ctx context.Context, t *table) error {
 }
 
 // warnIfEmptied adds a warning if the table has offsets but no rows. It does not reset the offsets,
-// because nothing in MySQL tells a new table from one whose rows were consumed. Filling the latter
-// again would repeat its rows.
+// because nothing in MySQL tells a recreated table from one whose rows an application has processed
+// and deleted. Filling the latter again would give that application the same rows twice.
 func (c *mySession) warnIfEmptied(ctx context.Context, t *table) error {
 	o := offsets{conn: c, of: t.name}
 	written, err := hasAny(o.query(ctx, "SELECT 1 FROM "+o.name()+o.ofTable()+" AND next_offset > 0 LIMIT 1"))
@@ -185,10 +186,14 @@ func (c *mySession) hasPrivilege(ctx context.Context, on sqltable.Name, privileg
 	return err == nil, err
 }
 
+// offsetSchemas implements catalog. In MySQL a schema is a database, so the only schema in the
+// database of a table is its own.
 func (*mySession) offsetSchemas(_ context.Context, of sqltable.Name) ([][]string, error) {
 	return [][]string{{of.Schema}}, nil
 }
 
+// define implements catalog. It runs DDL. altered is the table that gets a new column, or nil for
+// CREATE TABLE.
 func (c *mySession) define(ctx context.Context, text string, altered *table) error {
 	err := c.exec(ctx, text)
 	if altered != nil && mydial.Number(err) == myDuplicateColumn { // another writer has added it

@@ -12,8 +12,8 @@ import (
 
 // ON DUPLICATE KEY UPDATE changes the row with which a new one conflicts in any unique index, under
 // that index's collation. An upsert of ann would overwrite Ann, and a new customer would overwrite
-// the one with the same e-mail address. keyGuard turns both into a conflict, and readKeys finds
-// the possible reasons for its message.
+// the one with the same e-mail address. keyGuard makes the statement fail in both cases, which
+// counts as a conflict. readKeys collects the possible reasons, for the message about that conflict.
 
 const (
 	myIndexesQuery = "SELECT index_name, column_name, sub_part FROM information_schema.statistics" +
@@ -68,7 +68,9 @@ func keyGuard(t *table) string {
 		t.names(t.key[:1]), strings.Join(same, " AND "))
 }
 
-// exactCollation names a way to compare the bytes of a text. utf8mb4_bin ignores trailing spaces.
+// exactCollation returns what a message recommends for a key column that must be compared byte by
+// byte: the server's exact collation, or varbinary if it has none. utf8mb4_bin would not do, because
+// it ignores trailing spaces.
 func (c *mySession) exactCollation() string {
 	return cmp.Or(c.my.ExactCollation, "the type varbinary")
 }
@@ -93,8 +95,11 @@ func (c *mySession) readKeys(ctx context.Context, t *table) error {
 		return t.noKeyIndex()
 	}
 	t.refersToItself = slices.ContainsFunc(references, func(r []string) bool { return isTrue(r[0]) })
+	// With further constraints or triggers, rows can depend on each other, so every change must be
+	// written, in order. Upserts may still share a statement, because the server runs all checks and
+	// triggers row by row.
 	if len(indexes) > 1 || len(references) > 0 || t.hasTriggers {
-		t.grouping = inOrder // the server runs all checks and triggers row by row
+		t.grouping = inOrder
 	}
 
 	for _, index := range slices.DeleteFunc(indexes, t.isOnKey) {

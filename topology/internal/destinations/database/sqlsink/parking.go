@@ -39,9 +39,10 @@ const (
 type parking struct {
 	keys *parkedKeys
 	// stored has the offsets of the parked changes as of Resume or the last commit, in order. Unlike keys,
-	// it includes those that the topic has lost.
+	// it includes changes whose records are no longer in the topic, and so could not be read again.
 	stored []int64
-	// After Resume, the records before replayTo are read again, only to find those at the offsets stored.
+	// After Resume, the records before replayTo are read again. They are not written: the replay
+	// only picks out the parked changes, whose offsets are in the field stored.
 	replayTo int64
 	// isTruncated is true if Resume has found that the log ends at end, before the last taken record.
 	isTruncated bool
@@ -112,8 +113,9 @@ type round struct {
 }
 
 // writeRound takes the first records of b, parks those that conflict, and retries the parked
-// changes. began is when this write started. A record is rejected, or blocks the partition, only
-// with a description of the table that is not older than that.
+// changes. began is when this write started. If the cached description of the table is older, it
+// may be the reason why a record of b is refused. The write is then repeated with a fresh
+// description, before that record is rejected or blocks the partition.
 func (w *writer) writeRound(
 	ctx context.Context, c *conn, t *table, b destination.Batch, began time.Time,
 ) (destination.Progress, error) {
@@ -225,6 +227,7 @@ func (w *writer) claimParked(ctx context.Context, stored offsets) (parkedRows, e
 	if err != nil {
 		return nil, err
 	}
+	// rows[""] is the offset after the last taken record, as the database has it; see parkedRows.
 	if w.stored.parks && max(rows[""], w.stored.Offset) != w.stored.taken || !w.parking.knows(rows.offsets(w.stored)) {
 		return nil, moved(w.stored.Position)
 	}
@@ -289,8 +292,10 @@ func (r *round) supersede(written []record.Record) {
 // goes to refuse.
 func (r *round) setAside(ctx context.Context, refused *record.Record, cause error) {
 	d := r.table.dialect
-	// blame may query the server, so a conflict is not examined once the round has parked a change.
-	// A sequence that repeats its values would have shown in the first conflict.
+	// blame finds out whether the table, and not the record, is at fault. For a conflict, that is so
+	// if a sequence of the table supplies a value that is in use. blame may query the server, so it
+	// is skipped for conflicts once the round has parked a change: the first conflict would have
+	// revealed such a sequence.
 	if d.isRefusal(cause) && !(r.changed && d.isConflict(cause)) {
 		cause = r.conn.blame(ctx, r.table, cause)
 		if !d.isRefusal(cause) {
@@ -298,7 +303,8 @@ func (r *round) setAside(ctx context.Context, refused *record.Record, cause erro
 			return
 		}
 	}
-	// With a looseColumn, a parked tombstone could later delete the row of another spelling.
+	// If the sink cannot tell which Kafka keys are the same row (looseColumn), a tombstone is not
+	// parked. It could later delete the row that another spelling of its key has written meanwhile.
 	if !d.isConflict(cause) || refused.Value == nil && r.table.looseColumn != "" {
 		r.refuse(refused, cause)
 		return

@@ -29,8 +29,9 @@ type pgOffsets struct {
 func (c *pgSession) offsets(t *table) pgOffsets { return pgOffsets{offsets{conn: c, of: t.name}, c} }
 
 // checkIdentity handles a table that was moved, replaced or renamed since its offsets were stored.
-// An empty table starts from scratch, and a moved one continues. Only an administrator knows which
-// records any other table holds.
+// An empty table starts from scratch, and a table that was moved to another schema continues. For a
+// replaced or renamed table that has rows, the sink cannot tell which records those rows reflect.
+// It returns an error that lets an administrator decide.
 func (o pgOffsets) checkIdentity(ctx context.Context) error {
 	if err := o.followMove(ctx); err != nil {
 		return fmt.Errorf("look for the offsets in other schemas: %w", err)

@@ -10,7 +10,8 @@ import (
 // memory. A page is a range of partitions and offsets, limited by the number of records and by the
 // size of their keys. This file finds the end of the next page.
 
-// These conditions select the rejects of the table $1 and the topic $2 after a place, and up to another.
+// These conditions select the rejects of the table $1 and the topic $2 that come after the
+// partition and offset ($3, $4). rejectsOfPage also ends at ($5, $6).
 const (
 	rejectsAfter  = ` WHERE table_name = $1 AND topic = $2 AND ("partition", record_offset) > ($3, $4)`
 	rejectsOfPage = rejectsAfter + ` AND ("partition", record_offset) <= ($5, $6)`
@@ -19,9 +20,10 @@ const (
 const keySizesQuery = `SELECT "partition", record_offset, coalesce(sum(length("key")), 0) FROM %s` + rejectsAfter +
 	` GROUP BY 1, 2 ORDER BY 1, 2 LIMIT %d`
 
-// pageRows runs dialect.pageQuery for the next page. A page never ends inside an offset, which a
-// recreated topic can use twice. Its end takes a query of its own, because MySQL 5.7 has no window
-// functions.
+// pageRows runs dialect.pageQuery for the next page. After a topic was recreated, two rejects can
+// have the same partition and offset. A page has all of those or none, because the next page starts
+// after that offset. Finding the end of the page takes a separate query, because MySQL 5.7 has no
+// window functions.
 func (s rejectStore) pageRows(ctx context.Context, c *conn, after place) ([][]string, error) {
 	name, args := s.table.target.Rejects, []any{s.table.name.Table, s.topic, after.partition, after.offset}
 	sizes, err := c.query(ctx, fmt.Sprintf(keySizesQuery, name, maxPageRejects), args...)

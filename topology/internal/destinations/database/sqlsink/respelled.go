@@ -20,8 +20,8 @@ import (
 //
 // A text column stores the spelling, so its DELETE compares the bytes instead; see column.mergesTexts.
 //
-// For a type such as inet, the sink cannot tell which keys are one row. Such a table gets the provisional
-// tombstone in its place, and not the repeated one; see table.looseColumn.
+// For a type such as inet, the sink cannot tell which keys are one row. For such a table, the
+// sink applies the provisional tombstone at once, and skips the repeated one; see table.looseColumn.
 
 // maxSpellingBytes limits each of the two generations of spellings. An entry also counts spellingOverhead.
 const maxSpellingBytes, spellingOverhead = 16 << 20, 64
@@ -65,9 +65,10 @@ func (s *spellings) admit(row string, isStandard bool, r *record.Record, topic s
 	return true
 }
 
-// admitLoose reports whether a table with a looseColumn gets a record. An entry is then a Kafka key
-// whose provisional tombstone was applied. Any other repeated tombstone deletes, because compaction
-// may have removed the first.
+// admitLoose reports whether a table with a looseColumn gets a record. For such a table, s holds
+// the Kafka keys whose provisional tombstone was applied, and their repeated tombstone is skipped.
+// The repeated tombstone of any other key is applied, because compaction may have removed its
+// provisional one from the topic.
 func (s *spellings) admitLoose(r *record.Record, topic string) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -94,8 +95,8 @@ func (s *spellings) set(row string, key []byte) {
 	s.newerBytes += len(row) + len(key) + spellingOverhead
 }
 
-// admit reports whether a table with mergesKeys gets a record. The key cells of row must be filled.
-// A record that is skipped is noted in b.spared.
+// admit reports whether to write a record to a table in which different Kafka keys can be one row
+// (mergesKeys). The key cells of row must be filled. A record that is skipped is noted in b.spared.
 func (b *batch) admit(t *table, row []cell, r *record.Record) bool {
 	if t.looseColumn != "" {
 		if t.spellings.admitLoose(r, t.topic) {
@@ -145,7 +146,7 @@ func (b *batch) rowOf(t *table, key []byte) (row string, isValid bool) {
 }
 
 // standardSpellings has a function for each type whose spellings the sink can compare.
-// The cell of a date or a timestamp has only one.
+// Dates and timestamps need none, because their cells already have a single spelling.
 var standardSpellings = map[string]func(string) string{
 	"uuid": standardUUID, "smallint": standardInteger, "integer": standardInteger, "bigint": standardInteger,
 	"bpchar": func(text string) string { return strings.TrimRight(text, " ") },

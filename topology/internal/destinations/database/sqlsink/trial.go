@@ -73,7 +73,8 @@ func (x *trial) try(ctx context.Context, t *table) (refusal, err error) {
 	}
 
 	const undo = "ROLLBACK TO SAVEPOINT weir_step"
-	if d.classify(refusal) == denied { // which may yet be a bad value
+	// An error that reads as a denial may still be caused by a value in the row; blame decides.
+	if d.classify(refusal) == denied {
 		if err := c.exec(ctx, undo); err != nil {
 			return nil, err
 		}
@@ -91,7 +92,8 @@ func (x *trial) try(ctx context.Context, t *table) (refusal, err error) {
 }
 
 // settle tries the keys until a pass writes nothing, and returns those that still have changes.
-// The passes alternate their direction, so that two suffice for a chain in either order.
+// Keys may form a chain in which each waits for its neighbor. The passes alternate their direction,
+// so that two passes resolve such a chain whichever way it runs.
 func (x *trial) settle(ctx context.Context, keys []parkedKey) ([]parkedKey, error) {
 	for {
 		left, progressed, err := x.pass(ctx, keys)
@@ -139,8 +141,9 @@ func (x *trial) pass(ctx context.Context, keys []parkedKey) (left []parkedKey, p
 	return append(left, keys[i:]...), progressed, nil
 }
 
-// tryEarlier writes the latest of the earlier changes that the table accepts. Such a change may be
-// the step by which two rows swap a value. It returns k without that change and those before it.
+// tryEarlier writes the latest of the earlier changes that the table accepts. Two rows may swap a
+// unique value by way of a temporary one, and then neither final change fits until the change to
+// the temporary value is written. It returns k without that change and those before it.
 func (x *trial) tryEarlier(ctx context.Context, k parkedKey) (parkedKey, error) {
 	for i := len(k.changes) - 2; i >= 0; i-- {
 		if _, refusal, err := x.step(ctx, k.table, k.changes[i:i+1], nil); err != nil || refusal == nil {

@@ -15,14 +15,17 @@ type wholeKey struct {
 // The column gets x, unless the field id of a value in this batch has held the key's complete text.
 func (b *batch) setNamedTextKey(t *table, row []cell, key []byte) error {
 	column := t.key[0]
-	if bytes.Equal(b.textOf(row[column]), key) { // the value asks for the whole key
+	// The record's value has itself put the complete text of the key into the column, so that stays.
+	if bytes.Equal(b.textOf(row[column]), key) {
 		if b.askedWhole == nil {
 			b.askedWhole = map[string]bool{}
 		}
 		b.askedWhole[string(key)] = true
 		return nil
 	}
-	if b.askedWhole[string(key)] { // the row is not in the table yet
+	// An earlier record of this batch has used the complete text. Its row is not in the table yet,
+	// so useWholeKeys would not find it.
+	if b.askedWhole[string(key)] {
 		return b.setKeyCell(&t.columns[column], &row[column], append(b.text, key...))
 	}
 
